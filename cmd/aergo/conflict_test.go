@@ -31,17 +31,17 @@ func conflicting(t *testing.T, d *overlay, rows int) *overlay {
 func TestMergeNamesCellsOnATerminal(t *testing.T) {
 	d := conflicting(t, newDesk(t), 22)
 	d.streams = ui.Streams{IsTerminal: true, Width: 100}
-	if out := d.must("merge", "feature", "--dry-run"); !strings.Contains(out, " excluded\nt/row00 n would be open:\n") ||
+	if out := d.must("merge", "feature", "--dry-run"); !strings.Contains(out, " in conflict\nWould conflict in t/row00 n:\n") ||
 		strings.Contains(out, "resolve") {
 		t.Errorf("a dry run prints\n%s", out)
 	}
 	out := d.must("merge", "feature")
 	lines := strings.Split(strings.TrimSuffix(out, "\n"), "\n")
-	if len(lines) != 1+4*10+1 || lines[1] != "t/row00 n is open:" || lines[len(lines)-1] != "and 12 more cells" {
+	if len(lines) != 1+4*10+1 || lines[1] != "Conflict in t/row00 n:" || lines[len(lines)-1] != "and 12 more conflicts" {
 		t.Fatalf("printed\n%s", out)
 	}
 	for i, want := range []string{
-		"ours 3 ada 2026-01-02", "theirs 2 ada 2026-01-02", "decide: aergo resolve t row00 n --ours, --theirs or n=VALUE",
+		"ours 3 ada 2026-01-02", "theirs 2 ada 2026-01-02", "to resolve: aergo resolve t row00 n --ours, --theirs or n=VALUE",
 	} {
 		if got := strings.Join(strings.Fields(lines[2+i]), " "); !strings.HasPrefix(got, want) {
 			t.Errorf("line %d is %q, want %q", 2+i, got, want)
@@ -70,8 +70,8 @@ func TestMergeTellsOnATerminal(t *testing.T) {
 			t.Fatalf("%s: exit code %d: %s", trial, code, d.err.String())
 		}
 		out := d.out.String()
-		if !strings.HasPrefix(out, "Would merge 0 transactions into master, 22 excluded\n\nTX ") ||
-			!strings.HasSuffix(out, "\nand 2 more\n\nnext: aergo merge feature to take what applies; the rest is kept, excluded\n") {
+		if !strings.HasPrefix(out, "Would merge 0 changes into master, 22 in conflict\n\nTX ") ||
+			!strings.HasSuffix(out, "\nand 2 more\n\nTo merge now and resolve the conflicts later, run aergo merge feature\n") {
 			t.Errorf("%s prints\n%s", trial, out)
 		}
 	}
@@ -93,11 +93,11 @@ func TestMergeTellsOnATerminal(t *testing.T) {
 			t.Errorf("row %d is %q", i, line)
 		}
 	}
-	if lines[len(lines)-1] != "next: aergo excluded show "+tx {
+	if lines[len(lines)-1] != "For details, run aergo excluded show "+tx {
 		t.Errorf("the last line is %q", lines[len(lines)-1])
 	}
 	// What it says to type works, and scripts get the same as ever.
-	d.must(strings.Fields(strings.TrimPrefix(lines[len(lines)-1], "next: aergo "))...)
+	d.must(strings.Fields(strings.TrimPrefix(lines[len(lines)-1], "For details, run aergo "))...)
 	d.streams = ui.Streams{}
 	d.must("undo")
 	if out := d.must("merge", "feature"); !strings.Contains(out, "\nTX           REASON         TABLE  KEY    FIELD\n") {

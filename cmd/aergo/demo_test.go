@@ -36,19 +36,19 @@ func runDemo(t *testing.T, args ...string) (exit int, out, errs string) {
 
 func TestDemoPlaysToItsEnd(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "play")
-	exit, out, errs := runDemo(t, dir)
+	exit, out, errs := runDemo(t, "codecs", dir)
 	if exit != 0 || errs != "" {
 		t.Fatalf("exit code %d, and says %s", exit, errs)
 	}
 	for _, want := range []string{
 		`Imported 422 rows into codecs`,
-		`Pushed 1 transaction into master as [0-9a-f]{8}\n`,
-		`Pushed 0 transactions into master as [0-9a-f]{8}, 1 excluded`,
+		`Pushed 1 change to master as [0-9a-f]{8}\n`,
+		`Pushed 0 changes to master as [0-9a-f]{8}, 1 in conflict`,
 		`(?s)aergo get codecs 0x0200\n.*name +json\n`,
 		`into codecs on master: 0 added, 0 changed, 0 removed, 425 unchanged`,
-		`Good: 12 blocks`,
-		`^Three people change one table(?s:.*)about a second\.\n\n1\. `,
-		`All this is yours now`,
+		`Verified 12 commits`,
+		`^Three people change one public table(?s:.*)as shown\.\n\n1\. `,
+		`To continue from here`,
 	} {
 		if !regexp.MustCompile(want).MatchString(out) {
 			t.Errorf("it does not say %s", want)
@@ -72,7 +72,7 @@ func wantNothingOpen(t *testing.T, dir, out string) {
 		t.Errorf("it says %s", line)
 	}
 	if _, end, found := strings.Cut(out, "aergo excluded drop"); !found ||
-		strings.Contains(end, "left open: ") || strings.Contains(end, "open there") {
+		strings.Contains(end, "unresolved conflicts") {
 		t.Errorf("the conflict is not decided, or is told of as open afterwards:\n%s", end)
 	}
 	env := systemEnvironment()
@@ -114,12 +114,12 @@ func folderNames(t *testing.T, dir string) []string {
 }
 
 func TestDemoForScripts(t *testing.T) {
-	exit, out, errs := runDemo(t, "--json", filepath.Join(t.TempDir(), "play"))
+	exit, out, errs := runDemo(t, "--json", "codecs", filepath.Join(t.TempDir(), "play"))
 	if exit != 0 || errs != "" {
 		t.Fatalf("exit code %d, and says %s", exit, errs)
 	}
 	want := 0
-	for _, s := range demo.Scenes() {
+	for _, s := range demo.Codecs() {
 		want += len(s.Commands)
 	}
 	if got := strings.Count(out, "\n"); got != want {
@@ -238,6 +238,33 @@ func multicodecTables(t *testing.T, last int) []map[string][4]string {
 		tables = append(tables, rows)
 	}
 	return tables
+}
+
+// TestDemoShowsTheDesign checks each thing that the tour is meant to show, and its size.
+func TestDemoShowsTheDesign(t *testing.T) {
+	t.Parallel()
+	exit, out, errs := runDemo(t)
+	if exit != 0 || errs != "" || strings.Count(out, "\n") >= 80 {
+		t.Fatalf("exit code %d, with %s and\n%s", exit, errs, out)
+	}
+	for _, want := range []string{
+		`aergo add -q stock.csv`, `check \(left >= 0\) does not hold`, `Tagged \w+ as v1`, `ours +13 +ben.*\n +theirs +14 +ann`,
+		`\+ left: 85\n.*\n +\+ price: 14\n`, `tree +\d\d+ leaves`, `Verified \d+ commits`, `(?m)\A(.{0,80}\n)+\z`,
+	} {
+		if !regexp.MustCompile(want).MatchString(out) {
+			t.Errorf("it does not show %s:\n%s", want, out)
+		}
+	}
+}
+
+// TestDemoNetwork checks that a commit becomes final on another delegate while one of four is stopped.
+func TestDemoNetwork(t *testing.T) {
+	t.Parallel()
+	exit, out, errs := runDemo(t, "network")
+	want := regexp.MustCompile(`(?s)d4 is stopped.*\n +d4 +yes [^\n]* not there .* yes [^\n]* Raise the price\n.*get stock pen price\n +14\n`)
+	if exit != 0 || errs != "" || !want.MatchString(out) {
+		t.Errorf("exit code %d, with %s and\n%s", exit, errs, out)
+	}
 }
 
 func TestThreeLedgersTrade(t *testing.T) {

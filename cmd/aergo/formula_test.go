@@ -112,10 +112,10 @@ func TestResultsMergeWithoutConflicts(t *testing.T) {
 		// A typed value wins over a result, and two typed values conflict.
 		l.commit("a", func(ink *spreadsheet.Item) { ink.Price = 20 })
 		l.commit("b", func(ink *spreadsheet.Item) { ink.Typed = 99 })
-		l.says("a pull ../b", "items/ink price is open", "!total is open")
+		l.says("a pull ../b", "Conflict in items/ink price", "!Conflict in items/ink total")
 		l.says("a get items ink total", "99")
 		l.do("a put items ink total=98", "a commit -m Less", "b put items ink total=97", "b commit -m Less")
-		l.says("a pull ../b", "items/ink total is open")
+		l.says("a pull ../b", "Conflict in items/ink total")
 		l.do("a verify")
 	})
 }
@@ -164,6 +164,6 @@ func TestRecalculatedRowStaysDeleted(t *testing.T) {
 		l.save("a", book)
 		l.do("a commit -a -m Gone", "a pull --strict ../b")
 		l.says("a export items", "total\npen,5,3,15\n", "!stale")
-		l.says("a conflicts", "nothing is open")
+		l.says("a conflicts", "no conflicts")
 	})
 }

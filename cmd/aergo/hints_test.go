@@ -48,7 +48,9 @@ func TestTextsNameCommands(t *testing.T) {
 }
 
 // verbs follow aergo where a sentence is about the program.
-func verbs() []string { return []string{"is", "does", "asks", "cannot", "that", "on"} }
+func verbs() []string {
+	return []string{"is", "does", "asks", "cannot", "that", "on", "at", "reads", "never", "without", "creates", "detects"}
+}
 
 // commandIn returns the command that some words behind aergo name, and what is wrong with them.
 func commandIn(root *cobra.Command, words []string) (c *cobra.Command, fault string) {

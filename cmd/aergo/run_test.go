@@ -11,6 +11,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -80,25 +81,37 @@ func TestWelcomeFitsAScreen(t *testing.T) {
 	}
 }
 
-// TestHelp keeps every command's help whole: a short text, an example where there are
-// arguments, and no line that does not fit a terminal.
+// TestHelp checks the help of every command: it has a summary, and all but its examples fit 80 columns.
 func TestHelp(t *testing.T) {
 	d := newDesk(t)
+	all := d.must("help", "all")
 	root := commands.NewRoot(&cli.App{UI: &ui.Streams{}})
 	for _, c := range root.Commands() {
-		topic := c.IsAdditionalHelpTopicCommand()
-		if c.Short == "" || strings.HasSuffix(c.Short, ".") || !c.Runnable() && !topic {
-			t.Errorf("%s: short text %q", c.Name(), c.Short)
+		if !strings.Contains(all, "\n  "+c.Name()+" ") {
+			t.Errorf("help all does not list %s", c.Name())
 		}
-		for _, each := range append(c.Commands(), c) {
-			for line := range strings.Lines(each.Long + "\n" + each.Example) {
-				if len(strings.TrimSuffix(line, "\n")) > 100 {
-					t.Errorf("%s: long line %q", each.CommandPath(), line)
-				}
+	}
+
+	for queue := root.Commands(); len(queue) > 0; queue = queue[1:] {
+		c := queue[0]
+		queue = slices.Concat(queue, c.Commands())
+		isTopic := c.IsAdditionalHelpTopicCommand()
+		if c.Short == "" || strings.HasSuffix(c.Short, ".") || !c.Runnable() && !isTopic {
+			t.Errorf("%s: summary %q", c.CommandPath(), c.Short)
+		}
+
+		out := d.must(append([]string{"help"}, strings.Fields(c.CommandPath())[1:]...)...)
+		if strings.Contains(out, "Usage:") == isTopic {
+			t.Errorf("help %s: %q", c.CommandPath(), out)
+		}
+		for line := range strings.SplitSeq(out, "\n") {
+			limit := 80
+			if strings.Contains(c.Example, line) || line == "  "+c.UseLine() {
+				limit = 100
 			}
-		}
-		if out := d.must("help", c.Name()); strings.Contains(out, "Usage:") == topic {
-			t.Errorf("help %s: %q", c.Name(), out)
+			if len(line) > limit {
+				t.Errorf("%s: long line %q", c.CommandPath(), line)
+			}
 		}
 	}
 }
@@ -209,7 +222,7 @@ func TestOnATerminal(t *testing.T) {
 	d.must("put", "t", "a", "n=1", "text=a\x1b[31mred")
 	d.streams = ui.Streams{IsTerminal: true, Color: true, ErrIsTerminal: true, ErrColor: true, Width: 80}
 	out := d.must("diff")
-	for _, want := range []string{"\x1b[32m+ t/a\x1b[0m\n", "\x1b[32m+ n: 1\x1b[0m", `a\x1b[31mred`} {
+	for _, want := range []string{"\x1b[32mt/a\x1b[0m\n", "    n     \x1b[32m1\x1b[0m\n", `a\x1b[31mred`} {
 		if !strings.Contains(out, want) {
 			t.Errorf("diff has no %q:\n%q", want, out)
 		}

@@ -42,7 +42,7 @@ func (d *overlay) requests() int {
 // clone pushes to it.
 func TestRepositoryInStore(t *testing.T) {
 	inStores(t, func(t *testing.T, d *overlay, store string) {
-		if out := d.must("init", "--store", store, "one"); !strings.Contains(out, "Made an empty repository in s3://") {
+		if out := d.must("init", "--store", store, "one"); !strings.Contains(out, "Created an empty repository in s3://") {
 			t.Errorf("init: %s", out)
 		}
 		if out := d.must("init", "--store", store, "two"); !strings.Contains(out, "is now connected to the repository in s3://") {
@@ -300,7 +300,7 @@ func TestUpgradeInStore(t *testing.T) {
 		if out := d.must("-C", "one", "upgrade"); !strings.Contains(out, "Upgraded from edition 1 to 3") {
 			t.Errorf("upgrade: %s", out)
 		}
-		if out := d.must("-C", "two", "status"); strings.Contains(out, "edition") || !strings.Contains(out, "1 transaction pending") {
+		if out := d.must("-C", "two", "status"); strings.Contains(out, "edition") || !strings.Contains(out, "1 uncommitted change") {
 			t.Errorf("the other machine sees: %s", out)
 		}
 		d.must("-C", "two", "commit", "-m", "After")

@@ -115,7 +115,7 @@ func TestSilentVolume(t *testing.T) {
 		d.must("-C", "one", "file", "put", filepath.Join(d.folder, "files"), "--to", "files")
 		d.must("-C", "one", "commit", "-m", "Files")
 		d.getsBack("one", "files")
-		d.says("one", "s3://", "not there")
+		d.says("one", "s3://", "missing")
 		silent.Store(false)
 		d.says("one", "s3://", "lacks")
 		d.must("-C", "one", "store", "repair")

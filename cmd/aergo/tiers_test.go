@@ -10,6 +10,7 @@ var slowTests = []func(*testing.T){
 	TestDaemonsOfStore,
 	TestDaemonsOfTwoStores,
 	TestDemoForScripts,
+	TestDemoNetwork,
 	TestDemoPlaysToItsEnd,
 	TestFromGitExamples,
 	TestMachinesCommitTogether,

@@ -98,8 +98,8 @@ func TestResolveWalksThroughTheConflicts(t *testing.T) {
 	if code != 0 {
 		t.Fatalf("exit code %d:\n%s", code, output)
 	}
-	wantShown(t, output, "Conflict 1 of 6", "put a/1 n=5; put a/2 n=5", "Resolved t/gone on master", "Given up:", "t/y n: 3", "t/y n: 2",
-		"1 change is left open: aergo conflicts")
+	wantShown(t, output, "Conflict 1 of 6", "put a/1 n=5; put a/2 n=5", "Resolved t/gone on master", "Discarded:", "t/y n: 3", "t/y n: 2",
+		"1 change has unresolved conflicts; run aergo conflicts")
 	last := strings.Fields(before[strings.LastIndex(before[:strings.Index(before, "t/y n")], "theirs"):])[1]
 	d.wantValues(map[string]string{"a 1": "5", "a 2": "5", "t x": last, "t y": "18", "t z": "3"})
 	if left := d.must("conflicts"); !strings.HasPrefix(left, "t/z n\n") || strings.Count(left, "ours") != 1 {
@@ -121,7 +121,7 @@ func TestAnInterruptedWalkKeepsItsDecisions(t *testing.T) {
 	if code != 130 {
 		t.Errorf("exit code %d:\n%s", code, output)
 	}
-	wantShown(t, output, "Given up:", "Resolved t/gone n on master")
+	wantShown(t, output, "Discarded:", "Resolved t/gone n on master")
 	d.wantValues(map[string]string{"a 1": "7", "a 2": "0", "t gone": "7"})
 }
 
@@ -140,7 +140,7 @@ func TestTheWalkTakesNoValueThatItHasNotShown(t *testing.T) {
 		run("checkout side; put t a n=99; commit -m later; checkout master; merge side")
 		return "tq"
 	}, "resolve")
-	wantShown(t, output, "an answer was not applied, since t/a n had changed meanwhile", "1 change is left open")
+	wantShown(t, output, "an answer was not applied, since t/a n had changed meanwhile", "1 change has unresolved conflicts")
 	d.wantValues(map[string]string{"t a": "1"})
 }
 
@@ -158,7 +158,7 @@ func TestTheWalkDecidesRowsApartFromTheirCells(t *testing.T) {
 	if code != 0 {
 		t.Fatalf("exit code %d:\n%s", code, output)
 	}
-	wantShown(t, output, "Conflict 1 of 3", "nothing is open")
+	wantShown(t, output, "Conflict 1 of 3", "no conflicts")
 	d.wantValues(map[string]string{"t 1": "2"})
 	if rows := d.must("export", "u"); !strings.Contains(rows, "2") || !strings.Contains(rows, "3") {
 		t.Errorf("the new rows are:\n%s", rows)
@@ -177,7 +177,7 @@ func TestTheWalkPutsSchemaConflictsIntoWords(t *testing.T) {
 	if code != 0 {
 		t.Fatalf("exit code %d:\n%s", code, output)
 	}
-	wantShown(t, output, "renamed qty to count", "nothing is open")
+	wantShown(t, output, "renamed qty to count", "no conflicts")
 	if got := d.must("get", "t", "a", "amount"); got != "1\n" {
 		t.Errorf("the column that was chosen holds %q", got)
 	}
@@ -187,7 +187,7 @@ func TestOtherCommandsLeaveTheTerminalAlone(t *testing.T) {
 	t.Parallel()
 	d := newDesk(t)
 	d.must("init")
-	for args, cue := range map[string]string{"status": "master", "resolve": "nothing is open"} {
+	for args, cue := range map[string]string{"status": "master", "resolve": "no conflicts"} {
 		output, code := d.onTerminal(pty.Winsize{Cols: 100, Rows: 30}, cue, "", args)
 		if code != 0 || strings.Contains(output, "\x1b]") || strings.Contains(output, "\x1b[?") || strings.Contains(output, "\x1b[6n") {
 			t.Errorf("%s: exit code %d, output %q", args, code, output)

@@ -177,6 +177,8 @@ func Stop(ctx context.Context, nodes []*Node) error {
 			if n.out != nil {
 				errs[i] = errors.Join(errs[i], n.out.Close())
 			}
+			n.daemon = nil
+			n.out = nil
 		})
 	}
 	all.Wait()

@@ -46,7 +46,7 @@ type Service struct {
 // Settings implements service.Configurable.
 func (s *Service) Settings() []setting.Setting {
 	return []setting.Setting{
-		{Name: "creators", Help: "let `NAME=KEY` make repositories, beside the daemon's own identity; may be repeated", Into: &s.Creators},
+		{Name: "creators", Help: "let `NAME=KEY` create repositories, as the daemon's own identity can; may be repeated", Into: &s.Creators},
 	}
 }
 

@@ -64,10 +64,10 @@ type usage struct {
 func (s *Service) Settings() []setting.Setting {
 	return []setting.Setting{
 		{
-			Name: "quota_repository", Help: "let a repository take `SIZE` on the disk, such as 10GB; PATTERN=SIZE is for some, and the last that fits counts; may be repeated", Into: &s.Repository,
+			Name: "quota_repository", Help: "limit each repository to `SIZE` on disk, such as 10GB, or some by PATTERN=SIZE, where the last match wins; may be repeated", Into: &s.Repository,
 		},
-		{Name: "quota_host", Help: "let all repositories together take `SIZE`", Into: &s.Host},
-		{Name: "quota_person", Help: "let one person make `N` repositories (default: any number)", Into: &s.PerPerson},
+		{Name: "quota_host", Help: "limit all repositories together to `SIZE`", Into: &s.Host},
+		{Name: "quota_person", Help: "let each person create at most `N` repositories (default: no limit)", Into: &s.PerPerson},
 	}
 }
 

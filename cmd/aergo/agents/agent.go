@@ -19,33 +19,37 @@ import (
 	"aergo/server/agent"
 )
 
-const help = `Follow the final events of contracts, act on them, and write back by signed calls. FILE has the
-jobs, and is agent.toml unless you name another:
+const help = `Watch the final events of contracts, act on them, and write the results back
+with signed calls. FILE defines the jobs, and defaults to agent.toml:
 
   [job.price]
   on = "oracle.Asked"
   when.topic = "price"
   sql.database = "stock.db"
   sql.query = "SELECT price FROM parts WHERE id = {question}"
-  answer = "oracle.answer({asker}, {request}, {@result.price}, {@source}, {@place})"
+  answer = "oracle.answer({asker},{request},{@result.price},{@source},{@place})"
 
 A job has one trigger:
-  on, with when and after     an event, as CONTRACT.EVENT
-  every, with missed          a timer
-  signin = true               somebody asks for a token, by ldap or oidc
-at most one action:
-  http, webhook               .url .method .headers .body .form .secret
-  mail                        .server .user .password .clear .from .to .domains .subject .text
-  sql                         .database .password .query, or .execute with .done
-  ldap                        .url .bind .password .base .filter .attributes .name .groups
-  oidc                        .issuer .client .secret .name .groups
-and answer, failure, source and give_up. Above the jobs go identity, remote, branch,
-confirmations, delay, state, ca, listen and url. A secret is "{file:PATH}" or "{env:NAME}".
+  on, with when and after   an event, as CONTRACT.EVENT
+  every, with missed        a timer
+  signin = true             a request for a token, by ldap or oidc
+It has at most one action:
+  http, webhook   .url .method .headers .body .form .secret
+  mail            .server .user .password .clear .from .to .domains .subject
+                  .text
+  sql             .database .password .query, or .execute with .done
+  ldap            .url .bind .password .base .filter .attributes .name .groups
+  oidc            .issuer .client .secret .name .groups
+It can also set answer, failure, source and give_up. The top of the file can set
+identity, remote, branch, confirmations, delay, state, ca, listen and url. Write
+a secret as "{file:PATH}" or "{env:NAME}".
 
-After a crash the agent repeats at most one action of each job, under the same Message-Id or
-Idempotency-Key, and writes no answer twice. See docs/operating/agents.md.
+After a crash, the agent repeats at most one action of each job, with the same
+Message-Id or Idempotency-Key, and never writes an answer twice. See
+docs/operating/agents.md.
 
-With --once the exit code is 1 if a job has to try again, or a contract has refused an answer.`
+With --once, the exit code is 1 if a job must be retried or a contract refused
+an answer.`
 
 // command is aergo agent in one process.
 type command struct {
@@ -59,7 +63,7 @@ func Command(app *cli.App) *cobra.Command {
 	a := &command{App: app}
 	c := &cobra.Command{
 		Use:     "agent [FILE]",
-		Short:   "Act on the events of contracts: mail, webhooks, databases, LDAP, timers",
+		Short:   "Act on contract events with mail, webhooks and SQL",
 		Long:    help,
 		Example: "  aergo agent --check\n  aergo agent --once\n  aergo agent /etc/aergo/agent.toml",
 		Args:    cli.ExpectArgs(0, 1),
@@ -67,8 +71,8 @@ func Command(app *cli.App) *cobra.Command {
 			return a.run(c.Context(), cmp.Or(cli.Arg(args, 0), "agent.toml"))
 		},
 	}
-	c.Flags().BoolVar(&a.once, "once", false, "do what is due, then exit")
-	c.Flags().BoolVar(&a.check, "check", false, "check the settings, and do nothing")
+	c.Flags().BoolVar(&a.once, "once", false, "run the jobs that are due, then exit")
+	c.Flags().BoolVar(&a.check, "check", false, "only check the settings")
 	c.MarkFlagsMutuallyExclusive("once", "check")
 	return c
 }
@@ -82,7 +86,7 @@ func (a *command) run(ctx context.Context, file string) error {
 		return err
 	}
 	if a.check {
-		a.UI.Note("%s is sound: %s", file, cli.Count(len(worker.Settings.Job), "job", "jobs"))
+		a.UI.Note("%s is valid: %s", file, cli.Count(len(worker.Settings.Job), "job", "jobs"))
 		return nil
 	}
 
@@ -92,7 +96,7 @@ func (a *command) run(ctx context.Context, file string) error {
 	}
 	release, holder, err := lock.NewFile(filepath.Join(state, "lock"), "aergo agent").Try()
 	if err != nil {
-		return cli.WithHint("one agent at a time runs a file: let that one end", fmt.Errorf("%s: %w", cmp.Or(holder, state), err))
+		return cli.WithHint("another agent is using this file; stop it first", fmt.Errorf("%s: %w", cmp.Or(holder, state), err))
 	}
 	defer release()
 	worker.State = cli.OpenFolder(state)
@@ -150,9 +154,9 @@ func formatReport(r agent.Report) string {
 	switch r.Outcome {
 	case agent.Started:
 		if r.Source != "" {
-			return "The agent is at work, and signs people in at " + r.Source
+			return "The agent is running, and signs people in at " + r.Source
 		}
-		return "The agent is at work"
+		return "The agent is running"
 	case agent.Done:
 		return fmt.Sprintf("%s: done at %s", id, r.Source)
 	case agent.Failed:
@@ -162,5 +166,5 @@ func formatReport(r agent.Report) string {
 	case agent.Refused:
 		return fmt.Sprintf("%s: %s is not written: %s", id, r.Call, r.Error)
 	}
-	return fmt.Sprintf("%s: to be tried again: %s", id, r.Error)
+	return fmt.Sprintf("%s: will be retried: %s", id, r.Error)
 }

@@ -52,13 +52,13 @@ func (a *App) RevisionFlag(c *cobra.Command, at *string, usage string) {
 }
 
 // AtUsage describes the option --at of a command that reads rows.
-const AtUsage = "as it was at `REV` (default: with what is pending)"
+const AtUsage = "read the data at `REV` (default: with uncommitted changes)"
 
 // HostFlags adds the options that say where a daemon's root is.
 func HostFlags(config, root *string, to ...*cobra.Command) {
 	for _, c := range to {
-		c.Flags().StringVar(root, "root", "", "the daemon's root is `DIR`")
-		c.Flags().StringVar(config, "config", "", "read the daemon's settings in `FILE`")
+		c.Flags().StringVar(root, "root", "", "use `DIR` as the daemon's root")
+		c.Flags().StringVar(config, "config", "", "read the daemon's settings from `FILE`")
 	}
 }
 
@@ -70,7 +70,7 @@ func ExpectArgs(least, most int) cobra.PositionalArgs {
 		case len(args) < least:
 			return Usagef(hint, "%s: too few arguments", c.CommandPath())
 		case most >= 0 && len(args) > most:
-			return Usagef(hint, "%s: too many arguments, beginning with %q", c.CommandPath(), args[most])
+			return Usagef(hint, "%s: too many arguments, starting with %q", c.CommandPath(), args[most])
 		}
 		return nil
 	}
@@ -85,7 +85,10 @@ func UnknownCommand(parent *cobra.Command, word string) error {
 			names = append(append(names, c.Name()), c.Aliases...)
 		}
 	}
-	hint := parent.CommandPath() + " --help shows the commands"
+	hint := parent.CommandPath() + " --help lists the commands"
+	if !parent.HasParent() {
+		hint = "aergo help all lists the commands"
+	}
 	if meant, ok := ui.Suggest(word, names); ok {
 		hint = "did you mean " + parent.CommandPath() + " " + meant + "?"
 	}
@@ -94,7 +97,7 @@ func UnknownCommand(parent *cobra.Command, word string) error {
 
 // FlagError is the error for options that cannot be read, with the one that was probably meant.
 func FlagError(c *cobra.Command, err error) error {
-	hint := c.CommandPath() + " --help shows the options"
+	hint := c.CommandPath() + " --help lists the options"
 	if _, word, ok := strings.Cut(err.Error(), "unknown flag: --"); ok {
 		if meant, ok := ui.Suggest(word, flagNames(c)); ok {
 			hint = "did you mean --" + meant + "?"
@@ -142,7 +145,7 @@ func CheckFlags(c *cobra.Command) error {
 		return Usagef(hint, "%s: %s is missing", c.CommandPath(), strings.Join(missing, " and "))
 	}
 	if c.ValidateFlagGroups() != nil {
-		return Usagef(hint, "%s: %s do not go together", c.CommandPath(), strings.Join(clash, " and "))
+		return Usagef(hint, "%s: %s cannot be used together", c.CommandPath(), strings.Join(clash, " and "))
 	}
 	return nil
 }

@@ -77,13 +77,13 @@ func describeOperation(e oplog.Entry) string {
 		case len(change.Before) == 0:
 			return "created branch " + name
 		case e.Verb == "merge" || e.Verb == "pull":
-			return fmt.Sprintf("merged into %s, now at block %s", name, b.Head.Short())
+			return fmt.Sprintf("merged into %s, now at %s", name, b.Head.Short())
 		default:
-			return fmt.Sprintf("committed block %s to %s", b.Head.Short(), name)
+			return fmt.Sprintf("committed %s to %s", b.Head.Short(), name)
 		}
 	}
 	if len(e.Refs) == 0 && len(e.Pools) > 0 {
-		return "updated the pending changes of " + e.Pools[0].Name
+		return "updated the uncommitted changes of " + e.Pools[0].Name
 	}
 	return "finished the step " + e.Verb
 }

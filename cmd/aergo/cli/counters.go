@@ -30,9 +30,9 @@ func CounterLines(all table.Tallies) string {
 		}
 		switch {
 		case t.Set == 1:
-			lines.WriteString(begin + "wrote the number itself\n")
+			lines.WriteString(begin + "set the number instead of adding to it\n")
 		case t.Set > 1:
-			lines.WriteString(begin + "wrote the " + Number(t.Set) + " numbers themselves\n")
+			lines.WriteString(begin + "set " + Number(t.Set) + " numbers instead of adding to them\n")
 		}
 	}
 	return lines.String()

@@ -39,7 +39,7 @@ func (a *App) AskMessage(ctx context.Context) (string, error) {
 	}
 	cmd.Stdin, cmd.Stdout, cmd.Stderr = a.UI.In, a.UI.Out, a.UI.Err
 	if err := cmd.Run(); err != nil {
-		return "", Usagef(`aergo commit -m "what and why" needs no editor; EDITOR names yours`, "editor %s: %v", editor, err)
+		return "", Usagef(`run aergo commit -m MESSAGE, or set EDITOR to your editor`, "editor %s: %v", editor, err)
 	}
 	text, err := os.ReadFile(f.Name())
 	if err != nil {
@@ -47,7 +47,7 @@ func (a *App) AskMessage(ctx context.Context) (string, error) {
 	}
 	message := stripComments(string(text))
 	if message == "" {
-		return "", Usagef(`aergo commit -m "what and why"`, "commit: the message is empty, so nothing was committed")
+		return "", Usagef(`run aergo commit -m MESSAGE`, "commit: the message is empty, so nothing was committed")
 	}
 	return message, nil
 }

@@ -14,7 +14,7 @@ const namedExceptions = 3
 func NoteExceptions(to *ui.Streams, list []table.Exceptions) {
 	for _, e := range list {
 		count := Count(e.Count, "exception", "")
-		to.Note("column %s of %s stays %s, and takes %s: %s", e.Column, e.Table, e.Type, count, shape.ExceptionWords(e, namedExceptions))
+		to.Note("column %s of %s stays %s, with %s: %s", e.Column, e.Table, e.Type, count, shape.ExceptionWords(e, namedExceptions))
 	}
 }
 
@@ -41,6 +41,6 @@ func NoteStale(to *ui.Streams, list []repo.StaleResults) {
 // NoteGrown says which columns have changed their type to hold new values.
 func NoteGrown(to *ui.Streams, grown []repo.WidenedColumn) {
 	for _, g := range grown {
-		to.Note("column %s of %s is of type %s now, not %s", g.Column, g.Table, g.To, g.From)
+		to.Note("column %s of %s is now of type %s instead of %s", g.Column, g.Table, g.To, g.From)
 	}
 }

@@ -29,7 +29,7 @@ func CheckFitsMemory(fileBytes int64) error {
 	if needed <= free {
 		return nil
 	}
-	return fmt.Errorf("the file has %s, an import of it takes at least %s of memory, and %s are free: %w",
+	return fmt.Errorf("importing a file of %s needs at least %s of memory, but only %s are free: %w",
 		ui.Bytes(fileBytes), ui.Bytes(needed), ui.Bytes(free), syscall.ENOMEM)
 }
 

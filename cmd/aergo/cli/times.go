@@ -22,7 +22,7 @@ func (a *App) ParseTime(text string) (time.Time, error) {
 	}
 	span, ok := dates.Parse(text, a.Now())
 	if !ok {
-		return time.Time{}, Usagef("write it as in "+dates.Example, "%q is not a time", text)
+		return time.Time{}, Usagef("write a time such as "+dates.Example, "%q is not a time", text)
 	}
 	return span.First, nil
 }

@@ -77,7 +77,7 @@ func ReasonText(x repo.Exclusion) string {
 		text += ", in part"
 	}
 	if x.Decided {
-		text += ", decided"
+		text += ", resolved"
 	}
 	return text
 }
@@ -96,4 +96,15 @@ func (a *App) PrintSigned(what string, by object.Identity, at time.Time, message
 	for line := range strings.Lines(message) {
 		a.UI.Printf("    %s\n", ui.Clean(strings.TrimRight(line, "\r\n")))
 	}
+}
+
+// Changes counts transactions by the word that everyday commands use for them: "3 changes".
+func Changes(n uint64) string { return Count(n, "change", "") }
+
+// Uncommitted counts pending transactions: "3 uncommitted changes".
+func Uncommitted(n uint64) string {
+	if n == 0 {
+		return "no uncommitted changes"
+	}
+	return Count(n, "uncommitted change", "")
 }

@@ -65,7 +65,7 @@ func TestCall(t *testing.T) {
 	d.called.Branch, d.called.Pending = "master", 2
 	m := contractsTerminal(t, d)
 
-	m.Prints("Called bank.pay on master, 2 pending: it returns 95\nbank.paid()\n", "call bank.pay a 5 --steps 70")
+	m.Prints("Called bank.pay on master (2 uncommitted changes): it returns 95\nbank.paid()\n", "call bank.pay a 5 --steps 70")
 	if req := d.asked[0]; req.Contract != "bank" || req.Function != "pay" ||
 		req.Steps != 70 || req.DryRun || !slices.Equal(req.Words, []string{"a", "5"}) {
 		t.Errorf("asked for %+v", req)
@@ -108,8 +108,8 @@ func TestFollowedEventsAreShownAtOnce(t *testing.T) {
 
 func TestNewOverwritesNothing(t *testing.T) {
 	m := contractsTerminal(t, nil)
-	m.Prints("Wrote shop.sql: aergo contract test shop.sql\n", "contract new shop")
-	m.Ends(problem.ExitUsage, "there is a file shop.sql already", "contract new shop.sql")
+	m.Prints("Wrote shop.sql; test it with aergo contract test shop.sql\n", "contract new shop")
+	m.Ends(problem.ExitUsage, "shop.sql already exists", "contract new shop.sql")
 }
 
 func TestASourceIsCheckedBeforeItIsStored(t *testing.T) {

@@ -9,13 +9,16 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
 
 	"aergo/cmd/aergo/cli"
 	"aergo/cmd/aergo/demo"
+	"aergo/cmd/aergo/network"
 	"aergo/cmd/aergo/ui"
+	"aergo/server/localnet"
 	"aergo/testdata/multicodec"
 )
 
@@ -32,71 +35,92 @@ type DemoJSON struct {
 
 func newDemo(a *cli.App) *cobra.Command {
 	return &cobra.Command{
-		Use:   "demo [ledgers] [DIR]",
-		Short: "Show what aergo does, on real data",
-		Long: `Play a piece of the real history of a public table: a keeper, two contributors, three pull
-requests, one real conflict. Every command that is shown is run, by several identities, in
-repositories in DIR, which must be empty or not exist yet. Without DIR it uses a temporary
-folder, and removes it at the end. Your own keys and repositories are left alone.
+		Use:   "demo [network|ledgers|codecs] [DIR]",
+		Short: "See aergo at work",
+		Long: `Run a short tour: a file, a counter, a rule, a tag, a resolved conflict, and a
+commit that is replayed in parallel. There are three more demos:
 
-aergo demo ledgers shows three ledgers that trade by messages. A folder of that name is ./ledgers.`,
-		Example: "  aergo demo\n  aergo demo play\n  aergo demo ledgers",
+  network   four delegates on this machine keep working when one of them stops
+  ledgers   three ledgers trade by messages
+  codecs    three pull requests from the real history of a public table
+
+Every command that is shown is really run, in DIR, which must be new or empty.
+Without DIR, a temporary folder is used and removed. Your own keys and
+repositories are not touched. For a folder named like a demo, write ./network.`,
+		Example: "  aergo demo\n  aergo demo play\n  aergo demo network",
 		Args:    cli.ExpectArgs(0, 2),
 		RunE: func(c *cobra.Command, args []string) error {
-			p := codecsPlay()
-			if len(args) > 0 && args[0] == "ledgers" {
-				p, args = ledgersPlay(), args[1:]
+			script, isNamed := demoScripts()[cli.Arg(args, 0)]
+			if isNamed && len(args) > 0 {
+				args = args[1:]
+			} else {
+				script = demoScripts()[""]
 			}
 			if len(args) == 2 {
-				return cli.Usagef("write aergo demo ledgers DIR", "there is no demo %s", args[0])
+				return cli.Usagef("the demos are network, ledgers and codecs, as in aergo demo network DIR", "there is no demo %s", args[0])
 			}
+
+			a.UI.MuteIfQuiet()
 			if len(args) == 1 {
-				return playInFolder(c.Context(), a, p, args[0])
+				return playInFolder(c.Context(), a, script, args[0])
 			}
-			dir, err := os.MkdirTemp("", "aergo-demo-")
-			if err != nil {
-				return err
-			}
-			if err := cmp.Or(play(c.Context(), a, p, dir), os.RemoveAll(dir)); err != nil || a.UI.JSON {
-				return err
-			}
-			a.UI.Printf("\nThe demo's folder has been removed. To keep it and try your own commands on it: %s DIR\n", p.command)
-			return nil
+			return playInTemp(c.Context(), a, script)
 		},
 	}
 }
 
-// demoPlay is a story with what is around it.
-type demoPlay struct {
+// demoScript is a demo with its introduction and its files.
+type demoScript struct {
 	command, begins string
-	next            string // what to try afterwards, given the home and the folder
-	folder          string
 	files           map[string][]byte
-	scenes          []demo.Scene
+	play            func(ctx context.Context, p demoPlayer) error
+
+	// For a folder that is kept: as whom and where the user goes on, and with which commands.
+	identity, folder, next string
 }
 
-func codecsPlay() demoPlay {
-	files := map[string][]byte{"before.csv": multicodec.Before, "after.csv": multicodec.After}
-	return demoPlay{"aergo demo", demoBegins, demoNext, "codecs", files, demo.Scenes()}
+// demoScripts returns the demos by name. The tour has none.
+func demoScripts() map[string]demoScript {
+	fixed := func(scenes func() []demo.Scene) func(context.Context, demoPlayer) error {
+		return func(ctx context.Context, p demoPlayer) error { return p.playScenes(ctx, scenes()) }
+	}
+	return map[string]demoScript{
+		"": {
+			command: "aergo demo", begins: demo.TourBegins, files: demo.TourFiles(), play: fixed(demo.Tour),
+			identity: "ann", folder: "shop", next: "  aergo log --graph\n  aergo blame stock pen\n  aergo web\n",
+		},
+		"network": {
+			command: "aergo demo network", begins: demo.NetworkBegins, play: playNetwork,
+			identity: "ann", folder: ".", next: "  aergo network local " + demo.NetworkFolder + "\n",
+		},
+		"ledgers": {
+			command: "aergo demo ledgers", begins: demo.LedgersBegins, play: fixed(demo.Ledgers),
+			files:    map[string][]byte{"mill.sql": []byte(demo.Farm), "orders.sql": []byte(demo.Bakery)},
+			identity: "bea", folder: "bakery", next: "  aergo messages\n  aergo contract show orders\n  aergo link\n",
+		},
+		"codecs": {
+			command: "aergo demo codecs", begins: demo.CodecsBegins, play: fixed(demo.Codecs),
+			files:    map[string][]byte{"before.csv": multicodec.Before, "after.csv": multicodec.After},
+			identity: "keeper", folder: "codecs", next: "  aergo show HEAD\n  aergo diff HEAD~1 HEAD\n  aergo revert HEAD\n",
+		},
+	}
 }
 
-func ledgersPlay() demoPlay {
-	files := map[string][]byte{"mill.sql": []byte(demo.Farm), "orders.sql": []byte(demo.Bakery)}
-	return demoPlay{"aergo demo ledgers", demo.LedgersBegins, ledgersNext, "bakery", files, demo.Ledgers()}
+// playInTemp plays in a temporary folder, and removes it.
+func playInTemp(ctx context.Context, a *cli.App, script demoScript) error {
+	dir, err := os.MkdirTemp("", "aergo-demo-")
+	if err != nil {
+		return err
+	}
+	if err := cmp.Or(demoPlayer{a, dir}.play(ctx, script), os.RemoveAll(dir)); err != nil || a.UI.JSON {
+		return err
+	}
+	a.UI.Printf("\nThe demo's folder has been removed. To keep it, run %s DIR\n", script.command)
+	return nil
 }
-
-const ledgersNext = `
-All this is yours now:
-
-  export AERGO_HOME=%s AERGO_IDENTITY=bea
-  cd %s
-  aergo messages                 what was sent, and what came of it
-  aergo contract show orders     how it was sent
-  aergo link                     how far the market is followed
-`
 
 // playInFolder plays in a folder that is kept.
-func playInFolder(ctx context.Context, a *cli.App, p demoPlay, typed string) error {
+func playInFolder(ctx context.Context, a *cli.App, script demoScript, typed string) error {
 	dir, err := a.Path(typed)
 	if err != nil {
 		return err
@@ -104,52 +128,66 @@ func playInFolder(ctx context.Context, a *cli.App, p demoPlay, typed string) err
 	entries, err := os.ReadDir(dir)
 	switch {
 	case err == nil && len(entries) > 0:
-		return cli.Usagef("name a folder that is empty or not there", "%s is not empty", typed)
+		return cli.Usagef("name a new or empty folder", "%s is not empty", typed)
 	case err != nil && !errors.Is(err, fs.ErrNotExist):
 		return err
 	}
 	if err := os.MkdirAll(dir, 0o777); err != nil {
 		return err
 	}
-	if err := play(ctx, a, p, dir); err != nil || a.UI.JSON {
+	if err := (demoPlayer{a, dir}).play(ctx, script); err != nil || a.UI.JSON {
 		return err
 	}
-	a.UI.Printf(p.next, filepath.Join(dir, demoHome), filepath.Join(dir, p.folder))
+
+	a.UI.Printf("\nTo continue from here:\n  export AERGO_HOME=%s AERGO_IDENTITY=%s\n  cd %s\n%s",
+		cli.ShellWord(filepath.Join(dir, demoHome)), script.identity, cli.ShellWord(filepath.Join(dir, script.folder)), script.next)
 	return nil
 }
 
-const demoNext = `
-All this is yours now:
+// playNetwork starts the delegates, and plays the demo of a network.
+func playNetwork(ctx context.Context, p demoPlayer) error {
+	owner := &cli.App{UI: &ui.Streams{Quiet: true}, Env: p.environment("ann", "."), CommandName: "demo", Wait: p.Wait}
+	return network.New(owner).WithTrialNetwork(ctx, demo.NetworkFolder, func(nodes []*localnet.Node) error {
+		stop := func(ctx context.Context, name string) error {
+			return localnet.Stop(ctx, slices.DeleteFunc(slices.Clone(nodes), func(n *localnet.Node) bool { return n.Name != name }))
+		}
+		return p.playScenes(ctx, demo.Network(nodes[0].Address(), stop))
+	})
+}
 
-  export AERGO_HOME=%s AERGO_IDENTITY=keeper
-  cd %s
-  aergo show HEAD            what the last merge decided
-  aergo diff HEAD~1 HEAD     and what it changed
-  aergo revert HEAD          reverse the last change
-  aergo --help               everything else
-`
+// demoPlayer runs the steps of a demo in a folder.
+type demoPlayer struct {
+	*cli.App
+	dir string
+}
 
-const demoBegins = `Three people change one table, and merge their work: real data, three pull requests, one real
-conflict. Each command below is run as it is shown, in repositories of the demo's own. It takes
-about a second.
-`
-
-// play runs the scenes in a folder.
-func play(ctx context.Context, a *cli.App, p demoPlay, dir string) error {
-	if !a.UI.JSON {
-		a.UI.Printf("%s", p.begins)
-	}
-	for name, data := range p.files {
-		if err := os.WriteFile(filepath.Join(dir, name), data, 0o666); err != nil {
+func (p demoPlayer) play(ctx context.Context, script demoScript) error {
+	for name, data := range script.files {
+		path := filepath.Join(p.dir, filepath.FromSlash(name))
+		if err := os.MkdirAll(filepath.Dir(path), 0o777); err != nil {
+			return err
+		}
+		if err := os.WriteFile(path, data, 0o666); err != nil {
 			return err
 		}
 	}
-	for i, s := range p.scenes {
-		if !a.UI.JSON {
-			a.UI.Printf("\n%d. %s\n\n", i+1, s.Text)
-		}
+	p.narrate("%s", script.begins)
+	return script.play(ctx, p)
+}
+
+// narrate prints text for people at once, since the next step may take a while.
+func (p demoPlayer) narrate(format string, args ...any) {
+	if !p.UI.JSON {
+		p.UI.Printf(format, args...)
+		_ = p.UI.Flush() // the next command reports the error
+	}
+}
+
+func (p demoPlayer) playScenes(ctx context.Context, scenes []demo.Scene) error {
+	for i, s := range scenes {
+		p.narrate("\n%d. %s\n\n", i+1, s.Text)
 		for _, c := range s.Commands {
-			if err := playCommand(ctx, a, dir, c); err != nil {
+			if err := p.playCommand(ctx, c); err != nil {
 				return err
 			}
 		}
@@ -157,36 +195,54 @@ func play(ctx context.Context, a *cli.App, p demoPlay, dir string) error {
 	return nil
 }
 
-// playCommand shows a command, runs it as if it had been typed, and shows what it says.
-func playCommand(ctx context.Context, a *cli.App, dir string, c demo.Command) error {
-	var said bytes.Buffer
-	streams := &ui.Streams{In: strings.NewReader(""), Out: &said, Err: &said, Color: a.UI.Color, ErrColor: a.UI.Color, Width: a.UI.Width}
-	env := a.Env
-	env.WorkFolder = func() (string, error) { return filepath.Join(dir, c.Folder), nil }
+// environment returns the environment of a person in a folder of the demo.
+func (p demoPlayer) environment(identity, folder string) cli.Environment {
+	env := p.Env
+	env.WorkFolder = func() (string, error) { return filepath.Join(p.dir, filepath.FromSlash(folder)), nil }
 	env.Getenv = func(name string) string {
 		switch name {
 		case "AERGO_HOME":
-			return filepath.Join(dir, demoHome)
+			return filepath.Join(p.dir, demoHome)
 		case "AERGO_IDENTITY":
-			return c.Identity
+			return identity
 		}
-		return a.Env.Getenv(name)
+		return p.Env.Getenv(name)
 	}
-	exit := Run(ctx, c.Args, streams, env)
+	return env
+}
+
+// playCommand shows a command, runs it as if it had been typed, and shows its output.
+func (p demoPlayer) playCommand(ctx context.Context, c demo.Command) error {
+	const indent = "    "
+	if c.Action != nil {
+		p.narrate("  %s\n", p.UI.Paint(ui.Cyan, c.String()))
+		return c.Action(ctx, filepath.Join(p.dir, c.Folder))
+	}
+	p.narrate("  %s\n", p.UI.Paint(ui.Bold, c.String()))
+
+	var said bytes.Buffer
+	streams := &ui.Streams{
+		In: strings.NewReader(""), Out: &said, Err: &said,
+		IsTerminal: p.UI.IsTerminal, Width: max(0, p.UI.Width-len(indent)), Color: p.UI.Color, ErrColor: p.UI.Color,
+	}
+	exit := Run(ctx, c.Args, streams, p.environment(c.Identity, c.Folder))
 	if ctx.Err() != nil {
 		return ctx.Err()
 	}
-	if exit != 0 {
+	if exit != c.Exit {
 		return fmt.Errorf("%s ended with %d: %s", c, exit, strings.TrimSpace(said.String()))
 	}
-	if a.UI.JSON {
-		return a.UI.PrintJSON(DemoJSON{c.Identity, c.Folder, append([]string{"aergo"}, c.Args...), exit})
+	if p.UI.JSON {
+		return p.UI.PrintJSON(DemoJSON{c.Identity, c.Folder, append([]string{"aergo"}, c.Args...), exit})
 	}
-	a.UI.Printf("  %s\n", a.UI.Strong(c.String()))
-	// The folder is different every time; what is said of it is not.
-	text := strings.ReplaceAll(said.String(), dir+string(filepath.Separator), "")
-	for line := range strings.Lines(text) {
-		a.UI.Printf("    %s", line)
+
+	// The folder differs in every run, so paths are shown relative to it.
+	lines := slices.Collect(strings.Lines(strings.ReplaceAll(said.String(), p.dir+string(filepath.Separator), "")))
+	if c.Lines > 0 {
+		lines = lines[:min(len(lines), c.Lines)]
 	}
-	return a.UI.Flush()
+	for _, line := range lines {
+		p.UI.Printf("%s\n", strings.TrimRight(indent+line, " \n"))
+	}
+	return p.UI.Flush()
 }

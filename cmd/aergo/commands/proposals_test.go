@@ -97,7 +97,7 @@ func TestWhoseProposalsAreMeant(t *testing.T) {
 		if c.hasOwn {
 			d.branches = []ref.Branch{{Name: proposal.Branch}}
 		}
-		proposalsTerminal(t, d).Prints("No proposal waits; aergo propose makes one\n", c.line)
+		proposalsTerminal(t, d).Prints("No open proposals; open one with aergo propose\n", c.line)
 		if got := strings.Join(d.fetched, " "); got != c.fetched {
 			t.Errorf("%+v fetches from %q", c, got)
 		}
@@ -115,7 +115,7 @@ func TestAnApprovalIsForTheHeadThatWasSeen(t *testing.T) {
 	}
 
 	d.details.Head = object.Hash{2}
-	m.Ends(problem.ExitNo, "no --head says what you have seen", "proposals approve 3")
+	m.Ends(problem.ExitNo, "--head must name the commit that you reviewed", "proposals approve 3")
 	m.Ends(problem.ExitDone, "Approved proposal 3", "proposals approve 3 --head 02000000")
 	if len(d.acts) != 2 || d.acts[1].Head != "02000000" {
 		t.Errorf("acts are %+v", d.acts)

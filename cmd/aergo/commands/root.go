@@ -27,38 +27,54 @@ import (
 // welcome is what aergo prints without arguments.
 const welcome = `aergo is version control for tables that several people change.
 
-  aergo init                               make a repository here
-  aergo put accounts ada balance=10        change a row
-  aergo commit -m "Open the account"       sign what is pending
-  aergo checkout -b feature                continue on a branch of its own
+  aergo init                               create a repository here
+  aergo add prices.csv                     track a CSV file or a workbook
+  aergo put accounts ada balance=10        or change a row directly
+  aergo commit -m "Open the account"       sign and record your changes
+  aergo checkout -b feature                start a branch
   aergo incr accounts ada balance=5        add to a number there
   aergo commit -m "Pay Ada"
   aergo checkout master
-  aergo merge feature                      bring the transactions back
-  aergo undo                               take the last command back
+  aergo merge feature                      merge the branch, cell by cell
+  aergo undo                               undo the last command
 
-Look at:   status  log  show  diff  blame  get  ls  search  sql  export  web
-Change:    put  incr  del  add  import  file  schema  contract  call  commit
-Take back: undo  restore  reset  stash  revert
-Branch:    branch  tag  checkout  merge  excluded  resolve  cherry-pick
-Share:     share  clone  create  remote  fetch  pull  push  sync  submit
-Link:      link  quote  split
-Serve:     daemon  directory  people  network
-Care:      doctor  fsck  backup  bundle  verify  gc  prove  checkpoint
-
-aergo help COMMAND tells more, aergo help from-git what git's words are here;
-aergo demo shows it all at work in a second.
+  aergo demo                               see all of this in a second
+  aergo help                               list the everyday commands
+  aergo help from-git                      compare them with git's
 `
 
-// Groups of commands in the help.
+// The topics by which aergo help all lists the commands.
 const (
-	groupLook        = "look"
-	groupChange      = "change"
+	groupCreate      = "create"
+	groupRead        = "read"
+	groupEdit        = "edit"
+	groupCommit      = "commit"
+	groupHistory     = "history"
 	groupBranch      = "branch"
 	groupShare       = "share"
-	groupMaintenance = "care"
+	groupContracts   = "contracts"
+	groupHost        = "host"
+	groupLedgers     = "ledgers"
+	groupMaintenance = "maintenance"
 	groupHelp        = "help"
 )
+
+func commandGroups() []*cobra.Group {
+	return []*cobra.Group{
+		{ID: groupCreate, Title: "Create a repository:"},
+		{ID: groupRead, Title: "Read data:"},
+		{ID: groupEdit, Title: "Edit data:"},
+		{ID: groupCommit, Title: "Commit and undo:"},
+		{ID: groupHistory, Title: "Examine the history:"},
+		{ID: groupBranch, Title: "Branch and merge:"},
+		{ID: groupShare, Title: "Work with others:"},
+		{ID: groupContracts, Title: "Contracts:"},
+		{ID: groupHost, Title: "Hosts and networks:"},
+		{ID: groupLedgers, Title: "Proofs and linked ledgers:"},
+		{ID: groupMaintenance, Title: "Maintenance:"},
+		{ID: groupHelp, Title: "Help:"},
+	}
+}
 
 // NewRoot returns the command aergo, with the subcommands that the arguments of a may need.
 func NewRoot(a *cli.App) *cobra.Command {
@@ -74,6 +90,9 @@ func NewRoot(a *cli.App) *cobra.Command {
 			a.CommandName = commandName(c)
 			if err := cli.CheckFlags(c); err != nil {
 				return err
+			}
+			if onlyReports(c, args) {
+				a.UI.MuteIfQuiet()
 			}
 			return tables.New(a).ReplaceFileNames(c, args)
 		},
@@ -99,18 +118,13 @@ func NewRoot(a *cli.App) *cobra.Command {
 	root.SetCompletionCommandGroupID(groupHelp)
 	flags := root.PersistentFlags()
 	flags.SortFlags = false
-	flags.StringVarP(&a.Folder, "directory", "C", "", "work as if in `DIR`")
-	flags.BoolVar(&a.UI.JSON, "json", a.UI.JSON, "results and errors as JSON, one object per line")
-	flags.BoolVarP(&a.UI.Quiet, "quiet", "q", a.UI.Quiet, "no notes and no progress")
-	flags.BoolVarP(&a.UI.Verbose, "verbose", "v", a.UI.Verbose, "more detail")
-	flags.DurationVar(&a.Wait, "wait", -1, "wait at most `DURATION` for other commands (default: until they end)")
+	flags.StringVarP(&a.Folder, "directory", "C", "", "run as if started in `DIR`")
+	flags.BoolVar(&a.UI.JSON, "json", a.UI.JSON, "print results and errors as JSON lines")
+	flags.BoolVarP(&a.UI.Quiet, "quiet", "q", a.UI.Quiet, "print only requested data, conflicts and errors")
+	flags.BoolVarP(&a.UI.Verbose, "verbose", "v", a.UI.Verbose, "print more detail")
+	flags.DurationVar(&a.Wait, "wait", -1, "wait at most `DURATION` for a locked repository")
 	flags.Lookup("wait").DefValue = "0s" // which help leaves out
-	for _, g := range []cobra.Group{
-		{ID: groupLook, Title: "Look:"}, {ID: groupChange, Title: "Change:"}, {ID: groupBranch, Title: "Branch and merge:"},
-		{ID: groupShare, Title: "Share:"}, {ID: groupMaintenance, Title: "Care:"}, {ID: groupHelp, Title: "Help:"},
-	} {
-		root.AddGroup(&g)
-	}
+	root.AddGroup(commandGroups()...)
 	addCommands(root, a)
 	root.AddCommand(append(topicsFor(skipFolderFlags(a.Args)), manual()...)...)
 	root.SetHelpCommand(newHelp(root))
@@ -124,95 +138,95 @@ type commandFactory struct {
 }
 
 func commandFactories(a *cli.App) []commandFactory {
-	return append(workFactories(a), maintenanceFactories(a)...)
+	return append(versioningFactories(a), operatingFactories(a)...)
 }
 
-func workFactories(a *cli.App) []commandFactory {
-	c, h, m, n, s, t := contracts.New(a), history.New(a), merges.New(a), network.New(a), share.New(a), tables.New(a)
+func versioningFactories(a *cli.App) []commandFactory {
+	h, m, n, s, t := history.New(a), merges.New(a), network.New(a), share.New(a), tables.New(a)
 	return []commandFactory{
-		{"status", groupLook, h.Status},
-		{"log", groupLook, h.Log},
-		{"show", groupLook, h.Show},
-		{"diff", groupLook, t.Diff},
-		{"blame", groupLook, t.Blame},
-		{"get", groupLook, t.Get},
-		{"ls", groupLook, t.Ls},
-		{"search", groupLook, t.Search},
-		{"sql", groupLook, func() *cobra.Command { return sqlcommand.Command(a) }},
-		{"export", groupLook, t.Export},
-		{"events", groupLook, c.Events},
-		{"conflicts", groupLook, m.Conflicts},
-		{"excluded", groupLook, m.Excluded},
-		{"why", groupLook, m.Why},
-		{"web", groupLook, n.Web},
-		{"drafts", groupLook, func() *cobra.Command { return drafts.Command(a) }},
-		{"op", groupLook, h.Op},
-		{"init", groupChange, h.Init},
-		{"add", groupChange, t.Add},
-		{"put", groupChange, t.Put},
-		{"incr", groupChange, t.Incr},
-		{"del", groupChange, t.Del},
-		{"import", groupChange, t.Import},
-		{"file", groupChange, files.New(a).File},
-		{"import-git", groupChange, h.ImportGit},
-		{"apply", groupChange, t.Apply},
-		{"schema", groupChange, t.Schema},
-		{"contract", groupChange, c.Contract},
-		{"call", groupChange, c.Call},
-		{"commit", groupChange, h.Commit},
-		{"undo", groupChange, h.Undo},
-		{"restore", groupChange, h.Restore},
-		{"reset", groupChange, h.Reset},
-		{"stash", groupChange, h.Stash},
+		{"init", groupCreate, h.Init},
+		{"clone", groupCreate, s.Clone},
+		{"import-git", groupCreate, h.ImportGit},
+		{"create", groupCreate, s.Create},
+		{"ls", groupRead, t.Ls},
+		{"get", groupRead, t.Get},
+		{"search", groupRead, t.Search},
+		{"sql", groupRead, func() *cobra.Command { return sqlcommand.Command(a) }},
+		{"export", groupRead, t.Export},
+		{"web", groupRead, n.Web},
+		{"add", groupEdit, t.Add},
+		{"put", groupEdit, t.Put},
+		{"incr", groupEdit, t.Incr},
+		{"del", groupEdit, t.Del},
+		{"import", groupEdit, t.Import},
+		{"apply", groupEdit, t.Apply},
+		{"schema", groupEdit, t.Schema},
+		{"file", groupEdit, files.New(a).File},
+		{"drafts", groupEdit, func() *cobra.Command { return drafts.Command(a) }},
+		{"status", groupCommit, h.Status},
+		{"diff", groupCommit, t.Diff},
+		{"commit", groupCommit, h.Commit},
+		{"undo", groupCommit, h.Undo},
+		{"restore", groupCommit, h.Restore},
+		{"reset", groupCommit, h.Reset},
+		{"stash", groupCommit, h.Stash},
+		{"revert", groupCommit, m.Revert},
+		{"log", groupHistory, h.Log},
+		{"show", groupHistory, h.Show},
+		{"blame", groupHistory, t.Blame},
+		{"why", groupHistory, m.Why},
+		{"op", groupHistory, h.Op},
+		{"dtt", groupHistory, h.DTT},
 		{"branch", groupBranch, h.Branch},
-		{"tag", groupBranch, h.Tag},
 		{"checkout", groupBranch, h.Checkout},
 		{"switch", groupBranch, h.Switch},
 		{"merge", groupBranch, m.Merge},
+		{"conflicts", groupBranch, m.Conflicts},
 		{"resolve", groupBranch, m.Resolve},
+		{"excluded", groupBranch, m.Excluded},
 		{"cherry-pick", groupBranch, m.CherryPick},
-		{"revert", groupBranch, m.Revert},
-		{"share", groupShare, s.Share},
-		{"clone", groupShare, s.Clone},
-		{"create", groupShare, s.Create},
-		{"remote", groupShare, s.Remote},
-		{"fetch", groupShare, m.Fetch},
+		{"tag", groupBranch, h.Tag},
 		{"pull", groupShare, m.Pull},
 		{"push", groupShare, m.Push},
 		{"sync", groupShare, m.Sync},
+		{"fetch", groupShare, m.Fetch},
+		{"remote", groupShare, s.Remote},
+		{"share", groupShare, s.Share},
+		{"directory", groupShare, n.Directory},
 		{"propose", groupShare, proposals.New(a).Propose},
 		{"proposals", groupShare, proposals.New(a).Proposals},
 		{"submit", groupShare, s.Submit},
-		{"link", groupShare, ledgers.New(a).Link},
-		{"quote", groupShare, ledgers.New(a).Quote},
-		{"split", groupShare, ledgers.New(a).Split},
-		{"relay", groupShare, ledgers.New(a).Relay},
-		{"messages", groupShare, ledgers.New(a).Messages},
-		{"daemon", groupShare, n.Daemon},
-		{"directory", groupShare, n.Directory},
-		{"people", groupShare, func() *cobra.Command { return peoplecmd.Command(a, n.DaemonRoot) }},
-		{"hooks", groupShare, func() *cobra.Command { return hooks.Command(a, n.DaemonRoot) }},
-		{"agent", groupShare, func() *cobra.Command { return agents.Command(a) }},
-		{"network", groupShare, n.Network},
 	}
 }
 
-func maintenanceFactories(a *cli.App) []commandFactory {
-	h, k, n := history.New(a), maintenancecmd.New(a), network.New(a)
+func operatingFactories(a *cli.App) []commandFactory {
+	c, k, n := contracts.New(a), maintenancecmd.New(a), network.New(a)
 	return []commandFactory{
+		{"contract", groupContracts, c.Contract},
+		{"call", groupContracts, c.Call},
+		{"events", groupContracts, c.Events},
+		{"agent", groupContracts, func() *cobra.Command { return agents.Command(a) }},
+		{"daemon", groupHost, n.Daemon},
+		{"people", groupHost, func() *cobra.Command { return peoplecmd.Command(a, n.DaemonRoot) }},
+		{"hooks", groupHost, func() *cobra.Command { return hooks.Command(a, n.DaemonRoot) }},
+		{"network", groupHost, n.Network},
+		{"prove", groupLedgers, n.Prove},
+		{"verify-proof", groupLedgers, n.VerifyProof},
+		{"checkpoint", groupLedgers, n.Checkpoint},
+		{"link", groupLedgers, ledgers.New(a).Link},
+		{"quote", groupLedgers, ledgers.New(a).Quote},
+		{"messages", groupLedgers, ledgers.New(a).Messages},
+		{"relay", groupLedgers, ledgers.New(a).Relay},
+		{"split", groupLedgers, ledgers.New(a).Split},
 		{"verify", groupMaintenance, k.Verify},
 		{"fsck", groupMaintenance, k.Fsck},
-		{"gc", groupMaintenance, k.GC},
-		{"erase", groupMaintenance, k.Erase},
-		{"upgrade", groupMaintenance, k.Upgrade},
 		{"doctor", groupMaintenance, k.Doctor},
 		{"backup", groupMaintenance, k.Backup},
 		{"bundle", groupMaintenance, k.Bundle},
+		{"gc", groupMaintenance, k.GC},
 		{"store", groupMaintenance, k.Store},
-		{"dtt", groupMaintenance, h.DTT},
-		{"prove", groupMaintenance, n.Prove},
-		{"verify-proof", groupMaintenance, n.VerifyProof},
-		{"checkpoint", groupMaintenance, n.Checkpoint},
+		{"erase", groupMaintenance, k.Erase},
+		{"upgrade", groupMaintenance, k.Upgrade},
 		{"demo", groupHelp, func() *cobra.Command { return newDemo(a) }},
 		{"version", groupHelp, func() *cobra.Command { return newVersion(a) }},
 	}

@@ -21,19 +21,16 @@ func TestMakersKnowTheirCommands(t *testing.T) {
 	}
 }
 
-// TestWelcomeNamesCommands keeps the welcome and the commands together.
-func TestWelcomeNamesCommands(t *testing.T) {
+// TestListsNameCommands keeps the lists of command names and the commands together.
+func TestListsNameCommands(t *testing.T) {
 	root := NewRoot(&cli.App{UI: &ui.Streams{}})
-	_, lists, _ := strings.Cut(welcome, "Look at:")
-	for line := range strings.Lines("Look at:" + lists) {
-		_, names, found := strings.Cut(line, ":")
-		if !found {
-			break
-		}
-		for _, name := range strings.Fields(names) {
-			if c, _, err := root.Find([]string{name}); err != nil || c == root {
-				t.Errorf("no command %q", name)
-			}
+	names := reportingCommandNames()
+	for _, section := range everydayCommands() {
+		names = append(names, section.names...)
+	}
+	for _, name := range names {
+		if c, _, err := root.Find(strings.Fields(name)); err != nil || commandName(c) != name {
+			t.Errorf("no command %q", name)
 		}
 	}
 }

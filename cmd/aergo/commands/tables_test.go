@@ -96,7 +96,7 @@ func TestUsageErrorsOfTablesNeedNoRepository(t *testing.T) {
 		"export t --format doc":                  `no format is called "doc"`,
 		"export t u":                             "need an output file",
 		"export t u -o both.csv":                 "is not a database",
-		"schema t n=float":                       `no type is called "float"`,
+		"schema t n=float":                       `unknown type "float"`,
 		"schema t --rename n":                    "OLD=NEW",
 		"schema t --dates dmy":                   "--dates takes dmy or mdy",
 		"schema t n=text --at v1":                "cannot be changed",
@@ -112,11 +112,11 @@ func TestChangesOfARow(t *testing.T) {
 		{"put t a n=1", "Put", table.Put, 0},
 		{"put t a n=1 --insert --exact", "Inserted", table.Insert, table.Exact},
 		{"put t a --replace", "Replaced", table.Replace, 0},
-		{"incr t a n=-3", "Added to", table.Incr, 0},
+		{"incr t a n=-3", "Incremented", table.Incr, 0},
 		{"del t a --force", "Deleted", table.Del, table.Force},
 	} {
 		d := &tablesAPI{}
-		tablesTerminal(t, d).Prints(c.says+" t/a on master, 1 pending\n", c.line)
+		tablesTerminal(t, d).Prints(c.says+" t/a on master (1 uncommitted change)\n", c.line)
 		if got := d.applied[0]; got.Code != c.code || got.Flags != c.flags {
 			t.Errorf("%s applies %+v", c.line, got)
 		}

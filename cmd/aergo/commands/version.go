@@ -19,9 +19,9 @@ type VersionJSON struct {
 func newVersion(a *cli.App) *cobra.Command {
 	return &cobra.Command{
 		Use:   "version",
-		Short: "Print the version of this program",
-		Long: `Print the version of this program: 0.4.0 for a release, and before that 0.4.0-dev, with
-the time and the hash of the commit that it was built from.`,
+		Short: "Print the version of aergo",
+		Long: `Print the version of aergo: 0.4.0 for a release, or 0.4.0-dev with the time and
+hash of the source commit for any other build.`,
 		Args: cli.ExpectArgs(0, 0),
 		RunE: func(*cobra.Command, []string) error {
 			if a.UI.JSON {

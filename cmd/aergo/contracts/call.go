@@ -24,12 +24,12 @@ func (a Commands) Call() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "call CONTRACT.FUNCTION [ARGUMENT...]",
 		Short: "Call a function of a contract",
-		Long: `Call a function of a contract. What it changes is pending until it is committed. Everybody who
-has the block runs the call again, and so does every merge: what the contract or a rule of a
-table refuses there is left out, and named.
+		Long: `Call a function of a contract. Its changes stay uncommitted until you run aergo
+commit. Every clone and every merge runs the call again; if the contract or a
+table's rule refuses it in a merge, the call is excluded and reported.
 
-A function that writes nothing prints its answer, and leaves nothing pending. For a parameter of
-type FILE write @PATH: the file's content is stored, and travels with the call.`,
+A function that writes nothing prints its result and changes nothing. For a
+parameter of type FILE, write @PATH; the file's content is stored with the call.`,
 		Example: "  aergo call bank.transfer a c 50\n  aergo call --dry-run bank.transfer a c 50\n  aergo call --dry-run --at v1 bank.interest 2.5",
 		Args:    cli.ExpectArgs(1, -1),
 		RunE: func(c *cobra.Command, args []string) error {
@@ -42,9 +42,9 @@ type FILE write @PATH: the file's content is stored, and travels with the call.`
 		},
 	}
 	c.Flags().BoolVarP(&req.DryRun, "dry-run", "n", false, "only show what the call would do")
-	c.Flags().BoolVar(&req.Record, "record", false, "make it pending even if it writes nothing, so that its answer can be proved")
+	c.Flags().BoolVar(&req.Record, "record", false, "record the call even if it writes nothing, so that its result can be proved")
 	c.Flags().BoolVar(&quotes, "quote", false, "first quote the rows of linked ledgers that it needs")
-	c.Flags().Uint64Var(&req.Steps, "steps", 0, "how many `STEPS` it may take")
+	c.Flags().Uint64Var(&req.Steps, "steps", 0, "allow the call at most `STEPS` steps")
 	a.RevisionFlag(c, &req.At, "run as of `REV`; only with --dry-run, or for a function that writes nothing")
 	c.MarkFlagsMutuallyExclusive("quote", "dry-run")
 	c.MarkFlagsMutuallyExclusive("quote", "at")
@@ -95,7 +95,8 @@ func (a Commands) printCalled(req repo.CallRequest, done repo.CallResult) error 
 	if req.DryRun {
 		a.UI.Printf("%s would be called%s\n", name, returns)
 	} else {
-		a.UI.Printf("Called %s on %s, %s pending%s\n", name, done.Branch, cli.Number(done.Pending), returns)
+		a.UI.MuteIfQuiet()
+		a.UI.Printf("Called %s on %s (%s)%s\n", name, done.Branch, cli.Uncommitted(done.Pending), returns)
 	}
 
 	for _, e := range done.Events {
@@ -113,7 +114,7 @@ func (a Commands) printCalled(req repo.CallRequest, done repo.CallResult) error 
 }
 
 func errPast() error {
-	return cli.Usagef("add --dry-run to see what a call would have done then", "call: --at cannot change the past")
+	return cli.Usagef("add --dry-run to see what the call would have done then", "call: --at cannot change the past")
 }
 
 // isReadOnly reports whether a call is of a function that is there and writes nothing by itself.

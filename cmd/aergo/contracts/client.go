@@ -14,10 +14,10 @@ import (
 func (a Commands) client() *cobra.Command {
 	var language, at string
 	c := &cobra.Command{
-		Use: "client NAME --lang go|ts", Short: "Write typed functions and rows for programs and browsers",
-		Long: `Write a client for a contract: typed functions, rows and events, in Go for programs that open
-the repository, in TypeScript for those that read it over HTTP. A client that was written for
-another version of a function is told so.`,
+		Use: "client NAME --lang go|ts", Short: "Generate a Go or TypeScript client for a contract",
+		Long: `Generate a client for a contract, with typed functions, rows and events: in Go
+for programs that open the repository, or in TypeScript for programs that use
+HTTP. A client gets an error if the function has changed since it was generated.`,
 		Example: "  aergo contract client bank --lang go > bank/bank.go\n  aergo contract client bank --lang ts > bank.ts",
 		Args:    cli.ExpectArgs(1, 1),
 		RunE: a.InRepository(func(ctx context.Context, r repo.API, args []string) error {
@@ -28,18 +28,18 @@ another version of a function is told so.`,
 			p, err := found.Describe()
 			if err != nil {
 				return cli.Usagef("aergo contract list shows the contracts and their kinds",
-					"contract %s has rules for merges, and no functions to call", args[0])
+					"contract %s is a merge resolver, and has no functions to call", args[0])
 			}
 			text, ok := codegen.Write(codegen.Contract{Name: found.Name, Hash: found.Hash.String(), Program: p}, language)
 			if !ok {
-				return cli.Usagef("write --lang "+strings.Join(codegen.Languages(), " or --lang "), "no client is written in %q", language)
+				return cli.Usagef("write --lang "+strings.Join(codegen.Languages(), " or --lang "), "cannot generate a client in %q", language)
 			}
 			a.UI.Printf("%s", text)
 			return nil
 		}),
 	}
-	c.Flags().StringVar(&language, "lang", "", "`LANGUAGE` of the client: go or ts")
-	a.RevisionFlag(c, &at, "as of `REV`")
+	c.Flags().StringVar(&language, "lang", "", "generate the client in `LANGUAGE`: go or ts")
+	a.RevisionFlag(c, &at, "read the contract at `REV`")
 	_ = c.RegisterFlagCompletionFunc("lang", cobra.FixedCompletions(codegen.Languages(), cobra.ShellCompDirectiveNoFileComp))
 	return c
 }

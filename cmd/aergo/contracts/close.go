@@ -23,7 +23,7 @@ func (a Commands) closeCommand(closed bool) *cobra.Command {
 		}),
 	}
 	if closed {
-		c.Use, c.Short = "close NAME", "Let only administrators change a contract, so that closed ones may call it"
+		c.Use, c.Short = "close NAME", "Let only administrators change a contract"
 	}
 	return c
 }
@@ -35,7 +35,7 @@ func (a Commands) close(ctx context.Context, r repo.API, name string, closed boo
 	}
 	if !c.IsProgram() {
 		return cli.Usagef("aergo contract list shows the contracts and their kinds",
-			"contract %s has rules for merges, which a branch takes for good", name)
+			"contract %s is a merge resolver, and cannot be closed or opened", name)
 	}
 	if c.Language == languages.First {
 		return cli.Usagef("aergo contract set stores it in the second edition; the repository may need aergo upgrade first",
@@ -58,9 +58,9 @@ func (a Commands) close(ctx context.Context, r repo.API, name string, closed boo
 		is = "closed"
 	}
 	if c.Closed && !closed {
-		a.UI.Note("it has closed tables: set a version of it without CLOSED")
+		a.UI.Note("the contract stays closed because it has closed tables; set a version without CLOSED")
 	}
-	a.UI.Printf("Contract %s is %s on %s, %s pending\n", ui.Clean(name), is, p.Branch, cli.Number(p.Pending))
+	a.UI.Printf("Contract %s is %s on %s (%s)\n", ui.Clean(name), is, p.Branch, cli.Uncommitted(p.Pending))
 	return nil
 }
 

@@ -16,17 +16,20 @@ import (
 func (a Commands) Contract() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "contract",
-		Short: "Manage contracts: functions, rules, and resolvers for merges",
-		Long: `Manage contracts: programs in SQL, stored in the ledger under a name, which everybody who has the
-repository runs alike. A contract has tables with rules, and functions for "aergo call":
+		Short: "Manage contracts: functions, rules and merge resolvers",
+		Long: `Manage contracts: SQL programs that are stored in the repository and give the
+same result for everyone. A contract has tables with rules, and functions for
+aergo call:
 
-  CREATE TABLE accounts (id TEXT PRIMARY KEY, balance DECIMAL CHECK (balance >= 0));
+  CREATE TABLE accounts (id TEXT PRIMARY KEY,
+    balance DECIMAL CHECK (balance >= 0));
   CREATE FUNCTION pay(account TEXT, amount DECIMAL) AS
     UPDATE accounts SET balance = balance + amount WHERE id = account;
   END;
 
-Or it is a resolver, which says what becomes of a cell that both sides of a merge have changed.
-A branch takes its resolver when it is made, for good: aergo branch NAME --merge-logic=NAME.
+A contract can also be a resolver, which resolves merge conflicts automatically.
+A branch gets its resolver when it is created, with aergo branch NAME
+--merge-logic=NAME, and keeps it.
 
   on stock.count: ours + theirs - base;`,
 		Example: "  aergo contract new bank\n  aergo contract test bank.sql\n  aergo contract set bank bank.sql\n  aergo commit -m 'A bank'",
@@ -43,16 +46,17 @@ A branch takes its resolver when it is made, for good: aergo branch NAME --merge
 		Use: "show NAME", Short: "Show the source of a contract", Args: cli.ExpectArgs(1, 1),
 		RunE: func(c *cobra.Command, args []string) error { return a.showContract(c.Context(), args[0], at, raw) },
 	}
-	show.Flags().BoolVar(&raw, "raw", false, "write the file that was set, byte for byte")
+	show.Flags().BoolVar(&raw, "raw", false, "print the stored file byte for byte")
 	for _, sub := range []*cobra.Command{list, show} {
-		a.RevisionFlag(sub, &at, "as of `REV`")
+		a.RevisionFlag(sub, &at, "read the contract at `REV`")
 	}
 	set := &cobra.Command{
-		Use: "set NAME FILE [MESSAGE]", Short: "Store a contract under a name, if it is sound and its cases hold", Args: cli.ExpectArgs(2, 3),
-		Long: `Store a contract under a name, if it is sound and its cases hold.
+		Use: "set NAME FILE [MESSAGE]", Short: "Check a contract and store it under a name", Args: cli.ExpectArgs(2, 3),
+		Long: `Store a contract under a name, if it is valid and its test cases pass.
 
-The file may be a WebAssembly module with CosmWasm's interface. Its instantiate gets the message if
-the contract is new, and its migrate if it replaces another module. Without one they get {}.`,
+The file can also be a WebAssembly module with CosmWasm's interface. MESSAGE is
+passed to its instantiate function if the contract is new, and to migrate if it
+replaces another module. The default is {}.`,
 		Example: "  aergo contract set bank bank.sql\n  aergo contract set counter counter.wasm '{\"count\":0}'",
 		RunE: func(c *cobra.Command, args []string) error {
 			return a.setContract(c.Context(), args[0], args[1], cli.Arg(args, 2))
@@ -75,7 +79,7 @@ func (a Commands) listContracts(ctx context.Context, at string) error {
 			return err
 		}
 		if !found {
-			a.UI.Note("there are no contracts: aergo contract set NAME FILE")
+			a.UI.Note("there are no contracts; add one with aergo contract set NAME FILE")
 		}
 		t.Close()
 		return nil
@@ -127,7 +131,7 @@ func (a Commands) setContract(ctx context.Context, name, file, message string) e
 		if p.Transactions == 0 {
 			return a.UI.Result(shape.OfPendingSummary(p), "Contract %s is unchanged\n", ui.Clean(name))
 		}
-		return a.UI.Result(shape.OfPendingSummary(p), "Contract %s set on %s, %s pending: aergo commit\n",
-			ui.Clean(name), p.Branch, cli.Number(p.Pending))
+		return a.UI.Result(shape.OfPendingSummary(p), "Stored contract %s on %s (%s)\n",
+			ui.Clean(name), p.Branch, cli.Uncommitted(p.Pending))
 	})
 }

@@ -22,9 +22,10 @@ func (a Commands) Events() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "events [CONTRACT[.EVENT]]",
 		Short: "Show the events that contracts have emitted",
-		Long: `Show the events that contracts have emitted, the earliest first. With --json each event has a
-place: --after PLACE resumes after it, so that a program which has stopped misses none and gets
-none twice. PLACE may be the id of a block. A shallow clone begins at its boundary, and says so.`,
+		Long: `Show the events that contracts have emitted, oldest first. With --json, each
+event has a place. --after PLACE resumes after it, so that a restarted program
+gets every event exactly once. PLACE can also be a commit's hash. A shallow
+clone starts at its oldest complete commit, and says so.`,
 		Example: "  aergo events bank.transferred\n  aergo events --follow --json",
 		Args:    cli.ExpectArgs(0, 1),
 		RunE: a.InRepository(func(ctx context.Context, r repo.API, args []string) error {
@@ -34,7 +35,7 @@ none twice. PLACE may be the id of a block. A shallow clone begins at its bounda
 			return a.events(ctx, r, req, follow)
 		}),
 	}
-	a.RevisionFlag(c, &req.At, "up to `REV`")
+	a.RevisionFlag(c, &req.At, "show the events up to `REV`")
 	c.Flags().StringVar(&req.After, "after", "", "start after the event at `PLACE`")
 	c.Flags().BoolVarP(&follow, "follow", "f", false, "keep running, and show new events as they come")
 	return c
@@ -77,7 +78,7 @@ func (a Commands) printEvents(ctx context.Context, r repo.API, req *repo.EventsR
 		return err
 	}
 
-	a.UI.Note("this shallow clone cannot tell the events before its boundary: aergo fetch --unshallow brings them")
+	a.UI.Note("this shallow clone lacks the older events; aergo fetch --unshallow fetches them")
 	req.Partly = true
 	return r.Events(ctx, *req, each)
 }

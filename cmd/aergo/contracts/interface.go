@@ -15,8 +15,9 @@ func (a Commands) contractInterface() *cobra.Command {
 	var at string
 	c := &cobra.Command{
 		Use: "interface NAME", Short: "Print the tables, functions and events of a contract as JSON",
-		Long: `Print what a contract offers, as JSON: its tables with their rules, the functions that others may
-call with their comments, and its events. With --json it is one line.`,
+		Long: `Print a contract's interface as JSON: its tables with their rules, its public
+functions with their comments, and its events. With --json, print it on one
+line.`,
 		Example: "  aergo contract interface bank > bank.json",
 		Args:    cli.ExpectArgs(1, 1),
 		RunE: a.InRepository(func(ctx context.Context, r repo.API, args []string) error {
@@ -27,7 +28,7 @@ call with their comments, and its events. With --json it is one line.`,
 			return a.printInterface(found)
 		}),
 	}
-	a.RevisionFlag(c, &at, "as of `REV`")
+	a.RevisionFlag(c, &at, "read the contract at `REV`")
 	return c
 }
 
@@ -35,7 +36,7 @@ func (a Commands) printInterface(c repo.Contract) error {
 	offered, err := shape.OfInterface(c)
 	if err != nil {
 		return cli.Usagef("aergo contract list shows the contracts and their kinds",
-			"contract %s has rules for merges, and no functions to call", c.Name)
+			"contract %s is a merge resolver, and has no functions to call", c.Name)
 	}
 	if a.UI.JSON {
 		return a.UI.PrintJSON(offered)

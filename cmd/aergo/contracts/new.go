@@ -21,14 +21,14 @@ type WrittenJSON struct {
 func (a Commands) new() *cobra.Command {
 	var template string
 	c := &cobra.Command{
-		Use: "new NAME", Short: "Write NAME.sql, a contract to start from", Args: cli.ExpectArgs(1, 1),
+		Use: "new NAME", Short: "Create NAME.sql from a template", Args: cli.ExpectArgs(1, 1),
 		Example: "  aergo contract new shop\n  aergo contract new coin --template token",
 		RunE: func(_ *cobra.Command, args []string) error {
 			return a.writeContract(strings.TrimSuffix(args[0], ".sql"), template)
 		},
 	}
 	c.Flags().StringVar(&template, "template", templates.Starter,
-		"`TEMPLATE` to start from: token, items, registry, escrow, signers, auction, orderbook, oracle, locks, bridges, election or council")
+		"start from `TEMPLATE`: token, items, registry, escrow, signers, auction, orderbook, oracle, locks, bridges, election or council")
 	_ = c.RegisterFlagCompletionFunc("template", func(*cobra.Command, []string, string) ([]string, cobra.ShellCompDirective) {
 		return templates.Names(), cobra.ShellCompDirectiveNoFileComp
 	})
@@ -47,7 +47,7 @@ func (a Commands) writeContract(name, template string) error {
 
 	f, err := os.OpenFile(path, os.O_CREATE|os.O_EXCL|os.O_WRONLY, 0o644)
 	if errors.Is(err, fs.ErrExist) {
-		return cli.Usagef("choose another name, or move the file away", "there is a file %s.sql already", name)
+		return cli.Usagef("choose another name, or move the file away", "%s.sql already exists", name)
 	}
 	if err != nil {
 		return err
@@ -57,5 +57,5 @@ func (a Commands) writeContract(name, template string) error {
 		return err
 	}
 
-	return a.UI.Result(WrittenJSON{path}, "Wrote %s.sql: aergo contract test %s.sql\n", name, name)
+	return a.UI.Result(WrittenJSON{path}, "Wrote %s.sql; test it with aergo contract test %s.sql\n", name, name)
 }

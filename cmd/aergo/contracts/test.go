@@ -31,10 +31,11 @@ type TriedJSON struct {
 func (a Commands) test() *cobra.Command {
 	var with []string
 	c := &cobra.Command{
-		Use: "test FILE", Short: "Check a contract, and try the cases in its comments",
-		Long: `Check a contract without storing it, and try the cases in its comments. They reach the other
-contracts of the repository, with empty tables. It reports the steps of each call, the lines that no
-case reaches, and likely mistakes.
+		Use: "test FILE", Short: "Check a contract and run its test cases",
+		Long: `Check a contract without storing it, and run the test cases in its comments. The
+cases can call the repository's other contracts, with empty tables. The report
+lists the steps of each call, the lines that no case covers, and likely
+mistakes.
 
   -- given: accounts {"id":"a","balance":100}
   -- case: pay('a', -500) by ada  refuses balance >= 0
@@ -43,13 +44,13 @@ case reaches, and likely mistakes.
   -- then: unlock('a') by ada after 30 days
   -- has: accounts {"id":"a","balance":100}
 
-A case of a resolver:
+A test case for a resolver:
 
-  -- case: stock.count  base {"count":10}  ours {"count":8}  theirs {"count":13}  answers 11`,
+  -- case: t.n  base {"n":10}  ours {"n":8}  theirs {"n":13}  answers 11`,
 		Args: cli.ExpectArgs(1, 1),
 		RunE: func(c *cobra.Command, args []string) error { return a.testContract(c.Context(), args[0], with) },
 	}
-	c.Flags().StringArrayVar(&with, "with", nil, "`FILE` of another contract that the cases call, under the name of the file")
+	c.Flags().StringArrayVar(&with, "with", nil, "let the cases call the contract in `FILE`, by the file's name")
 	return c
 }
 
@@ -79,7 +80,7 @@ func (a Commands) testContract(ctx context.Context, file string, with []string) 
 	var tested contracts.TestResult
 	test := func(r repo.API) (err error) {
 		if tested, err = contracts.Test(ctx, r, req); err != nil {
-			return cli.WithDefaultHint("aergo contract new NAME writes a contract that is sound, to compare with", source.Explain(err))
+			return cli.WithDefaultHint("aergo contract new NAME writes a valid contract to compare with", source.Explain(err))
 		}
 		return nil
 	}
@@ -92,7 +93,7 @@ func (a Commands) testContract(ctx context.Context, file string, with []string) 
 		return err
 	}
 	if wasm.IsModule(source.Text) {
-		a.UI.Note("the module is sound; it has no cases")
+		a.UI.Note("the module is valid; it has no test cases")
 		return nil
 	}
 	return a.printTested(source, tested)
@@ -130,7 +131,7 @@ func (a Commands) printTested(source include.Source, tested contracts.TestResult
 		a.UI.Note("warning: %s: %s", ui.Clean(source.DescribeLine(w.Line)), ui.Clean(strings.TrimSuffix(w.Message+"; "+w.Help, "; ")))
 	}
 	a.noteCoverage(source, tested)
-	a.UI.Note("the rules are sound: %s, %s not as stated", cli.Count(len(tested.Tried), "case", ""), cli.Number(wrong))
+	a.UI.Note("the contract is valid: %s, %s failed", cli.Count(len(tested.Tried), "case", ""), cli.Number(wrong))
 	if wrong > 0 {
 		return cli.ErrNo
 	}

@@ -1,103 +1,46 @@
-// Package demo holds the scripts that aergo demo plays: an excerpt of the real history of a public table, and
-// three ledgers that trade with each other. It only lists the commands; the caller runs them.
+// Package demo holds the scripts that aergo demo plays. It only lists the steps; the caller runs them.
 package demo
 
 import (
+	"context"
+	"fmt"
 	"regexp"
 	"strings"
 )
 
-// Scenes is the story. It happened: the rows, the days, where git's merge stopped, and
-// what the people made of it. Authors are numbered, as in the data; the keeper stands for
-// the maintainers.
-func Scenes() []Scene {
-	keeper, a012, a004 := typistIn("keeper", "codecs"), typistIn("a012", "zeronet"), typistIn("a004", "formats")
-	return []Scene{
-		{`A table of codes that 105 people keep by pull requests, as it was on 9 June 2019 but for
-   one name for a code that has two. A row is found by its code. Every row is a transaction,
-   and all are signed at once.`, []Command{
-			typistIn("keeper", ".")("init", "codecs"),
-			keeper("import", "../before.csv", "--table", "codecs", "--key", "code"),
-			keeper("commit", "-m", "The table on 9 June 2019"),
-		}},
-		{`Two contributors fork it. Each has a repository and a key of their own.`, []Command{
-			typistIn("a012", ".")("clone", "codecs", "zeronet"),
-			typistIn("a004", ".")("clone", "codecs", "formats"),
-		}},
-		{`In July one adds a code, and corrects it three days later.`, []Command{
-			a012("put", "codecs", "0x1000", "name=zeronet", "tag=multiaddr", "description=ZeroNet site address (old-style Bitcoin address)"),
-			a012("commit", "-m", "Add ZeroNet site address"),
-			a012("put", "codecs", "0x1000", "tag=namespace", "description=ZeroNet site address"),
-			a012("commit", "-m", "Update ZeroNet to namespace type and reorder it"),
-		}},
-		{`The other prepares two pull requests, each on a branch. Both take the code 0x0200.`, []Command{
-			a004("checkout", "-b", "json"),
-			a004("put", "codecs", "0x0200", "name=json", "tag=serialization", "description=JSON (UTF-8-encoded)"),
-			a004("commit", "-m", "Add JSON"),
-			a004("checkout", "master"),
-			a004("checkout", "-b", "messagepack"),
-			a004("put", "codecs", "0x0200", "name=messagepack", "tag=serialization", "description=MessagePack"),
-			a004("commit", "-m", "Add MessagePack serialization format."),
-		}},
-		{`They send in zeronet and json. git stopped here with a conflict: both are new lines in
-   the same place of the file. But they are different rows, so both apply.`, []Command{
-			a012("push", "origin:master"),
-			a004("checkout", "json"),
-			a004("push", "origin:master"),
-		}},
-		{`Then messagepack. git stopped again, with the same words; this time somebody has to
-   decide, because the code is taken. The row keeps its values, and lists the others.`, []Command{
-			a004("checkout", "messagepack"),
-			a004("push", "origin:master"),
-			keeper("excluded"),
-			keeper("get", "codecs", "0x0200"),
-		}},
-		{`The contributor does what was done in 2019: gives the code up, and moves MessagePack to
-   0x0201. That decides the conflict for everybody.`, []Command{
-			a004("checkout", "master"),
-			a004("pull", "origin:master"),
-			a004("excluded", "drop", "--all", "-m", "0x0200 stays JSON"),
-			a004("put", "codecs", "0x0201", "name=messagepack", "tag=serialization", "description=MessagePack"),
-			a004("commit", "-m", "MessagePack is 0x0201"),
-			a004("push", "origin:master"),
-		}},
-		{`Row by row, that is the table that the people had on 28 July 2019: importing it changes
-   nothing. And the ledger knows who wrote every field.`, []Command{
-			keeper("import", "../after.csv", "--table", "codecs", "--delete-missing"),
-			keeper("blame", "codecs", "0x1000"),
-			keeper("log", "--graph"),
-		}},
-		{`Nobody has to be trusted with any of this. Anyone can fetch it, run every transaction
-   again, and check every signature, verdict and root. Nothing is left open.`, []Command{
-			a012("pull", "origin:master"),
-			a012("verify", "--all"),
-			a012("status"),
-		}},
-	}
+// Scene is a part of a script: an explanation, and its steps.
+type Scene struct {
+	Text     string
+	Commands []Command
 }
 
-// typist returns the commands of somebody in a folder.
+// Command is a step of a script: a command line of aergo with its user and folder, or an action besides
+// aergo.
+type Command struct {
+	Identity string
+	Folder   string // below the demo's folder
+	Args     []string
+	Exit     int // the expected exit code
+	Lines    int // lines of output to show; 0 for all
+
+	// Action, if set, is run in the folder instead of aergo. Description says what it does.
+	Action      func(ctx context.Context, folder string) error
+	Description string
+}
+
+// typist returns the commands of one person in one folder.
 type typist func(args ...string) Command
 
 func typistIn(identity, folder string) typist {
 	return func(args ...string) Command { return Command{Identity: identity, Folder: folder, Args: args} }
 }
 
-// Scene is a part of the story: what to know, and commands.
-type Scene struct {
-	Text     string
-	Commands []Command
-}
-
-// Command is a command, who types it, and where.
-type Command struct {
-	Identity string
-	Folder   string // in the demo's folder
-	Args     []string
-}
-
-// String returns the command as it is typed, behind a prompt that says who and where.
+// String returns the command as it is typed, after a prompt that names its user and folder.
 func (c Command) String() string {
+	if c.Action != nil {
+		return "(" + c.Description + ")"
+	}
+
 	prompt := c.Identity
 	if c.Folder != "." {
 		prompt += "@" + c.Folder
@@ -105,12 +48,15 @@ func (c Command) String() string {
 	words := make([]string, len(c.Args))
 	plain := regexp.MustCompile(`^[A-Za-z0-9_./:@~=,-]+$`)
 	for i, w := range c.Args {
-		if name, value, ok := strings.Cut(w, "="); ok && !plain.MatchString(value) {
+		if name, value, ok := strings.Cut(w, "="); ok && plain.MatchString(name) && !plain.MatchString(value) {
 			w = name + `="` + value + `"`
 		} else if !plain.MatchString(w) {
 			w = `"` + w + `"`
 		}
 		words[i] = w
+	}
+	if c.Lines > 0 {
+		words = append(words, fmt.Sprintf("| head -%d", c.Lines))
 	}
 	return prompt + "$ aergo " + strings.Join(words, " ")
 }

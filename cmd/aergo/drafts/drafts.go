@@ -45,16 +45,17 @@ func Command(app *cli.App) *cobra.Command {
 			},
 		}
 	}
-	commit := one("commit [NAME]", "Commit your draft, or sign that of NAME under their name", a.commit)
-	commit.Flags().StringVarP(&a.message, "message", "m", "", "what has changed, and why, as `TEXT`")
+	commit := one("commit [NAME]", "Commit your draft, or NAME's draft under their name", a.commit)
+	commit.Flags().StringVarP(&a.message, "message", "m", "", "use `TEXT` as the commit message")
 
-	c := cli.NewGroup("drafts", "Show what is pending in the browser's sheets",
-		`Show what people have typed into the sheets of aergo web, or of a daemon's pages, and not committed
-yet. Each person has a draft on each branch. It is separate from what is pending on the command
-line, and aergo commit leaves it alone.`,
-		commit, one("drop [NAME]", "Forget your draft, or that of NAME", a.drop))
+	c := cli.NewGroup("drafts", "Show uncommitted edits made in the browser",
+		`Show the edits that people have made in aergo web or on a daemon's pages and not
+yet committed. Each person has one draft per branch. Drafts are separate from
+the uncommitted changes of the command line, and aergo commit does not include
+them.`,
+		commit, one("drop [NAME]", "Discard your draft, or NAME's draft", a.drop))
 	c.Example = "  aergo drafts\n  aergo drafts commit -m \"Prices of March\"\n  aergo drafts drop Bo"
-	c.PersistentFlags().StringVar(&a.branch, "branch", "", "look at `BRANCH` (default: the one that is checked out)")
+	c.PersistentFlags().StringVar(&a.branch, "branch", "", "use the drafts on `BRANCH` (default: the current branch)")
 	c.RunE = func(c *cobra.Command, _ []string) error {
 		return a.withSession(c.Context(), a.list)
 	}
@@ -165,7 +166,7 @@ func (a *commands) print(f sheet.Draft) error {
 				line = x.Column + ": " + cmp.Or(x.Was, `""`) + " -> " + cmp.Or(x.Now, `""`)
 			}
 			if x.Clash {
-				line += " (somebody has changed it in the meantime)"
+				line += " (someone else has changed it since)"
 			}
 			a.UI.Printf("      %s\n", ui.Clean(line))
 		}
@@ -179,7 +180,7 @@ func (a *commands) commit(ctx context.Context, d *sheet.Session, of sheet.Draft)
 	return a.WithRepository(ctx, func(r repo.API) error {
 		out, err := d.Commit(ctx, r, a.message)
 		if len(out.Columns) > 0 {
-			a.UI.Note("somebody has removed %s; what was typed there is left out", ui.Clean(strings.Join(out.Columns, ", ")))
+			a.UI.Note("someone removed %s, so the edits there were skipped", ui.Clean(strings.Join(out.Columns, ", ")))
 		}
 		switch {
 		case err != nil:
@@ -190,7 +191,7 @@ func (a *commands) commit(ctx context.Context, d *sheet.Session, of sheet.Draft)
 			a.UI.Printf("Proposed %s of %s for %s: aergo proposals show %d\n", countRows(out.Rows), ui.Clean(of.Name), d.Branch, out.Proposal)
 			return nil
 		case out.Excluded > 0:
-			a.UI.Note("somebody else changed %s first; aergo excluded lists what waits", countRows(out.Excluded))
+			a.UI.Note("someone else changed %s first; aergo excluded lists the conflicts", countRows(out.Excluded))
 		}
 		a.UI.Printf("Committed %s of %s on %s: %s\n", countRows(out.Rows), ui.Clean(of.Name), d.Branch, out.Block.Short())
 		return nil

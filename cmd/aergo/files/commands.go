@@ -39,15 +39,15 @@ type FileJSON struct {
 // File returns the family of commands.
 func (a Commands) File() *cobra.Command {
 	c := cli.NewGroup("file",
-		"Keep files beside tables", `Pictures, documents and whatever else belongs to the data live in the same branches, and arrive
-with the same commits. They are rows of the table files: the path is the key, and what a file
-holds stands apart, so that it is stored once however often it is named.`, a.put(), a.get(), a.ls(), a.rm(), a.cp())
+		"Store documents and pictures beside the tables", `Store pictures, documents and other files in the same branches and commits as
+your tables. Each file is a row of the table files, with its path as the key.
+Contents are stored separately, and only once however many rows refer to them.`, a.put(), a.get(), a.ls(), a.rm(), a.cp())
 	c.Example = "  aergo file put pictures\n  aergo commit -m \"Add pictures\"\n  aergo file ls pictures\n  aergo file get pictures --to /tmp/pictures"
 	return c
 }
 
 func (a Commands) tableFlag(c *cobra.Command, table *string) {
-	c.Flags().StringVar(table, "table", filetable.DefaultTable, "the `TABLE` of the files; one with a column of type file")
+	c.Flags().StringVar(table, "table", filetable.DefaultTable, "use `TABLE`, which must have a column of type file")
 	_ = c.RegisterFlagCompletionFunc("table", a.Complete(cli.TableNames))
 }
 
@@ -55,9 +55,9 @@ func (a Commands) ls() *cobra.Command {
 	var req filetable.ListRequest
 	c := &cobra.Command{
 		Use:   "ls [PATH]",
-		Short: "List the files, or those of a folder",
-		Long: `List the files, or those that PATH names: a file, a folder, or a pattern such as '*.png'. Files
-whose content is not in this repository are marked.`,
+		Short: "List stored files",
+		Long: `List all stored files, or those that match PATH: a file, a folder, or a pattern
+such as '*.png'. Files whose contents have not been downloaded are marked.`,
 		Example: "  aergo file ls\n  aergo file ls pictures --at v1\n  aergo file ls '*.pdf' --json",
 		Args:    cli.ExpectArgs(0, 1),
 		RunE: a.InRepository(func(ctx context.Context, r repo.API, args []string) error {
@@ -85,7 +85,7 @@ func (a Commands) list(ctx context.Context, r repo.API, req filetable.ListReques
 		})
 		out.Close()
 		if err == nil && !found && !a.UI.JSON {
-			a.UI.Note("no files yet: aergo file put FILE")
+			a.UI.Note("no files yet; store one with aergo file put FILE")
 		}
 		return err
 	})
@@ -96,8 +96,8 @@ func (a Commands) rm() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "rm PATH...",
 		Short: "Remove files or whole folders",
-		Long: `Remove files from the next block on. PATH is a file, a folder with all that is in it, or a pattern
-such as '*.tmp'. Earlier blocks still have them.`,
+		Long: `Remove stored files. PATH is a file, a folder, or a pattern such as '*.tmp'.
+Earlier commits still have the files.`,
 		Example: "  aergo file rm pictures/old.png\n  aergo file rm drafts '*.tmp'",
 		Args:    cli.ExpectArgs(1, -1),
 		RunE: a.InRepository(func(ctx context.Context, r repo.API, args []string) error {
@@ -118,8 +118,9 @@ func (a Commands) cp() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "cp FROM TO",
 		Short: "Copy a file or a folder within the repository",
-		Long: `Copy a file or a whole folder to another path. A file goes into TO if that is a folder or ends in
-a slash. The contents are not stored a second time. With --at an earlier version comes back.`,
+		Long: `Copy a stored file or folder to another path, without storing its contents
+again. A file goes into TO if that is a folder or ends with a slash. With --at,
+copy an earlier version.`,
 		Example: "  aergo file cp pictures archive/pictures\n  aergo file cp report.pdf report.pdf --at v1",
 		Args:    cli.ExpectArgs(2, 2),
 		RunE: a.InRepository(func(ctx context.Context, r repo.API, args []string) error {
@@ -142,5 +143,5 @@ func (a Commands) printChanged(done filetable.ChangeResult, what string) error {
 	if done.Transactions == 0 {
 		return a.UI.Result(out, "%s, nothing changed\n", what)
 	}
-	return a.UI.Result(out, "%s on %s, %s pending\n", what, done.Branch, cli.Number(done.Pending))
+	return a.UI.Result(out, "%s on %s (%s)\n", what, done.Branch, cli.Uncommitted(done.Pending))
 }

@@ -62,8 +62,8 @@ func TestUsageErrors(t *testing.T) {
 	m.Refuses(map[string]string{
 		"file put -":            "has no name",
 		"file put - --to dir/":  "has no name",
-		"file put one --mirror": "--mirror is for one folder",
-		"file get . --to -":     "standard output is for one file",
+		"file put one --mirror": "--mirror needs exactly one folder",
+		"file get . --to -":     "only one file can go to standard output",
 		"file gte":              "did you mean aergo file get?",
 	})
 }
@@ -84,7 +84,7 @@ func TestGetPlacesFiles(t *testing.T) {
 		m := open(t, "p/a")
 		m.Prints("Wrote 1 file, 3 bytes\n", line)
 		holds(t, m, name, "p/a")
-		m.Prints("1 file is there already\n", line)
+		m.Prints("1 file is already up to date\n", line)
 	}
 	open(t, "p/a").Prints("p/a", "file get p/a --to -")
 }

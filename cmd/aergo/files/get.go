@@ -32,11 +32,11 @@ func (a Commands) get() *cobra.Command {
 	var o getOptions
 	c := &cobra.Command{
 		Use:   "get PATH",
-		Short: "Write a file or a whole folder to the disk",
-		Long: `Write a file, a folder, or what a pattern such as '*.png' names, under the same path in the
-current folder, or under --to. Existing files that are equal are left alone; if one differs,
-nothing is written unless --force is given. Every byte is verified. --to - is standard output,
-for one file.`,
+		Short: "Write stored files to disk",
+		Long: `Write a stored file, a folder, or the files that match a pattern such as '*.png'
+to disk, under the current folder or --to. Identical files are skipped. If an
+existing file differs, nothing is written unless you give --force. Every byte is
+verified. --to - writes one file to standard output.`,
 		Example: `  aergo file get pictures
   aergo file get reports/2026.pdf --to report.pdf
   aergo file get pictures --at v1 --to /tmp/before
@@ -53,7 +53,7 @@ for one file.`,
 	}
 	a.tableFlag(c, &o.req.Table)
 	a.RevisionFlag(c, &o.req.At, cli.AtUsage)
-	c.Flags().StringVar(&o.to, "to", "", "write it to `PATH`; a folder if it is one, ends in a slash, or several files are named")
+	c.Flags().StringVar(&o.to, "to", "", "write to `PATH`, which is a folder if it exists, ends with a slash, or gets several files")
 	c.Flags().BoolVar(&o.force, "force", false, "overwrite files that differ")
 	return c
 }
@@ -83,7 +83,7 @@ func (a Commands) getAll(ctx context.Context, r repo.API, o getOptions) error {
 	}
 	if o.to == "-" {
 		if len(all) != 1 {
-			return cli.Usagef("aergo file ls "+o.req.Path+" lists them", "standard output is for one file, and %s names %d", o.req.Path, len(all))
+			return cli.Usagef("aergo file ls "+o.req.Path+" lists them", "only one file can go to standard output, but %s matches %d", o.req.Path, len(all))
 		}
 		return copyContent(ctx, r, &all[0].File, a.UI.Out)
 	}
@@ -157,8 +157,8 @@ func (a Commands) writeAll(ctx context.Context, r repo.API, folder string, all [
 			continue
 		}
 		if _, err := root.Lstat(all[i].name); err == nil && !force {
-			return cli.WithHint("--force writes over it, --to writes elsewhere",
-				fmt.Errorf("%s is there, and differs: %w", filepath.Join(folder, all[i].name), fs.ErrExist))
+			return cli.WithHint("use --force to overwrite it, or --to to write elsewhere",
+				fmt.Errorf("%s has different content: %w", filepath.Join(folder, all[i].name), fs.ErrExist))
 		}
 		missing = append(missing, all[i])
 	}
@@ -171,7 +171,7 @@ func (a Commands) writeAll(ctx context.Context, r repo.API, folder string, all [
 	}
 	out := WrittenJSON{folder, uint64(len(missing)), uint64(len(all) - len(missing)), bytes}
 	if len(missing) == 0 {
-		return a.UI.Result(out, "%s there already\n", cli.Count(len(all), "file is", "files are"))
+		return a.UI.Result(out, "%s already up to date\n", cli.Count(len(all), "file is", "files are"))
 	}
 	return a.UI.Result(out, "Wrote %s, %s bytes\n", cli.Count(len(missing), "file", "files"), cli.Number(bytes))
 }

@@ -26,9 +26,10 @@ func (a Commands) put() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "put SOURCE...",
 		Short: "Store files or whole folders",
-		Long: `Store files and folders under the paths that were typed, or under --to. What is unchanged makes
-no transaction, and what was stored before is not stored again: after an interruption the same
-command resumes. SOURCE may be - for standard input, which needs --to.`,
+		Long: `Store files and folders under the paths that you typed, or under --to. Unchanged
+files are skipped and contents are stored only once, so you can run an
+interrupted command again to resume. SOURCE can be - for standard input, which
+needs --to.`,
 		Example: `  aergo file put pictures
   aergo file put /mnt/scans --to scans --mirror
   aergo file put report.pdf --to reports/2026.pdf
@@ -43,8 +44,8 @@ command resumes. SOURCE may be - for standard input, which needs --to.`,
 		},
 	}
 	a.tableFlag(c, &o.table)
-	c.Flags().StringVar(&o.to, "to", "", "store it as `PATH`; a folder if it ends in a slash, or SOURCE is one or several")
-	c.Flags().BoolVar(&o.mirror, "mirror", false, "remove files of the folder that SOURCE does not have")
+	c.Flags().StringVar(&o.to, "to", "", "store as `PATH`, which is a folder if it ends with a slash or gets several files")
+	c.Flags().BoolVar(&o.mirror, "mirror", false, "remove stored files of the folder that SOURCE lacks")
 	return c
 }
 
@@ -62,7 +63,7 @@ func (a Commands) listSources(args []string, o putOptions) ([]source, error) {
 		s := source{from: typed, to: o.to}
 		if typed == "-" {
 			if o.to == "" || strings.HasSuffix(o.to, "/") || len(args) > 1 {
-				return nil, cli.Usagef("aergo file put - --to PATH", "standard input is one file, and has no name")
+				return nil, cli.Usagef("aergo file put - --to PATH", "standard input needs a file name in --to, and no other source")
 			}
 			all = append(all, s)
 			continue
@@ -93,7 +94,7 @@ func (a Commands) listSources(args []string, o putOptions) ([]source, error) {
 		all = append(all, s)
 	}
 	if o.mirror && (len(all) > 1 || !all[0].folder) {
-		return nil, cli.Usagef("aergo file put FOLDER --to PATH --mirror", "--mirror is for one folder")
+		return nil, cli.Usagef("aergo file put FOLDER --to PATH --mirror", "--mirror needs exactly one folder")
 	}
 	return all, nil
 }
@@ -152,7 +153,7 @@ func (a Commands) pack(ctx context.Context, p *filetable.Packer, sources []sourc
 				return nil
 			}
 			if !entry.Type().IsRegular() {
-				a.UI.Note("%s is left out: it is not a regular file", name)
+				a.UI.Note("skipped %s: it is not a regular file", name)
 				return nil
 			}
 			below, err := filepath.Rel(s.from, name)

@@ -20,27 +20,28 @@ func (a Commands) Branch() *cobra.Command {
 	var rename, remotes, all bool
 	c := &cobra.Command{
 		Use:   "branch [NAME [REV]]",
-		Short: "List branches, or make one",
-		Long: `List the branches, or make one that starts at what is checked out or at another block. The new
-branch is not checked out: aergo checkout NAME, or aergo checkout -b NAME at once. With -a the
-branches of remotes are listed as well, as last fetched, and with -r only those.
+		Short: "List, create, rename or delete branches",
+		Long: `List the branches, or create one at the current commit or at REV. The new branch
+is not checked out; aergo checkout -b NAME does both. -a also lists the branches
+of remotes as last fetched, and -r lists only those.
 
-With --merge-logic, cells that both sides of a merge into the branch have changed are decided
-by a contract (aergo contract) or by ours, theirs, newest, sum, union, min or max. The logic is
-fixed for good, and everyone who verifies a merge runs it.`,
+With --merge-logic, conflicts in merges into the branch are resolved
+automatically: by a contract (see aergo contract), or by ours, theirs, newest,
+sum, union, min or max. The logic cannot be changed later, and everyone who
+verifies a merge runs it.`,
 		Example: "  aergo branch\n  aergo branch feature\n  aergo branch old 1f3a9c2e\n  aergo branch stock --merge-logic=sum\n  aergo branch -d feature\n  aergo branch -m feature prices",
 		Args:    cli.ExpectArgs(0, 2),
 		RunE: func(c *cobra.Command, args []string) error {
 			switch {
 			case (remotes || all) && (len(args) > 0 || rename || block != "" || logic != "" || remove != "" || removeAnyway != ""):
-				return cli.Usagef("usage: aergo branch -a", "branch: a list takes no name")
+				return cli.Usagef("usage: aergo branch -a", "branch: -a and -r take no other arguments")
 			case rename:
 				if len(args) == 0 || block != "" || logic != "" || remove != "" || removeAnyway != "" {
 					return cli.Usagef("usage: aergo branch -m [OLD] NEW", "branch: -m takes one or two names, and no other option")
 				}
 				return a.renameBranch(c.Context(), args)
 			case len(args) == 2 && block != "":
-				return cli.Usagef("usage: aergo branch NAME [REV]", "branch: %q and --block both name a block", args[1])
+				return cli.Usagef("usage: aergo branch NAME [REV]", "branch: %q and --block both name a commit", args[1])
 			case remove != "" || removeAnyway != "":
 				if len(args) > 0 || block != "" || remove != "" && removeAnyway != "" {
 					return cli.Usagef("usage: aergo branch -d NAME", "branch: delete one branch at a time")
@@ -55,13 +56,13 @@ fixed for good, and everyone who verifies a merge runs it.`,
 		},
 	}
 	f := c.Flags()
-	f.StringVar(&block, "block", "", "start at `HASH`, a block or another revision")
-	f.StringVar(&logic, "merge-logic", "", "decide conflicts by `NAME`, a contract or built-in logic")
-	f.StringVarP(&remove, "delete", "d", "", "delete `NAME`, if another branch has its blocks")
-	f.StringVarP(&removeAnyway, "delete-anyway", "D", "", "delete `NAME` even if its blocks are nowhere else")
+	f.StringVar(&block, "block", "", "start at the revision `HASH`")
+	f.StringVar(&logic, "merge-logic", "", "resolve conflicts with the contract or built-in logic `NAME`")
+	f.StringVarP(&remove, "delete", "d", "", "delete the branch `NAME` if it is merged")
+	f.StringVarP(&removeAnyway, "delete-anyway", "D", "", "delete the branch `NAME` even if it is not merged")
 	f.BoolVarP(&rename, "move", "m", false, "rename a branch: -m [OLD] NEW")
-	f.BoolVarP(&all, "all", "a", false, "list the branches of remotes, too")
-	f.BoolVarP(&remotes, "remotes", "r", false, "list the branches of remotes")
+	f.BoolVarP(&all, "all", "a", false, "also list the branches of remotes")
+	f.BoolVarP(&remotes, "remotes", "r", false, "list only the branches of remotes")
 	for _, flag := range []string{"delete", "delete-anyway"} {
 		_ = c.RegisterFlagCompletionFunc(flag, a.Complete(cli.BranchNames))
 	}
@@ -82,7 +83,7 @@ func (a Commands) createBranch(ctx context.Context, name, at, logic string) erro
 		if err != nil {
 			return err
 		}
-		return a.UI.Result(shape.Name{Name: name, Block: b.Head}, "Made branch %s at block %s\n", b.Name, b.Head.Short())
+		return a.UI.Result(shape.Name{Name: name, Block: b.Head}, "Created branch %s at %s\n", b.Name, b.Head.Short())
 	})
 }
 
@@ -96,7 +97,7 @@ func (a Commands) foundBranch(ctx context.Context, r repo.API, name ref.Name, at
 		return err
 	}
 	return a.UI.Result(shape.Name{Name: string(name), Block: b.Head, Logic: shape.OfLogic(fixed)},
-		"Made branch %s at block %s, with merge logic %s (%s)\n", b.Name, b.Head.Short(), logic, fixed.Hash.Short())
+		"Created branch %s at %s, with merge logic %s (%s)\n", b.Name, b.Head.Short(), logic, fixed.Hash.Short())
 }
 
 // renameBranch renames the first of two branches to the second, or the one that is checked out.
@@ -118,7 +119,7 @@ func (a Commands) renameBranch(ctx context.Context, args []string) error {
 			return cli.SuggestName(ctx, r, string(old), cli.BranchNames, err)
 		}
 		return a.UI.Result(shape.Name{Name: string(b.Name), Block: b.Head},
-			"The branch is called %s now, at block %s\n", b.Name, b.Head.Short())
+			"Renamed the branch to %s, at %s\n", b.Name, b.Head.Short())
 	})
 }
 
@@ -133,7 +134,7 @@ func (a Commands) deleteBranch(ctx context.Context, name string, anyway bool) er
 			return cli.SuggestName(ctx, r, name, cli.BranchNames, err)
 		}
 		return a.UI.Result(shape.Name{Name: name, Block: b.Head, Deleted: true},
-			"Deleted branch %s, which was at block %s\n", b.Name, b.Head.Short())
+			"Deleted branch %s (was %s)\n", b.Name, b.Head.Short())
 	})
 }
 
@@ -192,7 +193,7 @@ func (a Commands) printNames(list []shape.Name) {
 			mark = "*"
 		}
 		if n.Logic != nil {
-			logic = "merges by " + n.Logic.Name
+			logic = "merge logic " + n.Logic.Name
 		}
 		t.Item(n, mark, n.Name, n.Block.Short(), logic)
 	}

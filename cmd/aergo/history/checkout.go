@@ -30,17 +30,19 @@ func (a Commands) Checkout() *cobra.Command {
 	var create string
 	c := &cobra.Command{
 		Use:   "checkout BRANCH|TAG | -b NEW [REV]",
-		Short: "Work on another branch, or look at a tag",
-		Long: `Make a branch what the other commands work on, or look at a tag, which is read-only. What
-is pending stays with its branch. -b makes a branch first, here or at REV; if it starts
-where you are, what is pending comes along. A dash is what was checked out before. A branch
-that only one remote has is made here, too.`,
+		Short: "Switch to a branch, or look at a tag",
+		Long: `Switch to a branch, or look at a tag, which is read-only. Uncommitted changes
+stay with their branch.
+
+-b first creates a branch at the current commit or at REV. If it starts at the
+current commit, your uncommitted changes move to it. A dash names the previous
+branch. If only one remote has a branch of that name, it is created from there.`,
 		Example:           "  aergo checkout master\n  aergo checkout -b feature\n  aergo checkout -b fix v1\n  aergo checkout -",
 		Aliases:           []string{"co"},
 		ValidArgsFunction: a.Complete(cli.RevisionNames),
 		RunE: func(c *cobra.Command, args []string) error {
 			if len(args) > 1 {
-				return cli.Usagef(suggest.OldFile, "%s: too many arguments, beginning with %q", c.CommandPath(), args[1])
+				return cli.Usagef(suggest.OldFile, "%s: too many arguments, starting with %q", c.CommandPath(), args[1])
 			}
 
 			target := cli.Arg(args, 0)
@@ -53,7 +55,7 @@ that only one remote has is made here, too.`,
 			return a.checkout(c.Context(), target)
 		},
 	}
-	c.Flags().StringVarP(&create, "branch", "b", "", "make `NEW` and check it out")
+	c.Flags().StringVarP(&create, "branch", "b", "", "create the branch `NEW` and switch to it")
 	return c
 }
 
@@ -61,7 +63,7 @@ that only one remote has is made here, too.`,
 func (a Commands) Switch() *cobra.Command {
 	c := a.Checkout()
 	c.Use, c.Aliases = "switch BRANCH|TAG | -c NEW [REV]", nil
-	c.Short, c.Long = "Work on another branch, as checkout does", ""
+	c.Short, c.Long = "Switch to a branch, like checkout", ""
 	c.Example = "  aergo switch master\n  aergo switch -c feature"
 	create := c.Flags().Lookup("branch")
 	c.ResetFlags()
@@ -88,14 +90,14 @@ func (a Commands) checkout(ctx context.Context, name string) error {
 		}
 		if errors.Is(err, repo.ErrNoRevision) || errors.Is(err, ref.ErrBadName) {
 			if _, resolveErr := r.Resolve(ctx, name); resolveErr == nil {
-				return cli.Usagef("make a branch there: aergo checkout -b NAME "+name, "%q is a block, not a branch or tag", name)
+				return cli.Usagef("to start a branch there, run aergo checkout -b NAME "+name, "%q is a commit, not a branch or tag", name)
 			}
 		}
 		if shown, fault := tables.New(a.App).TableOf(ctx, r, name); fault == nil && shown != name {
-			return cli.WithHint("this drops what you have edited in the file: aergo restore "+ui.Clean(name), err)
+			return cli.WithHint("to discard your edits to the file, run aergo restore "+ui.Clean(name), err)
 		}
 		if name == "." {
-			return cli.WithHint("aergo restore drops all that is pending or edited", err)
+			return cli.WithHint("to discard all uncommitted changes, run aergo restore", err)
 		}
 		return cli.SuggestName(ctx, r, name, cli.RevisionNames, err)
 	})
@@ -120,10 +122,10 @@ func (a Commands) checkoutOfRemote(ctx context.Context, r repo.API, name ref.Nam
 	case 0:
 		return repo.Checkout{}, before
 	case 1:
-		a.UI.Note("%s starts where %s is", name, there[0])
+		a.UI.Note("creating %s from %s", name, there[0])
 		return r.CheckoutNew(ctx, name, there[0])
 	}
-	return repo.Checkout{}, cli.WithHint("several remotes have it: aergo checkout -b "+string(name)+" "+there[0], before)
+	return repo.Checkout{}, cli.WithHint("several remotes have this branch; choose one, as in aergo checkout -b "+string(name)+" "+there[0], before)
 }
 
 func (a Commands) checkoutNew(ctx context.Context, name, at string) error {
@@ -145,18 +147,18 @@ func (a Commands) printCheckout(done repo.Checkout) error {
 		return a.UI.PrintJSON(CheckoutJSON{string(done.Branch), string(done.Tag), done.Block, done.Created, done.Left, done.Carried})
 	}
 	if done.Left > 0 {
-		a.UI.Note("%s still pending on the branch that you left", cli.Transactions(done.Left))
+		a.UI.Note("the previous branch keeps its %s", cli.Uncommitted(done.Left))
 	}
 	if done.Carried > 0 {
-		a.UI.Note("brought %s along, still pending", cli.Transactions(done.Carried))
+		a.UI.Note("moved %s to the new branch", cli.Uncommitted(done.Carried))
 	}
 	switch {
 	case done.Tag != "":
-		a.UI.Printf("On tag %s at block %s, read-only\n", done.Tag, done.Block.Short())
+		a.UI.Printf("Switched to tag %s at %s, read-only\n", done.Tag, done.Block.Short())
 	case done.Created:
-		a.UI.Printf("On new branch %s at block %s\n", done.Branch, done.Block.Short())
+		a.UI.Printf("Switched to new branch %s at %s\n", done.Branch, done.Block.Short())
 	default:
-		a.UI.Printf("On branch %s at block %s\n", done.Branch, done.Block.Short())
+		a.UI.Printf("Switched to branch %s at %s\n", done.Branch, done.Block.Short())
 	}
 	return nil
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"aergo/cmd/aergo/cli"
+	"aergo/cmd/aergo/merges"
 	"aergo/cmd/aergo/tables"
 	"aergo/cmd/aergo/ui"
 	"aergo/repo"
@@ -17,25 +18,31 @@ import (
 func (a Commands) Commit() *cobra.Command {
 	var req repo.CommitRequest
 	var date string
-	var all, amend, force bool
+	var all, amend, force, skipEmpty bool
 	c := &cobra.Command{
 		Use:   "commit [-m MESSAGE]",
-		Short: "Sign what is pending and seal it in a block",
-		Long: `Sign everything that is pending on the branch as one batch, with one signature, and seal
-a block with it. Without -m your editor asks for the message.
+		Short: "Sign and record your changes",
+		Long: `Sign all uncommitted changes and record them as a commit on the current branch.
+With -a, your edits to working files are included. Without -m, an editor asks
+for the message.
 
---amend replaces the last commit by one that also has what is pending, with its message unless
-you give another. It refuses a published commit: one that was pushed, cloned or followed by a
-linked ledger, or that carries a message.
+If nothing has changed, commit exits with 1. In scripts, --skip-empty makes it
+exit with 0 instead.
 
-After commit -a an undo takes back the commit, and what came from files stays pending.`,
+--amend replaces the last commit with one that also has your uncommitted
+changes, and keeps its message unless you give another. It refuses a published
+commit: one that was pushed, cloned or followed by a linked ledger, or that
+sends a message to another ledger.
+
+Undoing commit -a removes the commit, and leaves the edits from files
+uncommitted.`,
 		Example: `  aergo commit -m "Import the accounts of March"
   aergo commit --amend`,
 		Args: cli.ExpectArgs(0, 0),
 		RunE: func(c *cobra.Command, _ []string) error {
 			if !c.Flags().Changed("message") && !amend {
 				if !a.AsksMessage() {
-					return cli.Usagef(`aergo commit -m "what and why"`, "commit: no message")
+					return cli.Usagef(`run aergo commit -m MESSAGE`, "commit: the message is missing")
 				}
 				var err error
 				if req.Message, err = a.AskMessage(c.Context()); err != nil {
@@ -43,13 +50,13 @@ After commit -a an undo takes back the commit, and what came from files stays pe
 				}
 			}
 			if c.Flags().Changed("message") && strings.TrimSpace(req.Message) == "" && a.AsksMessage() {
-				return cli.Usagef(`aergo commit -m "what and why"`, "commit: the message is empty, so nothing was committed")
+				return cli.Usagef(`run aergo commit -m MESSAGE`, "commit: the message is empty, so nothing was committed")
 			}
 			var err error
 			if req.Date, err = a.ParseTime(date); err != nil {
 				return err
 			}
-			return a.commit(c.Context(), all, func(ctx context.Context, r repo.API) (repo.CommitResult, error) {
+			return a.commit(c.Context(), all, skipEmpty, func(ctx context.Context, r repo.API) (repo.CommitResult, error) {
 				if amend {
 					return r.Amend(ctx, req, force)
 				}
@@ -58,17 +65,20 @@ After commit -a an undo takes back the commit, and what came from files stays pe
 		},
 	}
 	f := c.Flags()
-	f.StringVarP(&req.Message, "message", "m", "", "`MESSAGE` that says what and why")
-	f.BoolVarP(&all, "all", "a", false, "take in what you have edited in working files first (see aergo add)")
-	f.BoolVar(&amend, "amend", false, "replace the last commit by one that also has what is pending")
+	f.StringVarP(&req.Message, "message", "m", "", "use `MESSAGE` as the commit message")
+	f.BoolVarP(&all, "all", "a", false, "include your edits to working files (see aergo add)")
+	f.BoolVar(&amend, "amend", false, "replace the last commit, adding your uncommitted changes")
 	f.BoolVar(&force, "force", false, "with --amend, replace a published commit")
-	f.BoolVar(&req.AllowEmpty, "allow-empty", false, "seal a block even if nothing is pending; it has no message then")
-	f.StringVar(&req.As, "as", "", "author the batch as `NAME`, an identity whose key you have")
-	f.StringVar(&date, "date", "", "`TIME` that the author states, as for aergo log --since (default: now)")
+	f.BoolVar(&req.AllowEmpty, "allow-empty", false, "commit even without changes; the commit then has no message")
+	f.BoolVar(&skipEmpty, "skip-empty", false, "exit with 0 and make no commit if nothing has changed")
+	f.StringVar(&req.As, "as", "", "sign as `NAME`, an identity whose key you have")
+	f.StringVar(&date, "date", "", "use `TIME` as the author date (default: now)")
+	c.MarkFlagsMutuallyExclusive("skip-empty", "allow-empty")
+	c.MarkFlagsMutuallyExclusive("skip-empty", "amend")
 	return c
 }
 
-func (a Commands) commit(ctx context.Context, all bool, seal func(context.Context, repo.API) (repo.CommitResult, error)) error {
+func (a Commands) commit(ctx context.Context, all, skipEmpty bool, seal func(context.Context, repo.API) (repo.CommitResult, error)) error {
 	return a.WithRepository(ctx, func(r repo.API) error {
 		if all {
 			if err := tables.New(a.App).StageAll(ctx, r); err != nil {
@@ -76,11 +86,8 @@ func (a Commands) commit(ctx context.Context, all bool, seal func(context.Contex
 			}
 		}
 		done, err := seal(ctx, r)
-		if errors.Is(err, repo.ErrNothing) && !all {
-			files, _, fault := tables.New(a.App).EditedFiles(ctx, r)
-			if fault == nil && len(files) > 0 && files[0].NotOwned == "" && !files[0].TableDropped {
-				return cli.WithHint(`aergo commit -a -m "what and why" takes in what you have edited in `+ui.Clean(files[0].Path), err)
-			}
+		if errors.Is(err, repo.ErrNothing) {
+			return a.nothingToCommit(ctx, r, all, skipEmpty, err)
 		}
 		if err != nil {
 			return err
@@ -90,11 +97,30 @@ func (a Commands) commit(ctx context.Context, all bool, seal func(context.Contex
 		}
 		left := ""
 		if n := len(done.Excluded); n > 0 {
-			left = ", " + cli.Number(n) + " excluded: aergo conflicts"
+			left = ", " + cli.Number(n) + " in conflict; run aergo conflicts"
+			merges.New(a.App).WarnIfMuted(uint64(n))
 		}
-		a.UI.Printf("Committed %s to %s as block %s, height %s%s\n",
-			cli.Transactions(done.Transactions), done.Branch, done.Block.Short(), cli.Number(done.Height), left)
+		a.UI.Printf("Committed %s to %s as %s, height %s%s\n",
+			cli.Changes(done.Transactions), done.Branch, done.Block.Short(), cli.Number(done.Height), left)
 		cli.PrintExclusions(a.UI, done.Excluded, cli.ExclusionRowsMax)
 		return nil
 	})
+}
+
+// nothingToCommit returns the result of a commit that found no changes and failed with err. Even with
+// --skip-empty it fails if only -a was missing, since a script would otherwise never commit its edits.
+func (a Commands) nothingToCommit(ctx context.Context, r repo.API, all, skipEmpty bool, err error) error {
+	if !all {
+		files, _, fault := tables.New(a.App).EditedFiles(ctx, r)
+		if fault == nil && len(files) > 0 && files[0].NotOwned == "" && !files[0].TableDropped {
+			return cli.WithHint("to commit your edits to "+ui.Clean(files[0].Path)+", run aergo commit -a -m MESSAGE", err)
+		}
+	}
+	if !skipEmpty {
+		return err
+	}
+	if !a.UI.JSON {
+		a.UI.Printf("Nothing to commit\n")
+	}
+	return nil
 }

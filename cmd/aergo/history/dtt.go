@@ -21,25 +21,28 @@ func (a Commands) DTT() *cobra.Command {
 	var workers int
 	c := &cobra.Command{
 		Use:   "dtt [REV]",
-		Short: "Show the order of a block's transactions, and which run in parallel",
-		Long: `Show a block's Deterministic Transaction Tree: which transactions run one after the other and
-which may run side by side, with the same result for any number of workers. Costs are
-units that every machine counts alike. Two transactions meet at a row if one changes what
-the other touches, so that their order matters; a cut claims what a row will be, so that
-what waits for the row begins at once. --svg draws time from left to right, one lane for
-each worker.`,
+		Short: "Show which transactions of a commit run in parallel",
+		Long: `Show the Deterministic Transaction Tree of a commit: which transactions run in
+sequence and which can run in parallel. The result is the same for any number of
+workers. Costs are in units that are equal on every machine.
+
+Two transactions meet at a row if one changes what the other reads or writes, so
+their order matters. At a cut, the commit records intermediate values, so that
+dependent transactions can start early.
+
+--svg draws a timeline from left to right, with one lane for each worker.`,
 		Example:           "  aergo dtt\n  aergo dtt master~1 --svg tree.svg --workers 4",
 		Args:              cli.ExpectArgs(0, 1),
 		ValidArgsFunction: a.Complete(cli.RevisionNames),
 		RunE: func(c *cobra.Command, args []string) error {
 			if workers < 1 || workers > diagram.WorkersMax {
-				return cli.Usagef("", "--workers: %d is not from 1 to %d", workers, diagram.WorkersMax)
+				return cli.Usagef("", "--workers: %d is not between 1 and %d", workers, diagram.WorkersMax)
 			}
 			return a.dtt(c.Context(), cli.Arg(args, 0), svg, workers)
 		},
 	}
 	c.Flags().StringVar(&svg, "svg", "", "draw the tree into `FILE`")
-	c.Flags().IntVar(&workers, "workers", 8, "draw how `N` workers run it")
+	c.Flags().IntVar(&workers, "workers", 8, "draw the timeline for `N` workers")
 	return c
 }
 
@@ -63,7 +66,7 @@ func (a Commands) dtt(ctx context.Context, rev, svg string, workers int) error {
 		}
 		a.printSchedule(s)
 		if svg != "" {
-			a.UI.Printf("Drew it into %s\n", ui.Clean(svg))
+			a.UI.Printf("Wrote the drawing to %s\n", ui.Clean(svg))
 		}
 		return nil
 	})
@@ -126,12 +129,12 @@ func singleLeafReason(s repo.Schedule) string {
 		return "There is only one transaction, so nothing runs in parallel."
 	}
 	if len(s.Hot) == 0 {
-		return "One after another: too small to run in parallel."
+		return "The block runs in sequence: it is too small to run in parallel."
 	}
 	at := ui.Clean(diagram.HotName(s.Hot[0].ScheduleRow))
 	if s.Hot[0].Transactions == s.Transactions {
-		return fmt.Sprintf("One after another: all %s meet at %s.", cli.Number(s.Transactions), at)
+		return fmt.Sprintf("The block runs in sequence: all %s transactions meet at %s.", cli.Number(s.Transactions), at)
 	}
-	return fmt.Sprintf("One after another: too small to run in parallel. %s of %s meet at %s.",
+	return fmt.Sprintf("The block runs in sequence: it is too small to run in parallel. %s of %s transactions meet at %s.",
 		cli.Number(s.Hot[0].Transactions), cli.Number(s.Transactions), at)
 }

@@ -80,18 +80,18 @@ BRANCH                 LENGTH   COST  PATH  MEET AT
 func TestSmallBlocksAreOneSentence(t *testing.T) {
 	row := &repo.ScheduleRow{Table: "t", Key: []rowkey.Component{rowkey.Text("a")}, Fields: []string{"n"}}
 	for want, s := range map[string]repo.Schedule{
-		"There is only one transaction, so nothing runs in parallel.": {Transactions: 1},
-		"One after another: too small to run in parallel.":            {Transactions: 3},
-		"One after another: all 3 meet at t/a (n).": {
+		"There is only one transaction, so nothing runs in parallel.":     {Transactions: 1},
+		"The block runs in sequence: it is too small to run in parallel.": {Transactions: 3},
+		"The block runs in sequence: all 3 transactions meet at t/a (n).": {
 			Transactions: 3, Hot: []repo.HotRow{{ScheduleRow: row, Transactions: 3}},
 		},
-		"One after another: too small to run in parallel. 2 of 3 meet at t/a (n).": {
+		"The block runs in sequence: it is too small to run in parallel. 2 of 3 transactions meet at t/a (n).": {
 			Transactions: 3, Hot: []repo.HotRow{{ScheduleRow: row, Transactions: 2}},
 		},
-		"One after another: all 3 meet at the columns of t.": {
+		"The block runs in sequence: all 3 transactions meet at the columns of t.": {
 			Transactions: 3, Hot: []repo.HotRow{{ScheduleRow: &repo.ScheduleRow{Table: "t"}, Transactions: 3}},
 		},
-		"One after another: all 3 meet at the whole state.": {
+		"The block runs in sequence: all 3 transactions meet at the whole state.": {
 			Transactions: 3, Hot: []repo.HotRow{{ScheduleRow: &repo.ScheduleRow{}, Transactions: 3}},
 		},
 	} {

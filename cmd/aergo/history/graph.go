@@ -2,7 +2,6 @@ package history
 
 import (
 	"context"
-	"errors"
 	"slices"
 
 	"aergo/cmd/aergo/share"
@@ -13,75 +12,56 @@ import (
 	"aergo/repo/shape"
 )
 
-// logGraph lists a block before all that it leads back to, later ones first, with lines
-// that show which leads to which.
+// logGraph lists each commit before its ancestors, newest first, with lines that connect it to its parents.
 func (a Commands) logGraph(ctx context.Context, r repo.API, o logOptions) error {
-	blocks, first, err := loadHistory(ctx, r, o.search.Rev)
-	if err != nil {
-		return err
-	}
-	t := a.UI.Table(append([]ui.Column{{}}, logColumns(blocks[first])...)...)
+	var t *ui.Table
 	var lanes diagram.Lanes
-	var seen share.Boundary
-	finalOf := map[object.Hash]*bool{} // what a final block took in is as final as that
-	for n, b := range diagram.Ordered(blocks, first) {
-		if o.search.Limit > 0 && n == o.search.Limit {
-			seen = share.Boundary{}
-			break
-		}
-		if slices.ContainsFunc(b.Parents, func(p object.Hash) bool { return blocks[p].ID != p }) {
-			seen.Pass(b)
-		}
-		if final := finalOf[b.ID]; final != nil {
-			b.Final = final
+	var last share.Boundary
+	isFinal := map[object.Hash]bool{} // the parents of a final commit are final too
+	err := o.each(ctx, r, func(b repo.Block) error {
+		last.Pass(b)
+		if final := isFinal[b.ID]; final {
+			b.Final = &final
 		}
 		if b.Final != nil && *b.Final {
 			for _, p := range b.Parents {
-				finalOf[p] = b.Final
+				isFinal[p] = true
 			}
 		}
 		if a.UI.JSON {
-			if err := a.UI.PrintJSON(shape.OfBlock(b)); err != nil {
-				return err
-			}
-			continue
+			return a.UI.PrintJSON(shape.OfBlock(b))
 		}
+
 		before, own, after := lanes.Step(b)
+		if o.oneline {
+			a.printLanes(before)
+			a.printOneline(own+" ", b, o)
+			a.printLanes(after)
+			return a.UI.Failed()
+		}
+		if t == nil {
+			t = a.UI.Table(slices.Insert(a.logColumns(b), 0, ui.Column{Whole: true})...)
+		}
 		for _, line := range before {
 			t.Row(line)
 		}
-		t.Row(append([]string{own}, logRow(b)...)...)
+		t.StyledRow(slices.Insert(a.logRow(b, o), 0, ui.Styled(own))...)
 		for _, line := range after {
 			t.Row(line)
 		}
+		return a.UI.Failed()
+	})
+	if t != nil {
+		t.Close()
 	}
-	t.Close()
-	share.New(a.App).NoteBoundary(seen, 0)
-	return nil
+	if err == nil {
+		share.New(a.App).NoteBoundary(last, o.search.Limit)
+	}
+	return err
 }
 
-// loadHistory returns everything that a revision leads back to, and its own block.
-func loadHistory(ctx context.Context, r repo.API, rev string) (map[object.Hash]repo.Block, object.Hash, error) {
-	head, err := r.Show(ctx, rev)
-	if err != nil {
-		return nil, object.Hash{}, err
+func (a Commands) printLanes(lines []string) {
+	for _, line := range lines {
+		a.UI.Printf("%s\n", line)
 	}
-	blocks := map[object.Hash]repo.Block{head.ID: head}
-	for open := head.Parents; len(open) > 0; {
-		id := open[len(open)-1]
-		open = open[:len(open)-1]
-		if _, seen := blocks[id]; seen {
-			continue
-		}
-		b, err := r.Show(ctx, id.String())
-		if errors.Is(err, repo.ErrBeyond) {
-			continue
-		}
-		if err != nil {
-			return nil, object.Hash{}, err
-		}
-		blocks[id] = b
-		open = append(slices.Clip(open), b.Parents...)
-	}
-	return blocks, head.ID, nil
 }

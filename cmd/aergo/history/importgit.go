@@ -23,14 +23,16 @@ func (a Commands) ImportGit() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "import-git PATH [FILE...]",
 		Short: "Import a git repository of data files, with its history",
-		Long: `Turn a git repository of CSV, TSV or JSON files into the history of this ledger, which has to be
-empty: each file becomes a table, with the commits that changed it, the names and dates of their
-authors, merges, branches and tags. You sign all of it. PATH is a folder, a bundle or what git
-clone takes; without FILE it takes all data files of the newest commit. Renamed files keep their
-history, and files with the same name get a table each.
+		Long: `Import the history of a git repository of CSV, TSV or JSON files into this
+repository, which must be empty. Each file becomes a table, with its commits,
+authors, dates, merges, branches and tags. You sign all of it.
 
-A table's key is given by --key, or else found as by aergo add. The output says which it is,
-names the files that were left out, and says if the history in git is shallow.`,
+PATH is a folder, a bundle or anything that git clone accepts. Without FILE, all
+data files of the newest commit are imported. Renamed files keep their history,
+and files with the same name get separate tables.
+
+A table's key comes from --key, or is detected as by aergo add. The output names
+the keys and the skipped files, and says if the git history is shallow.`,
 		Example: "  aergo init prices && cd prices\n  aergo import-git ../prices-in-git\n  aergo import-git ../codes table.csv --key table.csv=name",
 		Args:    cli.ExpectArgs(1, -1),
 		RunE: func(c *cobra.Command, args []string) error {
@@ -48,18 +50,18 @@ names the files that were left out, and says if the history in git is shallow.`,
 			return a.importGit(c.Context(), req)
 		},
 	}
-	c.Flags().StringArrayVarP(&keys, "key", "k", nil, "`FILE=COLUMN[+COLUMN]` that names the rows of a file (may be repeated)")
+	c.Flags().StringArrayVarP(&keys, "key", "k", nil, "set a file's key as `FILE=COLUMN[+COLUMN]` (repeatable)")
 	return c
 }
 
 func (a Commands) importGit(ctx context.Context, req gitimport.Request) error {
 	return a.WithRepository(ctx, func(r repo.API) error {
 		bars := a.UI.Bars()
-		req.Progress = func(done, total int) { bars.Show("taking in commits", uint64(done), uint64(total)) }
+		req.Progress = func(done, total int) { bars.Show("importing commits", uint64(done), uint64(total)) }
 		done, err := gitimport.Import(ctx, r, req)
 		bars.Done()
 		if errors.Is(err, worktree.ErrKey) {
-			return cli.WithHint("name the column whose values name the rows: "+keyOption, err)
+			return cli.WithHint("name the key column: "+keyOption, err)
 		}
 		if err != nil {
 			return err
@@ -68,8 +70,8 @@ func (a Commands) importGit(ctx context.Context, req gitimport.Request) error {
 			return a.UI.PrintJSON(done)
 		}
 		a.noteLeftOut(done)
-		a.UI.Printf("Took in %s of git: %s with %s on %s; %s, %s\n%s%s", cli.Count(done.Commits, "commit", ""),
-			ui.Clean(cmp.Or(strings.Join(done.Tables, ", "), "no table")), cli.Count(done.Blocks, "block", ""), done.Branch,
+		a.UI.Printf("Imported %s from git: %s with %s on %s; %s, %s\n%s%s", cli.Count(done.Commits, "commit", ""),
+			ui.Clean(cmp.Or(strings.Join(done.Tables, ", "), "no table")), cli.Count(done.Blocks, "commit", ""), done.Branch,
 			cli.Count(done.Branches, "branch", "branches"), cli.Count(done.Tags, "tag", ""), renameLines(done), detectedKeyLines(done.Keys))
 		return nil
 	})
@@ -81,27 +83,27 @@ const leftOutLines = 20
 // noteLeftOut says what git has that was not imported.
 func (a Commands) noteLeftOut(done *gitimport.Result) {
 	for _, s := range done.Skipped {
-		a.UI.Note("%s: left as it was by %s that cannot be read; the first is commit %.8s: %s",
+		a.UI.Note("%s: skipped %s that cannot be read; the first is commit %.8s: %s",
 			ui.Clean(s.File), cli.Count(s.Revisions, "revision", ""), s.Commit, ui.Clean(s.Reason))
 		if s.Newest {
-			a.UI.Note("%s: the newest revision is one of them, so its rows are not in the ledger", ui.Clean(s.File))
+			a.UI.Note("%s: the newest revision was skipped, so its rows are missing", ui.Clean(s.File))
 		}
 	}
 	for i, l := range done.LeftOut {
 		if i == leftOutLines {
-			a.UI.Note("%s left out; --json lists all", cli.Count(len(done.LeftOut)-i, "more file is", "more files are"))
+			a.UI.Note("%s skipped; --json lists them all", cli.Count(len(done.LeftOut)-i, "more file is", "more files are"))
 			break
 		}
 		if l.NeedsKey {
-			l.Reason += "; --key FILE=COLUMN takes it in"
+			l.Reason += "; to import it, add --key FILE=COLUMN"
 		}
-		a.UI.Note("%s is left out: %s", ui.Clean(l.File), ui.Clean(l.Reason))
+		a.UI.Note("skipped %s: %s", ui.Clean(l.File), ui.Clean(l.Reason))
 	}
 	for _, note := range done.Notes {
 		a.UI.Note("%s", ui.Clean(note))
 	}
 	if done.Shallow {
-		a.UI.Note("the history in git is shallow: all that is older counts as the work of its first commit; git fetch --unshallow fetches the rest")
+		a.UI.Note("the git history is shallow, so its first commit gets the credit for older work; git fetch --unshallow fetches the rest")
 	}
 }
 
@@ -131,7 +133,7 @@ func detectedKeyLines(all []gitimport.Key) string {
 		}
 	}
 	if lines.Len() > 0 {
-		lines.WriteString("  for other keys, in an empty repository: " + keyOption + "\n")
+		lines.WriteString("  to choose other keys, start in an empty repository and run " + keyOption + "\n")
 	}
 	return lines.String()
 }

@@ -12,58 +12,87 @@ import (
 	"aergo/repo"
 	"aergo/repo/local"
 	"aergo/repo/store/backend"
+	"aergo/worktree"
 )
 
 // Init returns the command aergo init.
 func (a Commands) Init() *cobra.Command {
 	var store string
+	var bare bool
 	c := &cobra.Command{
 		Use:   "init [DIR]",
-		Short: "Make an empty repository",
-		Long: `Make an empty repository in DIR, or here: its own Directory, owned by your identity,
-and the branch master with an empty root block. Files in the folder are left alone.
+		Short: "Create an empty repository",
+		Long: `Create an empty repository in DIR or in the current folder, with the branch
+master. You own it. Existing files in the folder are not touched.
 
-Your identity is AERGO_IDENTITY, or the name in the file identity of AERGO_HOME, or your
-user name. If it has no key, init makes one in AERGO_HOME/keys.
+Your identity is AERGO_IDENTITY, the name in the file AERGO_HOME/identity, or
+your user name. If it has no key yet, init creates one in AERGO_HOME/keys.
 
-With --store the repository lives in an object store, and DIR has only its address and a cache.
-If the repository exists already, DIR is connected to it, so several machines can work in the
-same one. See aergo help object-stores.`,
+With --bare, aergo never writes working files there. Clone the repository, and
+push to it from the clones. To publish a repository that already exists, use
+aergo share instead: only clones of one repository can push to each other.
+
+With --store, the repository is kept in an object store, and DIR holds only its
+address and a cache. If the repository already exists there, DIR is connected to
+it, so that several machines can work in it. See aergo help object-stores.`,
 		Example: "  aergo init\n  aergo init ledger && cd ledger\n  aergo init --store s3://ledgers/prices prices",
 		Args:    cli.ExpectArgs(0, 1),
 		RunE: func(c *cobra.Command, args []string) error {
-			return a.init(c.Context(), cmp.Or(cli.Arg(args, 0), "."), store)
+			return a.init(c.Context(), cmp.Or(cli.Arg(args, 0), "."), store, bare)
 		},
 	}
-	c.Flags().StringVar(&store, "store", "", "keep the files at `ADDRESS`, as in s3://BUCKET/PATH")
+	c.Flags().StringVar(&store, "store", "", "store the repository at `ADDRESS`, such as s3://BUCKET/PATH")
+	c.Flags().BoolVar(&bare, "bare", false, "create a repository to clone from and push to, without working files")
 	return c
 }
 
 // init makes a repository for a folder: in the folder, or in an object store if one is named.
-func (a Commands) init(ctx context.Context, dir, store string) error {
+func (a Commands) init(ctx context.Context, dir, store string, bare bool) error {
 	user, done, err := a.User()
 	if err != nil {
 		return err
 	}
 	defer done()
 
+	var r repo.API
+	made := true
 	if store == "" {
-		r, err := local.Init(ctx, dir, user)
-		if err != nil {
-			return err
+		r, err = local.Init(ctx, dir, user)
+	} else {
+		at, parseErr := backend.ParseAddress(store, a.Env.Getenv)
+		if parseErr != nil {
+			return parseErr
 		}
-		return errors.Join(a.printInitialised(ctx, r, dir, true, ""), r.Close())
+		store = at.String()
+		r, made, err = local.InitIn(ctx, at, dir, user)
+	}
+	if err != nil {
+		return err
 	}
 
-	at, err := backend.ParseAddress(store, a.Env.Getenv)
+	if bare {
+		err = a.makeBare(r, dir)
+	}
+	if err == nil {
+		err = a.printInitialised(ctx, r, dir, made, store)
+	}
+	if err == nil && bare && !a.UI.JSON {
+		a.UI.Note("it is bare; to work in it, run aergo clone %s DIR", cli.ShellWord(dir))
+	}
+	return errors.Join(err, r.Close())
+}
+
+// makeBare turns off working files for the repository of a folder.
+func (a Commands) makeBare(r repo.API, dir string) error {
+	path, err := a.Path(filepath.Join(dir, cli.RepositoryFolder))
 	if err != nil {
 		return err
 	}
-	r, made, err := local.InitIn(ctx, at, dir, user)
+	t, err := worktree.Open(r, path, "aergo init")
 	if err != nil {
 		return err
 	}
-	return errors.Join(a.printInitialised(ctx, r, dir, made, at.String()), r.Close())
+	return errors.Join(t.Forget(), t.Close())
 }
 
 // printInitialised says what a folder has become. store is where the files of the repository lie, if not
@@ -82,7 +111,7 @@ func (a Commands) printInitialised(ctx context.Context, r repo.API, dir string, 
 	case !made:
 		return a.UI.Result(out, "%s is now connected to the repository in %s, on branch %s\n", path, store, st.Branch)
 	case store != "":
-		return a.UI.Result(out, "Made an empty repository in %s, on branch %s; %s is connected to it\n", store, st.Branch, path)
+		return a.UI.Result(out, "Created an empty repository in %s, on branch %s; %s is connected to it\n", store, st.Branch, path)
 	}
-	return a.UI.Result(out, "Made an empty repository in %s, on branch %s\n", path, st.Branch)
+	return a.UI.Result(out, "Created an empty repository in %s, on branch %s\n", path, st.Branch)
 }

@@ -22,9 +22,14 @@ import (
 type logOptions struct {
 	search repo.LogRequest
 	graph  bool
+	all    bool // start at every branch and tag
 	// excluded lists the blocks that excluded something, with what.
 	excluded             bool
 	patch, stat, oneline bool
+	reverse, noMerges    bool
+	decorate             bool
+
+	labels map[object.Hash][]label // nil unless commits are decorated
 }
 
 // Log returns the command aergo log.
@@ -33,16 +38,17 @@ func (a Commands) Log() *cobra.Command {
 	var since, until string
 	c := &cobra.Command{
 		Use:   "log [REV|REV..REV] [TABLE [KEY]]",
-		Short: "List the blocks of a branch, newest first",
-		Long: `List the blocks that a revision leads back to, newest first: those of its own chain, or
-with --graph those that merges took in as well. With a table or a row only blocks that have
-changed it, deletions included. A..B are the blocks of B that A does not have.
+		Short: "Show the commit history",
+		Long: `List the commits that lead to a revision, newest first. A..B lists the commits
+that B has and A lacks. With a table or a row, list only the commits that
+changed it. See aergo help revisions for the ways to name a commit.
 
-A revision is a branch, a tag, 4 or more digits of a block's hash, branch@height,
-remote/branch, or @{n} for the head before the last n operations; ~n goes n blocks back.
+Like git log --first-parent, it lists a merge instead of the commits that it
+brought in. --graph, --no-merges and --all list those commits too. On a
+terminal, -v adds each commit's height and number of changes.
 
-Where delegates run the repository its branches are what is final, and never taken back. What they
-have only accepted is under network/BRANCH.`,
+In a network, branches hold only final commits. Commits that the delegates have
+accepted but that are not yet final are on network/BRANCH.`,
 		Example: `  aergo log
   aergo log -3 -p
   aergo log accounts ada
@@ -52,7 +58,7 @@ have only accepted is under network/BRANCH.`,
 		ValidArgsFunction: a.Complete(cli.RevisionNames, cli.TableNames),
 		RunE: func(c *cobra.Command, args []string) error {
 			if o.search.Limit < 0 {
-				return cli.Usagef("write a number of blocks", "log: -n %d is below 0", o.search.Limit)
+				return cli.Usagef("give a number of commits, as in aergo log -n 5", "log: -n %d is negative", o.search.Limit)
 			}
 			var err error
 			if o.search.Since, err = a.ParseTime(since); err != nil {
@@ -61,20 +67,32 @@ have only accepted is under network/BRANCH.`,
 			if o.search.Until, err = a.ParseTime(until); err != nil {
 				return err
 			}
+			if !c.Flags().Changed("decorate") {
+				o.decorate = a.UI.IsTerminal
+			}
 			return a.log(c.Context(), args, o)
 		},
 	}
 	f := c.Flags()
-	f.IntVarP(&o.search.Limit, "limit", "n", 0, "list at most `N` blocks; -3 is -n 3")
-	f.BoolVarP(&o.patch, "patch", "p", false, "show the rows that each block changed")
-	f.BoolVar(&o.stat, "stat", false, "count the rows that each block changed, by table")
-	f.BoolVar(&o.oneline, "oneline", false, "only the hash and the message of each")
-	f.StringVar(&o.search.Author, "author", "", "only blocks with work by `NAME`, which may be part of a name")
-	f.StringVar(&since, "since", "", "only blocks since `TIME`: 2026-01-31, 12h, 2 weeks ago")
-	f.StringVar(&until, "until", "", "only blocks until `TIME`; a day counts from its beginning")
+	f.IntVarP(&o.search.Limit, "limit", "n", 0, "list at most `N` commits; -3 is short for -n 3")
+	f.BoolVarP(&o.patch, "patch", "p", false, "show the rows that each commit changed")
+	f.BoolVar(&o.stat, "stat", false, "count the rows that each commit changed, by table")
+	f.BoolVar(&o.oneline, "oneline", false, "print only the hash and message of each commit")
+	f.StringVar(&o.search.Author, "author", "", "list only commits whose author's name contains `NAME`")
+	f.StringVar(&since, "since", "", "list only commits since `TIME`: 2026-01-31, 12h, 2 weeks ago")
+	f.StringVar(&until, "until", "", "list only commits until `TIME`; a date means its start")
 	f.BoolVar(&o.graph, "graph", false, "draw the graph of branches and merges")
-	f.BoolVar(&o.excluded, "excluded", false, "list only blocks that excluded transactions, with each of those")
-	c.MarkFlagsMutuallyExclusive("graph", "excluded", "patch", "stat", "oneline")
+	f.BoolVar(&o.excluded, "excluded", false, "list only commits that excluded changes, with those changes")
+	f.BoolVar(&o.reverse, "reverse", false, "list the selected commits oldest first")
+	f.BoolVar(&o.noMerges, "no-merges", false, "list the merged commits instead of the merges")
+	f.BoolVar(&o.all, "all", false, "list the commits of all branches and tags")
+	f.BoolVar(&o.decorate, "decorate", false, "name the branches and tags at each commit (default: on a terminal)")
+	c.MarkFlagsMutuallyExclusive("graph", "excluded", "patch", "stat")
+	for _, other := range []string{"oneline", "reverse", "no-merges", "all"} {
+		c.MarkFlagsMutuallyExclusive("excluded", other)
+	}
+	c.MarkFlagsMutuallyExclusive("graph", "reverse")
+	c.MarkFlagsMutuallyExclusive("graph", "no-merges")
 	return c
 }
 
@@ -83,8 +101,14 @@ func (a Commands) log(ctx context.Context, args []string, o logOptions) error {
 		if err := o.parseArgs(ctx, r, args); err != nil {
 			return err
 		}
-		if chosen := o.search; o.graph && (chosen.Table+chosen.Author+chosen.Without != "" || !chosen.Since.IsZero() || !chosen.Until.IsZero()) {
-			return cli.Usagef("leave out --graph", "log: a graph has all blocks that a revision leads back to")
+		if o.graph && (o.hasFilters() || o.search.Without != "") {
+			return cli.Usagef("leave out --graph", "log: --graph cannot be combined with a range or a filter")
+		}
+		if o.decorate && !a.UI.JSON {
+			var err error
+			if o.labels, err = loadLabels(ctx, r); err != nil {
+				return err
+			}
 		}
 		err := a.Paged(ctx, func() error {
 			switch {
@@ -120,7 +144,7 @@ func (o *logOptions) parseArgs(ctx context.Context, r repo.API, args []string) e
 	}
 	switch len(rest) {
 	case 3:
-		return cli.Usagef("aergo log [REV] [TABLE [KEY]]", "log: too many arguments, beginning with %q", rest[2])
+		return cli.Usagef("aergo log [REV] [TABLE [KEY]]", "log: too many arguments, starting with %q", rest[2])
 	case 2:
 		o.search.Key = rest[1]
 		fallthrough
@@ -134,25 +158,24 @@ func (o *logOptions) parseArgs(ctx context.Context, r repo.API, args []string) e
 func (a Commands) logChain(ctx context.Context, r repo.API, o logOptions) error {
 	var seen share.Boundary
 	var t *ui.Table
-	err := r.SearchLog(ctx, o.search, func(b repo.Block) error {
+	err := o.each(ctx, r, func(b repo.Block) error {
 		seen.Pass(b)
 		switch {
 		case a.UI.JSON:
 			return a.UI.PrintJSON(shape.OfBlock(b))
 		case o.oneline:
-			cells := logCells(b)
-			a.UI.Printf("%s %s\n", a.UI.Strong(cells[0]), ui.Clean(cells[5]))
+			a.printOneline("", b, o)
 			return a.UI.Failed()
 		case t == nil:
-			t = a.UI.Table(logColumns(b)...)
+			t = a.UI.Table(a.logColumns(b)...)
 		}
-		t.Row(logRow(b)...)
+		t.StyledRow(a.logRow(b, o)...)
 		return a.UI.Failed()
 	})
 	if t != nil {
 		t.Close()
 	}
-	if err == nil && o.search == (repo.LogRequest{Rev: o.search.Rev, Limit: o.search.Limit}) {
+	if err == nil && !o.reverse && !o.showsMerged() && o.search == (repo.LogRequest{Rev: o.search.Rev, Limit: o.search.Limit}) {
 		share.New(a.App).NoteBoundary(seen, o.search.Limit)
 	}
 	return err
@@ -161,10 +184,10 @@ func (a Commands) logChain(ctx context.Context, r repo.API, o logOptions) error 
 // logChanges lists blocks, each with the rows that it has changed or with their number.
 func (a Commands) logChanges(ctx context.Context, r repo.API, o logOptions) error {
 	n := 0
-	return r.SearchLog(ctx, o.search, func(b repo.Block) error {
+	return o.each(ctx, r, func(b repo.Block) error {
 		n++
 		if !a.UI.JSON {
-			a.printHeadline(b, n > 1)
+			a.printHeadline(b, o, n > 1)
 		} else if err := a.UI.PrintJSON(shape.OfBlock(b)); err != nil {
 			return err
 		}
@@ -176,94 +199,10 @@ func (a Commands) logChanges(ctx context.Context, r repo.API, o logOptions) erro
 			_, err := tables.New(a.App).DiffStat(ctx, r, before, after, o.search.Table)
 			return err
 		}
-		return r.Diff(ctx, before, after, o.search.Table, repo.WholeDifferences(ctx, r, tables.New(a.App).PrintDifferencesOf(o.search.Key)))
+		show := tables.OnlyRow(o.search.Key, tables.New(a.App).DiffPrinter(ctx, r, after))
+		return r.Diff(ctx, before, after, o.search.Table, repo.WholeDifferences(ctx, r, show))
 	})
 }
-
-// logColumns returns the columns of blocks like b: where delegates make them, with what is final.
-func logColumns(b repo.Block) []ui.Column {
-	columns := []ui.Column{
-		{Title: "BLOCK"}, {Title: "HEIGHT", Right: true}, {Title: "TIME"}, {Title: "AUTHOR"}, {Title: "TXS", Right: true}, {Title: "MESSAGE"},
-	}
-	if b.Final != nil {
-		columns = slices.Insert(columns, 2, ui.Column{Title: "FINAL"})
-	}
-	return columns
-}
-
-func logRow(b repo.Block) []string {
-	switch {
-	case b.Final == nil:
-		return logCells(b)
-	case *b.Final:
-		return slices.Insert(logCells(b), 2, "yes")
-	}
-	return slices.Insert(logCells(b), 2, "not yet")
-}
-
-func logCells(b repo.Block) []string {
-	author, message := authorAndMessage(b)
-	var n uint64
-	for _, x := range b.Batches {
-		n += x.Transactions
-	}
-	if len(b.Excluded) > 0 {
-		message += " (" + cli.Number(len(b.Excluded)) + " excluded)"
-	}
-	return []string{b.ID.Short(), cli.Number(b.Height), cli.FormatTime(b.Authored()), author, cli.Number(n), message}
-}
-
-// mergedFrom returns what a merge took in, if its message is the default one: "Merge feature into master".
-func mergedFrom(message string) (name string, found bool) {
-	words := strings.Fields(message)
-	if len(words) != 4 || words[0] != "Merge" || words[2] != "into" {
-		return "", false
-	}
-	return words[1], true
-}
-
-// authorAndMessage returns the author and the message that a log shows for a block. For a merge with the
-// default message they are those of the merged commits.
-func authorAndMessage(b repo.Block) (author, message string) {
-	if len(b.Parents) == 0 {
-		return b.Producer.Name, "root"
-	}
-	if b.Upgrade > 0 {
-		return b.Producer.Name, "Upgrade to edition " + cli.Number(b.Upgrade)
-	}
-	author = b.Producer.Name
-	if len(b.Batches) > 0 {
-		author, message = b.Batches[0].Author.Name, cli.FirstLine(b.Batches[0].Message)
-	}
-	if len(b.Orders) == 0 {
-		return author, message
-	}
-	order := b.Orders[0]
-	from, usual := mergedFrom(order.Message)
-	if !usual || len(b.Batches) == 0 {
-		return order.Signer.Name, cli.FirstLine(order.Message)
-	}
-	last := b.Batches[len(b.Batches)-1]
-	message = cli.FirstLine(last.Message)
-	if more := len(b.Batches) - 1; more > 0 {
-		message += " and " + cli.Count(more, "commit", "") + " more"
-	}
-	if !isHash(from) { // a branch's name says something
-		message = "Merge " + from + ": " + message
-	}
-	var authors []string
-	for _, x := range b.Batches {
-		if !slices.Contains(authors, x.Author.Name) {
-			authors = append(authors, x.Author.Name)
-		}
-	}
-	if len(authors) > 2 {
-		authors = append(authors[:2], "...")
-	}
-	return strings.Join(authors, ", "), message
-}
-
-func isHash(name string) bool { return len(name) >= 8 && strings.Trim(name, "0123456789abcdef") == "" }
 
 // logExcluded lists the blocks that excluded something, each with what.
 func (a Commands) logExcluded(ctx context.Context, r repo.API, o logOptions) error {
@@ -281,7 +220,7 @@ func (a Commands) logExcluded(ctx context.Context, r repo.API, o logOptions) err
 		if a.UI.JSON {
 			return a.UI.PrintJSON(shape.OfBlockExclusions(b))
 		}
-		a.printLeftOutBy(b, n > 1)
+		a.printLeftOutBy(b, o, n > 1)
 		return a.UI.Failed()
 	})
 	if errors.Is(err, errListed) {
@@ -291,7 +230,7 @@ func (a Commands) logExcluded(ctx context.Context, r repo.API, o logOptions) err
 		share.New(a.App).NoteBoundary(seen, 0)
 	}
 	if err == nil && n == 0 && !a.UI.JSON {
-		a.UI.Note("no block here excluded anything")
+		a.UI.Note("no commit on this branch excluded a change")
 	}
 	return err
 }
@@ -299,18 +238,9 @@ func (a Commands) logExcluded(ctx context.Context, r repo.API, o logOptions) err
 // errListed ends a walk that has listed as many blocks as were asked for.
 var errListed = errors.New("listed")
 
-// printHeadline prints a block on one line, apart from what is above it.
-func (a Commands) printHeadline(b repo.Block, apart bool) {
-	if apart {
-		a.UI.Printf("\n")
-	}
-	cells := logCells(b)
-	a.UI.Printf("%s  height %s, %s, %s: %s\n", a.UI.Strong(cells[0]), cells[1], cells[2], ui.Clean(cells[3]), ui.Clean(cells[5]))
-}
-
 // printLeftOutBy prints a block, and below it a line for each transaction that it excluded.
-func (a Commands) printLeftOutBy(b repo.Block, apart bool) {
-	a.printHeadline(b, apart)
+func (a Commands) printLeftOutBy(b repo.Block, o logOptions, apart bool) {
+	a.printHeadline(b, o, apart)
 	authors := map[object.Hash]string{}
 	for _, x := range b.Batches {
 		authors[x.ID] = x.Author.Name

@@ -23,12 +23,15 @@ type RestoredJSON struct {
 func (a Commands) Restore() *cobra.Command {
 	return &cobra.Command{
 		Use:   "restore [TABLE|FILE [KEY]]",
-		Short: "Drop pending changes: all, or those of one table or row",
-		Long: `Drop pending transactions, so that rows are again what they were at the last commit: all of them,
-those on a table, or those on one row. With a key, what you have edited of the row in a working
-file stays there, for a later commit. Without one it is dropped as well, and files that are
-missing are written again. aergo undo brings it back, except for edits of cells that others have
-changed as well.`,
+		Short: "Discard uncommitted changes",
+		Long: `Discard uncommitted changes: all of them, those to a table, or those to one row.
+
+Without a key, your edits to working files are discarded too, and missing files
+are written again. With a key, your edits to that row stay in its working file
+for a later commit.
+
+aergo undo brings the changes back, except for edits to cells that others have
+changed too.`,
 		Example:           "  aergo restore\n  aergo restore accounts\n  aergo restore accounts.csv\n  aergo restore accounts ada",
 		Args:              cli.ExpectArgs(0, 2),
 		ValidArgsFunction: a.CompleteRow(0, ""),
@@ -48,7 +51,7 @@ func (a Commands) restore(ctx context.Context, r repo.API, req repo.RestoreReque
 		return err
 	}
 	return a.UI.Result(RestoredJSON{string(done.Branch), done.Dropped, done.Pending},
-		"Dropped %s on %s, %s pending\n", cli.Transactions(done.Dropped), done.Branch, cli.Number(done.Pending))
+		"Discarded %s on %s (%s)\n", cli.Changes(done.Dropped), done.Branch, cli.Uncommitted(done.Pending))
 }
 
 // dropEdited drops pending transactions, and with them what was edited in the working files of the same
@@ -73,7 +76,7 @@ func (a Commands) dropEdited(ctx context.Context, r repo.API, req repo.RestoreRe
 	switch {
 	case err == nil:
 	case edits.Taken: // an undo would have the next command write over them
-		a.UI.Note("what was edited in files is pending now, and nothing was dropped")
+		a.UI.Note("nothing was discarded; your edits to files are now uncommitted changes")
 	case (edits.Anew || wasRenamed) && errors.Is(err, repo.ErrNothing):
 		st, err := r.Status(ctx)
 		return repo.RestoreResult{Branch: st.Branch, Pending: st.Pending}, err
@@ -95,14 +98,16 @@ func (a Commands) Reset() *cobra.Command {
 	var req repo.ResetRequest
 	c := &cobra.Command{
 		Use:   "reset [REV]",
-		Short: "Move the branch back; its commits become pending again",
-		Long: `Move the branch that is checked out back to a block that it comes from. What was committed
-since is pending again, to be committed in another way; with --hard it is dropped, and so is
-what was pending. aergo undo brings it back.
+		Short: "Move the branch back, keeping its changes uncommitted",
+		Long: `Move the current branch back to an earlier commit. The changes of the later
+commits become uncommitted again. With --hard they are discarded, along with all
+other uncommitted changes. aergo undo reverses a reset.
 
-A published commit is not taken back, since it would count twice when it came back: use aergo
-revert, or --force. A commit is published once it was pushed, cloned or followed by a linked
-ledger, or if it carries a message. Only --hard takes back a commit that another branch has.`,
+Without --force, reset refuses to remove a published commit, because its changes
+would count twice if it came back; use aergo revert instead. A commit is
+published once it has been pushed, cloned or followed by a linked ledger, or if
+it sends a message to another ledger. Only --hard removes a commit that another
+branch has.`,
 		Example:           "  aergo reset HEAD~1\n  aergo reset --hard v1",
 		Args:              cli.ExpectArgs(0, 1),
 		ValidArgsFunction: a.Complete(cli.RevisionNames),
@@ -111,8 +116,8 @@ ledger, or if it carries a message. Only --hard takes back a commit that another
 			return a.reset(ctx, r, req)
 		}),
 	}
-	c.Flags().BoolVar(&req.Hard, "hard", false, "drop what was committed since, and what is pending")
-	c.Flags().BoolVar(&req.Force, "force", false, "take back published commits, too")
+	c.Flags().BoolVar(&req.Hard, "hard", false, "discard the later commits and all uncommitted changes")
+	c.Flags().BoolVar(&req.Force, "force", false, "also remove published commits")
 	return c
 }
 
@@ -122,6 +127,6 @@ func (a Commands) reset(ctx context.Context, r repo.API, req repo.ResetRequest) 
 		return cli.SuggestName(ctx, r, req.To, cli.RevisionNames, err)
 	}
 	return a.UI.Result(ResetJSON{string(done.Branch), done.Block, done.Height, done.Dropped, done.Pending},
-		"Branch %s is at block %s, height %s: %s taken back, %s pending\n", done.Branch, done.Block.Short(), cli.Number(done.Height),
-		cli.Count(done.Dropped, "block", ""), cli.Transactions(done.Pending))
+		"Reset %s to %s, height %s: %s removed (%s)\n", done.Branch, done.Block.Short(), cli.Number(done.Height),
+		cli.Count(done.Dropped, "commit", ""), cli.Uncommitted(done.Pending))
 }

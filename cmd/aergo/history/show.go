@@ -20,7 +20,7 @@ func (a Commands) Show() *cobra.Command {
 	var patch bool
 	c := &cobra.Command{
 		Use:               "show [REV]",
-		Short:             "Show one block: batches, orders and what was excluded",
+		Short:             "Show a commit, its authors and its conflicts",
 		Example:           "  aergo show\n  aergo show master~1 -p",
 		Args:              cli.ExpectArgs(0, 1),
 		ValidArgsFunction: a.Complete(cli.RevisionNames),
@@ -28,7 +28,7 @@ func (a Commands) Show() *cobra.Command {
 			return a.show(ctx, r, cli.Arg(args, 0), patch)
 		}),
 	}
-	c.Flags().BoolVarP(&patch, "patch", "p", false, "show the rows that it changed, too")
+	c.Flags().BoolVarP(&patch, "patch", "p", false, "also show the rows that it changed")
 	return c
 }
 
@@ -46,7 +46,8 @@ func (a Commands) show(ctx context.Context, r repo.API, rev string, patch bool) 
 		if err != nil || !patch || len(b.Parents) == 0 {
 			return err
 		}
-		return r.Diff(ctx, b.Parents[0].String(), b.ID.String(), "", repo.WholeDifferences(ctx, r, tables.New(a.App).PrintDifference))
+		show := tables.New(a.App).DiffPrinter(ctx, r, b.ID.String())
+		return r.Diff(ctx, b.Parents[0].String(), b.ID.String(), "", repo.WholeDifferences(ctx, r, show))
 	})
 }
 

@@ -29,15 +29,15 @@ func stashShape(s repo.Stash) StashJSON { return StashJSON{s.N, s.Transactions, 
 
 // Stash returns the command aergo stash.
 func (a Commands) Stash() *cobra.Command {
-	c := cli.NewGroup("stash", "Put what is pending aside, and take it back later",
-		`Put what is pending aside, and what you have edited in working files, so that the branch is as it
-was at the last commit. aergo stash pop makes it pending again, on whatever branch is checked out
-then. Stashes stay in this repository.`,
-		a.stashCommand("pop [N]", "Make a stash pending again, the newest or stash N", "Unstashed", popStash),
-		a.stashCommand("drop [N]", "Forget a stash, the newest or stash N", "Dropped", repo.API.DropStash),
+	c := cli.NewGroup("stash", "Set uncommitted changes aside",
+		`Set your uncommitted changes and your edits to working files aside, so that the
+branch matches its last commit. aergo stash pop applies them again, to whichever
+branch is current. Stashes are never pushed.`,
+		a.stashCommand("pop [N]", "Apply and remove the newest stash, or stash N", "Unstashed", popStash),
+		a.stashCommand("drop [N]", "Discard the newest stash, or stash N", "Dropped", repo.API.DropStash),
 		&cobra.Command{
 			Use:   "list",
-			Short: "List what is stashed, newest first",
+			Short: "List the stashes, newest first",
 			Args:  cli.ExpectArgs(0, 0),
 			RunE:  a.InRepository(a.listStashes),
 		})
@@ -70,7 +70,7 @@ func popStash(r repo.API, ctx context.Context, n uint64) (repo.Stash, error) {
 
 // mergeStashHint says how to merge a stash that no longer applies, by way of a branch.
 func mergeStashHint(s repo.Stash) string {
-	return fmt.Sprintf("merge it: aergo checkout -b stashed %s && aergo stash pop %d && aergo commit, then check out your branch, and aergo merge stashed; or forget it: aergo stash drop %d", s.Base.Short(), s.N, s.N)
+	return fmt.Sprintf("to merge it, run aergo checkout -b stashed %s && aergo stash pop %d && aergo commit, switch back, and run aergo merge stashed; to discard it, run aergo stash drop %d", s.Base.Short(), s.N, s.N)
 }
 
 // stashCommand is a command on one stash.
@@ -98,7 +98,7 @@ func (a Commands) changeStash(ctx context.Context, done string, call func(contex
 		if err != nil {
 			return err
 		}
-		err = a.UI.Result(stashShape(s), "%s %s: stash %d\n", done, cli.Transactions(s.Transactions), s.N)
+		err = a.UI.Result(stashShape(s), "%s %s: stash %d\n", done, cli.Changes(s.Transactions), s.N)
 		if err != nil || s.Left == 0 {
 			return err
 		}
@@ -110,7 +110,7 @@ func (a Commands) changeStash(ctx context.Context, done string, call func(contex
 type partialStashError struct{ repo.Stash }
 
 func (e *partialStashError) Error() string {
-	return fmt.Sprintf("stash %d keeps %s: %s", e.N, cli.Transactions(e.Left), e.InTheWay)
+	return fmt.Sprintf("stash %d keeps %s: %s", e.N, cli.Changes(e.Left), e.InTheWay)
 }
 
 func (e *partialStashError) Unwrap() error { return repo.ErrStale }

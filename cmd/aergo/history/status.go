@@ -3,6 +3,7 @@ package history
 import (
 	"context"
 	"errors"
+	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -27,7 +28,7 @@ import (
 func (a Commands) Status() *cobra.Command {
 	return &cobra.Command{
 		Use:     "status",
-		Short:   "Show what is checked out and what is pending",
+		Short:   "Show the branch, uncommitted changes and conflicts",
 		Aliases: []string{"st"},
 		Args:    cli.ExpectArgs(0, 0),
 		RunE:    a.InRepository(a.status),
@@ -98,12 +99,23 @@ func (a Commands) status(ctx context.Context, r repo.API, _ []string) error {
 		return err
 	}
 	for _, paragraph := range tables.DescribeUntracked(out.Untracked) {
-		a.UI.Printf("%s\n", paragraph)
+		a.printParagraph(paragraph)
 	}
 	share.New(a.App).PrintUnexecuted(st.Unexecuted)
 	share.New(a.App).PrintLacking(st.Lacking)
 	a.printOutdated(st)
 	return nil
+}
+
+// printParagraph prints a heading, and the indented lines below it in red, as git shows untracked files.
+func (a Commands) printParagraph(paragraph string) {
+	for line := range strings.SplitSeq(paragraph, "\n") {
+		if item, ok := strings.CutPrefix(line, "  "); ok {
+			a.UI.PrintWrapped("  ", ui.Red, item)
+		} else {
+			a.UI.PrintWrapped("", ui.Plain, line)
+		}
+	}
 }
 
 // printOutdated says what an earlier edition lacks, and who can upgrade it.
@@ -112,28 +124,30 @@ func (a Commands) printOutdated(st repo.Status) {
 	if o == nil {
 		return
 	}
-	how := "Its owner can fix that with: aergo upgrade"
+	how := "To fix that, its owner must run aergo upgrade"
 	switch {
 	case len(o.Missing) > 0:
-		how = "To fix that, each delegate votes with: aergo upgrade. Still to vote: " + ui.Clean(strings.Join(o.Missing, ", "))
+		how = "To fix that, each delegate must run aergo upgrade. Still to vote: " + ui.Clean(strings.Join(o.Missing, ", "))
 	case o.Network:
-		how = "To fix that, each delegate votes with: aergo upgrade"
+		how = "To fix that, each delegate must run aergo upgrade"
 	case o.Clone:
-		how = "To fix that, upgrade the repository that it was cloned from, and then this one: aergo upgrade"
+		how = "To fix that, run aergo upgrade in its origin, and then here"
 	}
 	lack := "it refuses some merges of changed schemas"
 	if !editions.Of(o.Edition).CellMerge {
-		lack = "with three or more people, an open conflict can cost a value"
+		lack = "with three or more people, an unresolved conflict can lose a value"
 	}
-	a.UI.Printf("This repository is of edition %d: %s\n%s\n", o.Edition, lack, how)
+	a.UI.PrintWrapped("", ui.Plain, fmt.Sprintf("This repository uses edition %d of the merge rules: %s", o.Edition, lack))
+	a.UI.PrintWrapped("", ui.Plain, how)
 }
 
 // printMissing reports a missing head, as in a folder that was copied during a commit. For status that is an
 // answer, not an error; commands that need the block fail.
 func (a Commands) printMissing(st repo.Status) error {
-	return a.UI.Result(StatusJSON{Status: shape.OfStatus(st), Missing: true}, `On %s, whose newest block %s is missing
-Was this folder copied while it was in use? To go back to the newest block that is here: aergo fsck --repair
-To make complete copies: aergo backup
+	return a.UI.Result(StatusJSON{Status: shape.OfStatus(st), Missing: true}, `On %s, whose newest commit %s is missing
+Was this folder copied while it was in use?
+To go back to the newest commit that is here, run aergo fsck --repair
+To make complete copies, use aergo backup
 `, st.Branch+st.Tag, st.Head.Short())
 }
 
@@ -160,63 +174,76 @@ func (a Commands) printNetworkStatus(st repo.Status, s *shape.FinalityStatus) {
 	if s == nil {
 		return
 	}
-	said := "Delegates run this repository, and that block is final"
+	said := "Delegates run this repository, and that commit is final"
 	if s.Height > st.Height {
-		said += "; accepted and not final yet: block " + s.Accepted.Short() + ", height " + cli.Number(s.Height)
+		said += "; accepted but not yet final: " + s.Accepted.Short() + ", height " + cli.Number(s.Height)
 	}
-	a.UI.Printf("%s\n", said)
+	a.UI.PrintWrapped("", ui.Plain, said)
 	if !s.Running {
-		a.UI.Printf("No daemon runs here, so this copy does not follow the delegates. Start one: aergo daemon\n")
+		a.UI.Advise(ui.Yellow, "No daemon runs here, so this copy does not follow the delegates", "run aergo daemon")
 	}
 }
 
-// formatDistance says how far a remote is, and what to type.
-func formatDistance(d repo.Distance) string {
-	blocks := func(n uint64) string {
+// printDistance says how far a remote is, and how to catch up.
+func (a Commands) printDistance(d repo.Distance) {
+	commits := func(n uint64) string {
 		if n == repo.DistanceBlocks {
-			return cli.Number(n) + " blocks or more"
+			return cli.Number(n) + " commits or more"
 		}
-		return cli.Count(n, "block", "")
+		return cli.Count(n, "commit", "")
 	}
+
 	switch {
 	case d.Left:
 		who, _, _ := strings.Cut(d.Name, "/")
-		return who + " has pushed " + blocks(d.Behind) + ", which wait for you: aergo merge " + d.Name
+		a.UI.Advise(ui.Yellow, who+" pushed "+commits(d.Behind)+" for you to merge", "run aergo merge "+d.Name)
 	case d.Behind == 0:
-		return blocks(d.Ahead) + " ahead of " + d.Name + ": aergo push"
+		a.UI.Advise(ui.Plain, commits(d.Ahead)+" ahead of "+d.Name, "run aergo push")
 	case d.Ahead == 0:
-		return blocks(d.Behind) + " behind " + d.Name + ": aergo pull"
+		a.UI.Advise(ui.Plain, commits(d.Behind)+" behind "+d.Name, "run aergo pull")
+	default:
+		a.UI.Advise(ui.Plain, commits(d.Ahead)+" ahead of "+d.Name+" and "+cli.Number(d.Behind)+" behind", "run aergo pull, then aergo push")
 	}
-	return blocks(d.Ahead) + " ahead of " + d.Name + " and " + cli.Number(d.Behind) + " behind: aergo pull, then aergo push"
 }
 
 func (a Commands) printStatus(st repo.Status, more StatusJSON) {
+	head, height := a.UI.Paint(ui.Yellow, st.Head.Short()), cli.Number(st.Height)
 	if st.Tag != "" {
-		a.UI.Printf("On tag %s, read-only, at block %s, height %s\nTo make changes, start a branch here: aergo checkout -b NAME\n",
-			st.Tag, st.Head.Short(), cli.Number(st.Height))
+		a.UI.Printf("On tag %s, read-only, at %s, height %s\n", a.UI.Strong(string(st.Tag)), head, height)
+		a.UI.Printf("To make changes, start a branch here: aergo checkout -b NAME\n")
 		return
 	}
-	a.UI.Printf("On branch %s at block %s, height %s\n", st.Branch, st.Head.Short(), cli.Number(st.Height))
-	pending := "Nothing is pending"
-	if st.Pending > 0 {
-		pending = cli.Transactions(st.Pending) + " pending: aergo diff, aergo commit -m MESSAGE"
-	}
-	if more.Stale != "" { // a submission waits for nobody's pending work
-		pending = cli.Transactions(st.Pending) + " pending, but the branch has changed since: " + ui.Clean(more.Stale) +
-			"\nTo put what is pending aside: aergo stash. To drop it: aergo restore"
-	}
+
+	a.UI.Printf("On branch %s at %s, height %s\n", a.UI.Strong(string(st.Branch)), head, height)
 	for _, d := range more.Remotes {
-		a.UI.Printf("%s\n", ui.Clean(formatDistance(d)))
+		a.printDistance(d)
 	}
-	a.UI.Printf("%s\n", pending)
-	for _, t := range more.Tables {
-		a.UI.Printf("  %s: %s\n", ui.Clean(t.Table), tables.RowsChanged(t))
-	}
+	a.printUncommitted(st, more)
 	if st.Open > 0 {
-		a.UI.Printf("%s: aergo conflicts\n", merges.LeftOpen(st.Open))
+		merges.New(a.App).PrintUnresolved(st.Open)
 	}
 	a.printVolumes(st)
 	a.pendingElsewhere(st.Others)
+}
+
+func (a Commands) printUncommitted(st repo.Status, more StatusJSON) {
+	switch {
+	case more.Stale != "": // a submission waits for nobody's pending work
+		a.UI.PrintWrapped("", ui.Red, cli.Uncommitted(st.Pending)+", but the branch has changed since: "+more.Stale)
+		a.UI.Printf("To set them aside, run aergo stash. To discard them, run aergo restore\n")
+	case st.Pending > 0:
+		a.UI.Advise(ui.Green, cli.Uncommitted(st.Pending), "run aergo diff or aergo commit -m MESSAGE")
+	case len(more.Files) > 0:
+		a.UI.Printf("No uncommitted changes in tables\n")
+	default:
+		a.UI.Printf("No uncommitted changes\n")
+	}
+
+	var items []ui.Item
+	for _, t := range more.Tables {
+		items = append(items, ui.Item{Name: t.Table, Text: tables.RowsChanged(t)})
+	}
+	a.UI.PrintItems(ui.Green, items)
 }
 
 // printVolumes says where file contents are stored, unless that is the repository's own folder alone.
@@ -229,10 +256,10 @@ func (a Commands) printVolumes(st repo.Status) {
 		if len(places) == 0 {
 			places = []string{"the volume of the repository's own folder"}
 		}
-		a.UI.Printf("%s in %s: aergo store volumes\n", what, ui.Clean(strings.Join(places, ", ")))
+		a.UI.Advise(ui.Plain, what+" in "+strings.Join(places, ", "), "see aergo store volumes")
 	}
 	for _, place := range st.Away {
-		a.UI.Printf("Volume %s is not there: bring it back, or rebuild it with aergo store repair %s\n", ui.Clean(place), ui.Clean(place))
+		a.UI.Advise(ui.Red, "Volume "+place+" is missing", "reconnect it, or rebuild it with aergo store repair "+place)
 	}
 }
 
@@ -240,7 +267,7 @@ func (a Commands) pendingElsewhere(others map[ref.Name]uint64) {
 	if len(others) == 0 {
 		return
 	}
-	a.UI.Printf("Pending on other branches:\n")
+	a.UI.Printf("Uncommitted changes on other branches:\n")
 	t := a.UI.Table(ui.Column{}, ui.Column{Right: true})
 	for _, name := range slices.Sorted(maps.Keys(others)) {
 		t.Row("  "+string(name), cli.Number(others[name]))

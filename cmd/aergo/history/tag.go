@@ -17,8 +17,8 @@ func (a Commands) Tag() *cobra.Command {
 	var block, message, remove string
 	c := &cobra.Command{
 		Use:     "tag [NAME [REV]]",
-		Short:   "List tags, or name a block",
-		Long:    "List the tags, or name a block for good, in a record that you sign. A tag never moves.",
+		Short:   "List, create or delete tags",
+		Long:    "List the tags, or tag a commit. A tag is signed, and never moves.",
 		Example: "  aergo tag\n  aergo tag v1 -m \"As reported to the board\"\n  aergo tag old 1f3a9c2e\n  aergo tag -d old",
 		Args:    cli.ExpectArgs(0, 2),
 		RunE: func(c *cobra.Command, args []string) error {
@@ -29,7 +29,7 @@ func (a Commands) Tag() *cobra.Command {
 				}
 				return a.deleteTag(c.Context(), remove)
 			case len(args) == 2 && block != "":
-				return cli.Usagef("usage: aergo tag NAME [REV]", "tag: %q and --block both name a block", args[1])
+				return cli.Usagef("usage: aergo tag NAME [REV]", "tag: %q and --block both name a commit", args[1])
 			case len(args) > 0:
 				return a.createTag(c.Context(), args[0], cmp.Or(block, cli.Arg(args, 1)), message)
 			case block != "" || message != "":
@@ -39,9 +39,9 @@ func (a Commands) Tag() *cobra.Command {
 		},
 	}
 	f := c.Flags()
-	f.StringVar(&block, "block", "", "name `HASH`, a block or another revision")
-	f.StringVarP(&message, "message", "m", "", "`MESSAGE` that says why")
-	f.StringVarP(&remove, "delete", "d", "", "delete `NAME`")
+	f.StringVar(&block, "block", "", "tag the revision `HASH`")
+	f.StringVarP(&message, "message", "m", "", "describe the tag with `MESSAGE`")
+	f.StringVarP(&remove, "delete", "d", "", "delete the tag `NAME`")
 	_ = c.RegisterFlagCompletionFunc("delete", a.Complete(cli.TagNames))
 	_ = c.RegisterFlagCompletionFunc("block", a.Complete(cli.RevisionNames))
 	return c
@@ -57,7 +57,7 @@ func (a Commands) createTag(ctx context.Context, name, at, message string) error
 		if err != nil {
 			return err
 		}
-		return a.UI.Result(shape.Name{Name: name, Block: t.Block}, "Tagged block %s as %s\n", t.Block.Short(), t.Name)
+		return a.UI.Result(shape.Name{Name: name, Block: t.Block}, "Tagged %s as %s\n", t.Block.Short(), t.Name)
 	})
 }
 
@@ -72,7 +72,7 @@ func (a Commands) deleteTag(ctx context.Context, name string) error {
 			return cli.SuggestName(ctx, r, name, cli.TagNames, err)
 		}
 		return a.UI.Result(shape.Name{Name: name, Block: t.Block, Deleted: true},
-			"Deleted tag %s, which named block %s\n", t.Name, t.Block.Short())
+			"Deleted tag %s (was %s)\n", t.Name, t.Block.Short())
 	})
 }
 

@@ -57,35 +57,35 @@ func (a Commands) Undo() *cobra.Command {
 	var to uint64
 	c := &cobra.Command{
 		Use:   "undo [N]",
-		Short: "Take back what the last command changed, or the last N",
-		Long: `Take back everything that the last command changed: branches, tags, the checkout and the
-pending changes. Undoing twice redoes the command.
+		Short: "Undo the last command, or the last N",
+		Long: `Undo everything that the last command changed: branches, tags, the current
+branch and uncommitted changes. Undoing twice redoes the command.
 
-With N, the last N commands are taken back at once; with --to, all commands after a line of
-aergo op log. Undoing once more brings all of them back.
+With N, undo the last N commands at once. With --to, undo all commands after an
+entry of aergo op log. One more undo redoes them all.
 
-A push, a block that others may have, and the work of a daemon cannot be undone. The error
-names the aergo revert that reverses the change instead.`,
+You cannot undo a push, a commit that others may have, or the work of a daemon.
+The error then names the aergo revert command that reverses the change.`,
 		Example: "  aergo undo\n  aergo undo 3\n  aergo undo --to 12",
 		Args:    cli.ExpectArgs(0, 1),
 		RunE: func(c *cobra.Command, args []string) error {
 			req := repo.UndoRequest{To: to}
 			switch given := c.Flags().Changed("to"); {
 			case given && len(args) > 0:
-				return cli.Usagef("usage: "+c.UseLine(), "undo: N and --to do not go together")
+				return cli.Usagef("usage: "+c.UseLine(), "undo: N and --to cannot be used together")
 			case len(args) == 0 && !given:
 				return a.undo(c.Context())
 			case len(args) > 0:
 				n, err := strconv.ParseUint(args[0], 10, 32)
 				if err != nil || n == 0 {
-					return cli.Usagef("aergo op log counts the commands", "undo: %q is not a number of commands", args[0])
+					return cli.Usagef("aergo op log lists the commands that can be undone", "undo: %q is not a number of commands", args[0])
 				}
 				req.Count = n
 			}
 			return a.undoMany(c.Context(), req)
 		},
 	}
-	c.Flags().Uint64Var(&to, "to", 0, "return to how things were after operation `OP` of aergo op log")
+	c.Flags().Uint64Var(&to, "to", 0, "return to the state after operation `OP` of aergo op log")
 	return c
 }
 
@@ -131,7 +131,7 @@ func (a Commands) noteOthers(undone []oplog.Entry) error {
 		}
 	}
 	if len(others) > 0 {
-		a.UI.Note("that was the work of %s, who is not notified; aergo undo brings it back", ui.Clean(strings.Join(others, ", ")))
+		a.UI.Note("you undid the work of %s, who is not notified; to redo it, run aergo undo again", ui.Clean(strings.Join(others, ", ")))
 	}
 	return nil
 }
@@ -147,7 +147,7 @@ func (a Commands) Op() *cobra.Command {
 		RunE:    func(c *cobra.Command, _ []string) error { return a.operations(c.Context(), limit) },
 	}
 	list.Flags().Uint64VarP(&limit, "limit", "n", 0, "list at most `N` operations")
-	return cli.NewGroup("op", "Look at what was done to the repository", "", list)
+	return cli.NewGroup("op", "Show the log of commands that changed the repository", "", list)
 }
 
 func (a Commands) operations(ctx context.Context, limit uint64) error {

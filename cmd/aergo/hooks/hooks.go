@@ -40,13 +40,14 @@ func Command(app *cli.App, findRoot peoplecmd.RootFinder) *cobra.Command {
 	a := &commands{App: app, findRoot: findRoot}
 	c := &cobra.Command{
 		Use:   "hooks REPOSITORY",
-		Short: "Manage the webhooks and mail of a repository on a host",
-		Long: `List the webhooks of a repository that a daemon serves, with their last deliveries. Run these
-commands on that machine, as the daemon's user; the daemon need not be stopped. Administrators of
-the repository can do the same on its Webhooks page.
+		Short: "Manage a hosted repository's webhooks and mail",
+		Long: `List the webhooks of a repository that a daemon serves, with their last
+deliveries. Run these commands on the daemon's machine, as its user; it can keep
+running. The repository's administrators can do the same on its Webhooks page.
 
-The daemon posts each event as JSON, signed as Standard Webhooks says, in order and at least once.
-It posts to addresses that are not public only where its setting hook_allow names them.`,
+The daemon posts each event as JSON, in order and at least once, signed
+according to Standard Webhooks. It posts to a private address only if its
+setting hook_allow lists that address.`,
 		Example: "  aergo hooks add prices https://ci.example.org/aergo --on proposal --root /srv/ledgers\n  aergo hooks test prices 1\n  aergo hooks prices",
 		Args:    cli.ExpectArgs(1, 1),
 		RunE:    func(c *cobra.Command, args []string) error { return a.list(c.Context(), args[0]) },
@@ -55,11 +56,11 @@ It posts to addresses that are not public only where its setting hook_allow name
 	below := []*cobra.Command{
 		{Use: "list REPOSITORY", Short: "List webhooks with their last deliveries", Args: c.Args, RunE: c.RunE},
 		a.add(),
-		a.hookCommand(outbox.Remove, "remove REPOSITORY ID", "Remove a webhook, and what waits for it", 2),
-		a.hookCommand(outbox.Test, "test REPOSITORY ID", "Queue a test for a webhook, and retry all waiting deliveries now", 2),
-		a.hookCommand(outbox.Redeliver, "redeliver REPOSITORY ID EVENT", "Queue one of a webhook's last deliveries again", 3),
+		a.hookCommand(outbox.Remove, "remove REPOSITORY ID", "Remove a webhook and its queued deliveries", 2),
+		a.hookCommand(outbox.Test, "test REPOSITORY ID", "Send a test event, and retry queued deliveries now", 2),
+		a.hookCommand(outbox.Redeliver, "redeliver REPOSITORY ID EVENT", "Send a recent delivery again", 3),
 		{
-			Use: "watch REPOSITORY NAME LEVEL", Short: "Set what a person gets mail about: all, important, own or none", Args: cli.ExpectArgs(3, 3),
+			Use: "watch REPOSITORY NAME LEVEL", Short: "Set a person's mail level: all, important, own or none", Args: cli.ExpectArgs(3, 3),
 			RunE: func(c *cobra.Command, args []string) error {
 				return a.watch(c.Context(), args[0], args[1], outbox.Level(args[2]))
 			},
@@ -81,7 +82,7 @@ func (a *commands) add() *cobra.Command {
 	}
 	c.Flags().StringSliceVar(&req.Events, "on", nil,
 		"post only `EVENTS`: branch, proposal, rule, merge, schedule, or types such as proposal.merged")
-	c.Flags().StringVar((*string)(&req.Branch), "branch", "", "leave out the events of branches other than `NAME`")
+	c.Flags().StringVar((*string)(&req.Branch), "branch", "", "post branch events only for the branch `NAME`")
 	return c
 }
 
@@ -183,7 +184,7 @@ func (a *commands) updateHook(ctx context.Context, repository string, req outbox
 		a.UI.Printf("Removed webhook %d\n", h.ID)
 		return nil
 	}
-	a.UI.Printf("Queued for webhook %d; aergo hooks %s shows what the daemon makes of it\n", h.ID, repository)
+	a.UI.Printf("Queued for webhook %d; aergo hooks %s shows the result\n", h.ID, repository)
 	return nil
 }
 

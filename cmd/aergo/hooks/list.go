@@ -21,7 +21,7 @@ func (a *commands) list(ctx context.Context, repository string) error {
 		return err
 	}
 	if at.follow(state); len(state.Hooks) == 0 {
-		a.UI.Note("%s has no webhooks: aergo hooks add %s URL", repository, repository)
+		a.UI.Note("%s has no webhooks; add one with aergo hooks add %s URL", repository, repository)
 	}
 
 	for _, h := range state.Hooks {

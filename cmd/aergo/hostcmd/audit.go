@@ -20,12 +20,13 @@ func (a *commands) audit() *cobra.Command {
 	var csv bool
 	c := &cobra.Command{
 		Use:   "audit",
-		Short: "Show who did what, and who let whom in, in all repositories",
-		Long: `Show what has happened on a host, the newest first: changes of people, teams, keys and grants
-(access), pushes and commits (data), and the acts of proposals (review).
+		Short: "Show the audit log of all repositories",
+		Long: `Show a host's audit log, newest first: changes to people, teams, keys and grants
+(access), pushes and commits (data), and actions on proposals (review).
 
---csv writes a file in which a spreadsheet takes nothing for a formula, --json one line for each
-event. It exits with 1 if the record of a repository cannot be read; an event says which.`,
+--csv writes CSV that is safe to open in a spreadsheet, and --json writes one
+line per event. If a repository cannot be read, an event says so and the exit
+code is 1.`,
 		Example: "  aergo daemon audit --who ben --since '2 weeks ago'\n  aergo daemon audit --kind access --csv >access.csv",
 		Args:    cli.ExpectArgs(0, 0),
 		RunE: func(c *cobra.Command, _ []string) (err error) {
@@ -43,13 +44,13 @@ event. It exits with 1 if the record of a repository cannot be read; an event sa
 	}
 
 	flags := c.Flags()
-	flags.StringVar(&f.Who, "who", "", "only what `NAME` has done, or what is about NAME or @TEAM")
-	flags.StringVar(&f.Repository, "repository", "", "only in the repositories that match `PATTERN`, such as finance/*")
-	flags.StringVar((*string)(&f.Kind), "kind", "", "only of `KIND`: access, data or review")
-	flags.StringVar(&f.Verb, "verb", "", "only with `VERB`, such as grant, push or approve")
-	flags.StringVar(&since, "since", "", "only from `TIME` on: 2027-01-31, 12h, 2 weeks ago")
-	flags.StringVar(&until, "until", "", "only before `TIME`")
-	flags.IntVar(&f.Limit, "limit", 0, "only the newest `N` (default: all)")
+	flags.StringVar(&f.Who, "who", "", "list only events by or about `NAME`, or about @TEAM")
+	flags.StringVar(&f.Repository, "repository", "", "list only repositories that match `PATTERN`, such as finance/*")
+	flags.StringVar((*string)(&f.Kind), "kind", "", "list only events of `KIND`: access, data or review")
+	flags.StringVar(&f.Verb, "verb", "", "list only events with `VERB`, such as grant, push or approve")
+	flags.StringVar(&since, "since", "", "list only events since `TIME`: 2027-01-31, 12h, 2 weeks ago")
+	flags.StringVar(&until, "until", "", "list only events before `TIME`")
+	flags.IntVar(&f.Limit, "limit", 0, "list only the newest `N` events (default: all)")
 	flags.BoolVar(&csv, "csv", false, "write CSV")
 	return c
 }
@@ -79,7 +80,7 @@ func (a *commands) printTrail(ctx context.Context, f audit.Filter, csv bool) err
 	}
 
 	if err == nil && slices.ContainsFunc(trail.Events, func(e audit.Event) bool { return e.Kind == audit.Unreadable }) {
-		a.UI.Note("not all repositories can be read; aergo fsck in their folders says more")
+		a.UI.Note("some repositories cannot be read; run aergo fsck in their folders")
 		return cli.ErrNo
 	}
 	return err

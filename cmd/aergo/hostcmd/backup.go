@@ -18,19 +18,22 @@ func (a *commands) backup() *cobra.Command {
 	var keep int
 	c := &cobra.Command{
 		Use:   "backup DIR",
-		Short: "Copy the whole host, while it runs",
-		Long: `Copy all repositories, the people with their keys and tokens, what schedules and hooks have
-noted, the daemon's key, the keys in AERGO_HOME, and the settings with the files that they name.
-Each backup in DIR copies only what the earlier ones there do not have, and is checked as
-a whole. It fails if AERGO_HOME lacks a key that the host needs: run it with the daemon's
-AERGO_HOME. --keep counts only the backups that can be restored.
+		Short: "Back up the whole host while it runs",
+		Long: `Back up a whole host: all repositories, the people with their keys and tokens,
+the state of schedules and webhooks, the daemon's key, the keys in AERGO_HOME,
+and the settings with the files that they name.
 
-Anyone with DIR can sign as the host and as all its people: keep it as secret as the host itself.`,
+Each backup in DIR copies only what the earlier ones lack, and is checked as a
+whole. Run it with the daemon's AERGO_HOME; it fails if a key that the host
+needs is missing. --keep counts only backups that can be restored.
+
+Anyone who can read DIR can sign as the host and as all its people, so protect
+it like the host itself.`,
 		Example: "  aergo daemon backup /var/backups/aergo --keep 30",
 		Args:    cli.ExpectArgs(1, 1),
 		RunE: func(c *cobra.Command, args []string) error {
 			if keep < 0 {
-				return cli.Usagef("aergo daemon backup DIR --keep 30 keeps the newest 30", "backup: --keep is 0 or more")
+				return cli.Usagef("aergo daemon backup DIR --keep 30 keeps the newest 30", "backup: --keep must not be negative")
 			}
 			return a.copyHost(c.Context(), args[0], keep)
 		},
@@ -69,14 +72,15 @@ func (a *commands) copyHost(ctx context.Context, typed string, keep int) error {
 func (a *commands) restore() *cobra.Command {
 	return &cobra.Command{
 		Use:   "restore BACKUP",
-		Short: "Bring a whole host back from a backup",
-		Long: `Bring a host back into an empty root, and its keys into AERGO_HOME. BACKUP is the folder of aergo
-daemon backup, of which the newest is taken, or one of the archives in it. Every file is checked,
-and nothing is overwritten. Settings that were outside AERGO_HOME go into AERGO_HOME/settings,
-and the output says where they belong.
+		Short: "Restore a whole host from a backup",
+		Long: `Restore a host into an empty root, and its keys into AERGO_HOME. BACKUP is a
+folder written by aergo daemon backup, in which case the newest backup is used,
+or one of the archives in it. Every file is checked, and nothing is overwritten.
+Settings files from outside AERGO_HOME go into AERGO_HOME/settings, and the
+output says where they belong.
 
-Anybody who was revoked after the backup has access again: revoke them before you start the
-daemon.`,
+Anyone who was revoked after the backup has access again. Revoke them before you
+start the daemon.`,
 		Example: "  aergo daemon restore /var/backups/aergo\n  aergo daemon restore /var/backups/aergo/00000017.tar --root /srv/ledgers",
 		Args:    cli.ExpectArgs(1, 1),
 		RunE:    func(c *cobra.Command, args []string) error { return a.restoreHost(c.Context(), args[0]) },

@@ -14,10 +14,11 @@ func (a *commands) search() *cobra.Command {
 	var req search.Request
 	c := &cobra.Command{
 		Use:   "search TEXT",
-		Short: "Find a text in all repositories",
-		Long: `List the repositories, tables, keys and cells that have TEXT anywhere in them, ignoring case and
-accents, on the branch that each repository has checked out. It exits with 1 if there are none.
-It shows the first hits of each repository; aergo search in its folder shows all.`,
+		Short: "Search all repositories for a text",
+		Long: `List the repositories, tables, keys and cells that contain TEXT, ignoring case
+and accents, on each repository's current branch. Exit with 1 if there are none.
+Only the first matches in each repository are shown; aergo search in its folder
+shows all.`,
 		Example: "  aergo daemon search glue\n  aergo daemon search 4711 --in 'finance/*'",
 		Args:    cli.ExpectArgs(1, 1),
 		RunE: func(c *cobra.Command, args []string) error {
@@ -25,7 +26,7 @@ It shows the first hits of each repository; aergo search in its folder shows all
 			return a.printHits(c.Context(), req)
 		},
 	}
-	c.Flags().StringVar(&req.In, "in", "", "only in the repositories that match `PATTERN`")
+	c.Flags().StringVar(&req.In, "in", "", "search only repositories that match `PATTERN`")
 	return c
 }
 
@@ -43,7 +44,7 @@ func (a *commands) printHits(ctx context.Context, req search.Request) error {
 		}
 		hits = append(hits, found.Hits...)
 		for _, name := range found.Cut {
-			a.UI.Note("%s may have more: aergo search in its folder reads all of it", name)
+			a.UI.Note("%s may have more matches; run aergo search in its folder", name)
 		}
 		if found.Next == nil {
 			break
@@ -52,7 +53,7 @@ func (a *commands) printHits(ctx context.Context, req search.Request) error {
 	}
 
 	if len(hits) == 0 {
-		a.UI.Note("nothing has %q", req.Text)
+		a.UI.Note("nothing contains %q", req.Text)
 		return cli.ErrNo
 	}
 	out := a.UI.Table(ui.Column{Title: "REPOSITORY"}, ui.Column{Title: "TABLE"},

@@ -20,7 +20,7 @@ type trustFlags struct{ key, delegates string }
 
 func (f *trustFlags) add(c *cobra.Command) {
 	c.Flags().StringVar(&f.key, "key", "", "trust the owner whose key is `KEY`")
-	c.Flags().StringVar(&f.delegates, "delegates", "", "trust the founding delegates named `HASH`, and those that they hand over to")
+	c.Flags().StringVar(&f.delegates, "delegates", "", "trust the founding delegates with this `HASH`, and their successors")
 	c.MarkFlagsMutuallyExclusive("key", "delegates")
 }
 
@@ -46,9 +46,9 @@ type policyFlags struct {
 }
 
 func (f *policyFlags) add(c *cobra.Command) {
-	c.Flags().Uint64Var(&f.depth, "depth", 0, "follow a block when `N` have come after it")
-	c.Flags().DurationVar(&f.delay, "delay", 0, "follow a block when it is `DURATION` old")
-	c.Flags().DurationVar(&f.maxAge, "max-age", 0, "make calls refuse a quote that was not renewed for `DURATION`")
+	c.Flags().Uint64Var(&f.depth, "depth", 0, "follow a block only after `N` more blocks")
+	c.Flags().DurationVar(&f.delay, "delay", 0, "follow a block only once it is `DURATION` old")
+	c.Flags().DurationVar(&f.maxAge, "max-age", 0, "make calls refuse quotes that were not renewed within `DURATION`")
 }
 
 // apply gives a policy what the options of a command say.
@@ -83,14 +83,15 @@ func (a Commands) add() *cobra.Command {
 	var req addOptions
 	c := &cobra.Command{
 		Use:   "add NAME [ADDRESS]",
-		Short: "Say whom to trust about another ledger",
-		Long: `Link the repository at a path or an address, and follow it to its newest block. That takes an
-administrator. Without --key or --delegates it trusts the current owner or delegates, and says who.
+		Short: "Link another ledger, and say whom to trust for it",
+		Long: `Link the repository at a path or an address, and follow it to its newest block.
+You must be an administrator. Without --key or --delegates, the link trusts the
+current owner or delegates, and prints who they are.
 
-A ledger that you may not read can hand over files of aergo prove: --proof links it by one.
-
-A database (sqlite:PATH, postgres://USER@HOST/DATABASE) proves nothing, and needs witnesses. A
-node of Bitcoin (bitcoin:http://HOST:PORT) may have some.`,
+If you may not read the other ledger, ask for a file from aergo prove and link
+with --proof. A database (sqlite:PATH, postgres://USER@HOST/DATABASE) cannot
+prove its rows, so it needs witnesses. For a Bitcoin node
+(bitcoin:http://HOST:PORT), witnesses are optional.`,
 		Example: "  aergo link add acme aergo://acme.example/orders\n  aergo link add prices ../prices --delay 10m --max-age 24h\n  aergo link add leaf --via main/child\n" +
 			"  aergo link add bank sqlite:bank.db --witness ada --witness ben",
 		Args: cli.ExpectArgs(1, 2),
@@ -112,8 +113,8 @@ node of Bitcoin (bitcoin:http://HOST:PORT) may have some.`,
 	req.trust.add(c)
 	req.policy.add(c)
 	req.witnesses.add(c)
-	c.Flags().StringVar(&req.Branch, "branch", "", "follow its branch `NAME` (default: the one that it has checked out)")
-	c.Flags().StringVar(&req.proof, "proof", "", "take who vouches for it from a `FILE` of aergo prove")
+	c.Flags().StringVar(&req.Branch, "branch", "", "follow the branch `NAME` (default: its current branch)")
+	c.Flags().StringVar(&req.proof, "proof", "", "trust the signer of the proof in `FILE`")
 	c.MarkFlagsMutuallyExclusive("branch", "proof")
 	req.tree.add(c)
 	return c
@@ -150,7 +151,7 @@ func (a Commands) fillTrust(ctx context.Context, c *links.Client, req *addOption
 	case len(req.tree.via) > 0:
 		return c.DiscoverVia(ctx, &req.Link, req.tree.routes(req.Name)...)
 	case req.tree.called != "":
-		return cli.Usagef("as in aergo link add leaf --via main --called twig", "--called goes with --via")
+		return cli.Usagef("as in aergo link add leaf --via main --called twig", "--called needs --via")
 	case req.proof != "":
 		p, err := a.readProof(req.proof)
 		if err != nil {
@@ -161,7 +162,7 @@ func (a Commands) fillTrust(ctx context.Context, c *links.Client, req *addOption
 		}
 		return links.DiscoverFromProof(&req.Link, wanted, p)
 	case req.Address == "":
-		return cli.Usagef("aergo link add NAME ADDRESS, or aergo link add NAME --proof FILE", "say where the other ledger is")
+		return cli.Usagef("aergo link add NAME ADDRESS, or aergo link add NAME --proof FILE", "the other ledger's address is missing")
 	case wanted == link.Trust{}:
 		if req.founders, err = c.Founders(ctx, &req.Link); err != nil {
 			return err

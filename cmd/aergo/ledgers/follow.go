@@ -17,9 +17,10 @@ import (
 func (a Commands) follow() *cobra.Command {
 	return &cobra.Command{
 		Use:   "follow [NAME...]",
-		Short: "Advance links to the newest blocks and delegates of their ledgers",
-		Long: `Move links, or all of them, to the newest block that each may follow. A ledger that contradicts what
-was followed freezes its link. aergo daemon --links REPOSITORY does this by itself.`,
+		Short: "Advance links to the newest blocks of their ledgers",
+		Long: `Advance the named links, or all links, to the newest block that each may follow.
+If a ledger contradicts a block that was already followed, its link is frozen.
+aergo daemon --links REPOSITORY follows links automatically.`,
 		RunE: func(c *cobra.Command, names []string) error {
 			return a.WithClient(c.Context(), func(client *links.Client) error { return a.followAll(c.Context(), client, names) })
 		},
@@ -84,12 +85,13 @@ func (a Commands) resume() *cobra.Command {
 	var flags trustFlags
 	c := &cobra.Command{
 		Use:   "resume NAME --height HEIGHT",
-		Short: "Resume a link that is frozen, or whose ledger has another owner",
-		Long: `Go on with a link from a height, up to which the other ledger is what it was. Quotes from above
-it are marked as dropped, and calls refuse them until they are renewed. It takes an administrator.
+		Short: "Resume a frozen link, or accept a new owner",
+		Long: `Resume a link from the last height at which the other ledger's history is
+unchanged. Quotes from later blocks are marked as dropped, and calls refuse them
+until they are renewed. You must be an administrator.
 
-Messages that were delivered from dropped blocks are listed. If the other ledger sends one of
-them again, relays do not deliver it.`,
+Messages that were delivered from dropped blocks are listed. If the other ledger
+sends one of them again, relays do not deliver it.`,
 		Example: "  aergo link resume acme --height 41",
 		Args:    cli.ExpectArgs(1, 1),
 		RunE: func(c *cobra.Command, args []string) error {
@@ -106,7 +108,7 @@ them again, relays do not deliver it.`,
 			})
 		},
 	}
-	c.Flags().Uint64Var(&height, "height", 0, "keep what is quoted up to `HEIGHT`")
+	c.Flags().Uint64Var(&height, "height", 0, "keep the quotes up to `HEIGHT`")
 	flags.add(c)
 	return c
 }
@@ -116,7 +118,7 @@ func missingHeightError(ctx context.Context, c *links.Client, l *link.Link) erro
 	hint := fmt.Sprintf("aergo link resume %s --height HEIGHT, at most %d", l.Name, l.Height)
 	if l.Kind == link.Aergo {
 		if kept, err := c.IntactHeight(ctx, l); err == nil {
-			hint = fmt.Sprintf("all that is quoted up to height %d still holds: aergo link resume %s --height %[1]d", kept, l.Name)
+			hint = fmt.Sprintf("all quotes up to height %d are still valid; run aergo link resume %s --height %[1]d", kept, l.Name)
 		}
 	}
 	return cli.Usagef(hint, "say from which height to resume link %s", l.Name)
@@ -144,7 +146,7 @@ func (a Commands) resumeLink(ctx context.Context, c *links.Client, l *link.Link,
 	}
 
 	if shown.Dropped > 0 {
-		a.UI.Note("%s marked as dropped: aergo quote %s fetches what holds now", cli.Count(shown.Dropped, "quote is", "quotes are"), l.Name)
+		a.UI.Note("%s marked as dropped; aergo quote %s fetches the current rows", cli.Count(shown.Dropped, "quote is", "quotes are"), l.Name)
 	}
 	if a.UI.JSON {
 		return a.UI.PrintJSON(out)
@@ -168,7 +170,7 @@ func (a Commands) set() *cobra.Command {
 	var address string
 	var policy policyFlags
 	c := &cobra.Command{
-		Use: "set NAME", Short: "Give a link another address, or change when it follows", Args: cli.ExpectArgs(1, 1),
+		Use: "set NAME", Short: "Change a link's address or follow policy", Args: cli.ExpectArgs(1, 1),
 		Example: "  aergo link set acme --address aergo://new.acme.example/orders --max-age 1h",
 		RunE: func(c *cobra.Command, args []string) error {
 			return a.withLink(c.Context(), args[0], func(client *links.Client, l *link.Link) (err error) {
@@ -197,7 +199,7 @@ func (a Commands) set() *cobra.Command {
 
 func (a Commands) remove() *cobra.Command {
 	return &cobra.Command{
-		Use: "remove NAME [TABLE...]", Short: "Remove a link with all that is quoted from it, or only some quoted tables",
+		Use: "remove NAME [TABLE...]", Short: "Remove a link and its quotes, or only some quoted tables",
 		Args: cli.ExpectArgs(1, -1),
 		RunE: func(c *cobra.Command, args []string) error {
 			return a.withLink(c.Context(), args[0], func(client *links.Client, l *link.Link) error {

@@ -30,7 +30,7 @@ func TestUsageErrorsNeedNoRepository(t *testing.T) {
 		"quote acme orders --proof file":                 "a proof already names",
 		"quote acme --no-rows":                           "name the table",
 		"quote acme orders 1 --no-rows":                  "takes no keys",
-		"split orders":                                   "say where the rows are to go",
+		"split orders":                                   "--into is missing",
 		"split orders --into =de":                        "names no folder",
 		"relay shop --follow":                            "take no folders",
 		"relay --always":                                 "need a link",

@@ -34,19 +34,20 @@ func (a Commands) Link() *cobra.Command {
 	var offline bool
 	c := &cobra.Command{
 		Use:   "link",
-		Short: "Link other ledgers, and show how far each is followed",
-		Long: `List the links to other ledgers: how far each is followed, since when, and which are stuck and why.
-Each ledger is asked where it stands, and nothing changes.
+		Short: "List and manage links to other ledgers",
+		Long: `List the links to other ledgers: how far each is followed, since when, and why
+any is stuck. Each ledger is asked for its newest block, and nothing is changed.
 
-A link says whom to trust about another ledger. aergo quote brings rows of that one here, with
-proofs that everybody with the block checks. The commands below commit at once.`,
+A link records whom to trust for another ledger. aergo quote then copies rows
+from that ledger, with proofs that every clone checks. The subcommands commit at
+once.`,
 		Example: "  aergo link add acme aergo://acme.example/orders\n  aergo quote acme orders 4711\n  aergo link",
 		Args:    cli.ExpectSubcommand,
 		RunE: func(c *cobra.Command, _ []string) error {
 			return a.WithClient(c.Context(), func(client *links.Client) error { return a.list(c.Context(), client, offline) })
 		},
 	}
-	c.Flags().BoolVar(&offline, "offline", false, "ask no other ledger")
+	c.Flags().BoolVar(&offline, "offline", false, "do not contact the other ledgers")
 	c.AddCommand(
 		a.add(),
 		a.set(),
@@ -154,7 +155,7 @@ func (a Commands) list(ctx context.Context, c *links.Client, offline bool) error
 		return err
 	}
 	if len(all) == 0 {
-		a.UI.Note("there are no links: aergo link add NAME ADDRESS")
+		a.UI.Note("there are no links; add one with aergo link add NAME ADDRESS")
 		return nil
 	}
 
@@ -210,9 +211,9 @@ func (a Commands) printList(all []LinkJSON) {
 func stuckLinkHint(l LinkJSON) string {
 	switch links.Condition(l.Standing) {
 	case links.Frozen:
-		return "; aergo link resume " + l.Name + " goes on"
+		return "; aergo link resume " + l.Name + " resumes it"
 	case links.Untrusted:
-		return "; aergo link set " + l.Name + " --address looks elsewhere, and aergo link resume " + l.Name + " trusts others"
+		return "; aergo link set " + l.Name + " --address changes its address, and aergo link resume " + l.Name + " accepts a new owner"
 	case links.Contradicted:
 		return "; aergo link follow " + l.Name + " freezes it"
 	}

@@ -112,8 +112,9 @@ func (a Commands) Messages() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "messages [ID]",
 		Short: "List the messages to and from other ledgers",
-		Long: `List the messages that this ledger has sent, received or forwarded, the earliest first, or those
-whose ids begin with ID. No other ledger is asked: aergo relay --dry-run says what each awaits.`,
+		Long: `List the messages that this ledger has sent, received or forwarded, oldest
+first. With ID, list only the messages whose IDs start with it. No other ledger
+is contacted; aergo relay --dry-run shows what each message is waiting for.`,
 		Example: "  aergo messages --open\n  aergo messages 3f2a9c1e --json",
 		Args:    cli.ExpectArgs(0, 1),
 		RunE: func(c *cobra.Command, args []string) error {
@@ -129,7 +130,7 @@ whose ids begin with ID. No other ledger is asked: aergo relay --dry-run says wh
 			})
 		},
 	}
-	c.Flags().BoolVar(&isOpen, "open", false, "only those that have not ended")
+	c.Flags().BoolVar(&isOpen, "open", false, "list only unfinished messages")
 	return c
 }
 

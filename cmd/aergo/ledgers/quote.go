@@ -34,14 +34,16 @@ func (a Commands) Quote() *cobra.Command {
 	var req quoteOptions
 	c := &cobra.Command{
 		Use:   "quote LINK [TABLE] [KEY... | QUERY]",
-		Short: "Bring rows of a linked ledger here, with their proofs",
-		Long: `Fetch rows of a linked ledger with their proofs, and put them into the read-only table LINK.TABLE.
-That is pending until it is committed. The table aergo.quotes says from which block each one is.
+		Short: "Copy rows from a linked ledger, with proofs",
+		Long: `Copy rows of a linked ledger, with their proofs, into the read-only table
+LINK.TABLE. They stay uncommitted until you run aergo commit. The table
+aergo.quotes records the source block of each row.
 
-Without keys all rows of the table are quoted, and without a table all that is quoted is renewed. A
-query is about the other ledger, and returns keys of the table after its first FROM, or of TABLE.
+Without keys, all rows of the table are quoted. Without a table, all existing
+quotes are renewed. A QUERY runs on the other ledger, and returns keys of TABLE
+or of the first table after FROM.
 
-A proof shows some rows beside its own to everybody who can read this repository.`,
+A proof reveals some neighbouring rows to everyone who can read this repository.`,
 		Example: "  aergo quote acme orders 4711\n  aergo quote acme \"SELECT id FROM orders WHERE state = 'confirmed'\"\n  aergo quote acme --proof order.proof",
 		Args:    cli.ExpectArgs(1, -1),
 		RunE: func(c *cobra.Command, args []string) error {
@@ -58,8 +60,8 @@ A proof shows some rows beside its own to everybody who can read this repository
 			})
 		},
 	}
-	c.Flags().BoolVar(&req.noRows, "no-rows", false, "make the table without rows, so that contracts and rules can name it")
-	c.Flags().StringVar(&req.proof, "proof", "", "quote the row or the call in a `FILE` of aergo prove")
+	c.Flags().BoolVar(&req.noRows, "no-rows", false, "create the table without rows, so that contracts and rules can refer to it")
+	c.Flags().StringVar(&req.proof, "proof", "", "quote the row or call from the proof in `FILE`")
 	return c
 }
 
@@ -159,7 +161,7 @@ func quotedShape(ctx context.Context, c *links.Client, q links.QuoteResult) (Quo
 
 func (a Commands) printQuoted(ctx context.Context, c *links.Client, all []links.QuoteResult) error {
 	if len(all) == 0 {
-		a.UI.Note("nothing is quoted that could be renewed: aergo quote LINK TABLE KEY...")
+		a.UI.Note("there are no quotes to renew; add some with aergo quote LINK TABLE KEY...")
 	}
 	for _, q := range all {
 		shown, err := quotedShape(ctx, c, q)
@@ -168,7 +170,7 @@ func (a Commands) printQuoted(ctx context.Context, c *links.Client, all []links.
 		}
 
 		a.noteQuoted(shown)
-		if err := a.UI.Result(shown, "Quoted %s: aergo commit\n", formatQuoted(shown)); err != nil {
+		if err := a.UI.Result(shown, "Quoted %s; run aergo commit\n", formatQuoted(shown)); err != nil {
 			return err
 		}
 	}

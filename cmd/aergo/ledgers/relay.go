@@ -33,12 +33,15 @@ func (a Commands) Relay() *cobra.Command {
 	var follow, always, byHand bool
 	c := &cobra.Command{
 		Use:   "relay [DIR...]",
-		Short: "Bring messages and their outcomes from linked ledgers",
-		Long: `Bring the messages that linked ledgers have for this one, and the outcomes of those that it has
-sent. Then say what is still under way, and what is stuck and why; in that case the exit code is 1.
+		Short: "Fetch messages and their outcomes from linked ledgers",
+		Long: `Fetch the messages that linked ledgers have sent to this one, and the outcomes
+of the messages that it has sent. Then list the messages that are still under
+way or stuck. Exit with 1 if any is stuck.
 
-A relay writes only here, and reads the other ledgers. Anybody who may write can run one, and nobody
-has to trust it. With folders it works for all those ledgers, until nothing more can be carried.`,
+A relay writes only to this ledger, and only reads the others. Anyone with write
+access can run one. Every message carries a proof, so the relay need not be
+trusted. Given folders, it relays for all those ledgers until nothing is left to
+deliver.`,
 		Example: "  aergo relay\n  aergo relay shop acme\n  aergo relay --follow\n  aergo relay --link acme --always",
 		RunE: func(c *cobra.Command, folders []string) error {
 			ctx := c.Context()
@@ -61,8 +64,8 @@ has to trust it. With folders it works for all those ledgers, until nothing more
 	}
 
 	f := c.Flags()
-	f.StringVar(&r.Link, "link", "", "only for the link `NAME`")
-	f.BoolVarP(&r.DryRun, "dry-run", "n", false, "say what would be carried, and change nothing")
+	f.StringVar(&r.Link, "link", "", "relay only for the link `NAME`")
+	f.BoolVarP(&r.DryRun, "dry-run", "n", false, "show what would be relayed, and change nothing")
 	f.BoolVarP(&follow, "follow", "f", false, "keep running, and relay new messages as they come")
 	f.BoolVar(&always, "always", false, "let daemons relay for the link from now on")
 	f.BoolVar(&byHand, "by-hand", false, "stop daemons from relaying for the link")
@@ -113,7 +116,7 @@ func (a Commands) relayOnce(ctx context.Context, r *relay.Relay, folders []strin
 		}
 	}
 	if reported == 0 {
-		a.UI.Note("there is nothing to carry")
+		a.UI.Note("there is nothing to relay")
 	}
 	if stuck > 0 {
 		return fmt.Errorf("%w: %s", relay.ErrStuck, cli.Number(stuck))
@@ -144,9 +147,9 @@ func (a Commands) printRelayed(ledger string, r relay.Report, isDry bool) error 
 	case out.Waits != "":
 		how = "waits for " + out.Waits
 	case isDry && r.IsIncoming:
-		how = "would be brought"
+		how = "would be delivered"
 	case isDry:
-		how = "its outcome would be brought"
+		how = "its outcome would be fetched"
 	default:
 		how = out.Message.outcome()
 	}

@@ -27,13 +27,16 @@ func (a Commands) Split() *cobra.Command {
 	var into []string
 	c := &cobra.Command{
 		Use:   "split TABLE --into FOLDER=ROWS...",
-		Short: "Move rows of a table into new repositories, with proofs on both sides",
-		Long: `Move rows into new repositories, which are linked with this one. One block hands them over, and they
-cannot come back. Rules, people and the contracts that need no other table come along. That takes an
-administrator. If it is interrupted, the same command finishes it.
+		Short: "Move rows of a table into new, linked repositories",
+		Long: `Move rows of a table into new repositories, which are linked with this one. One
+commit hands the rows over, with proofs on both sides, and they cannot be moved
+back. Rules, people, and contracts that need no other table are copied along.
+You must be an administrator. If the command is interrupted, run it again to
+finish.
 
-ROWS is VALUE,VALUE... or FROM..TO, which includes FROM but not TO; either may be left out.
-Without it, the name of the folder is the value. Rows that no --into names stay here.`,
+ROWS is VALUE,VALUE... or FROM..TO, which includes FROM but not TO; either end
+may be omitted. Without ROWS, the folder's name is the value. Rows that match no
+--into stay here.`,
 		Example: "  aergo split orders --by region --into ../eu=de,fr --into ../us --dry-run\n" +
 			"  aergo split accounts --into ../low=..m --into ../high=m.. --index ledgers",
 		Args:              cli.ExpectArgs(1, 1),
@@ -50,10 +53,10 @@ Without it, the name of the folder is the value. Rows that no --into names stay 
 		},
 	}
 	f := c.Flags()
-	f.StringVar(&req.By, "by", "", "tell the rows apart by `COLUMN` (default: the first of the key)")
-	f.StringArrayVar(&into, "into", nil, "give some rows to a repository, written as `FOLDER=ROWS` (may be repeated)")
-	f.StringVar(&req.Index, "index", "", "list the new repositories in the index `CONTRACT`, which is set if there is none")
-	f.BoolVar(&req.DryRun, "dry-run", false, "say what would move, and change nothing")
+	f.StringVar(&req.By, "by", "", "split by `COLUMN` (default: the first key column)")
+	f.StringArrayVar(&into, "into", nil, "move rows to a repository: `FOLDER=ROWS` (repeatable)")
+	f.StringVar(&req.Index, "index", "", "list the new repositories in the index `CONTRACT`, creating it if needed")
+	f.BoolVar(&req.DryRun, "dry-run", false, "show what would move, and change nothing")
 	return c
 }
 
@@ -61,7 +64,7 @@ Without it, the name of the folder is the value. Rows that no --into names stay 
 func (a Commands) parseTargets(texts []string) (all []split.Target, err error) {
 	const usage = "as in aergo split orders --by region --into ../eu=de,fr"
 	if len(texts) == 0 {
-		return nil, cli.Usagef(usage, "say where the rows are to go")
+		return nil, cli.Usagef(usage, "--into is missing")
 	}
 
 	for _, text := range texts {
@@ -170,7 +173,7 @@ func (a Commands) printSplit(req *split.Request, result *split.Result) error {
 	}
 
 	if isOver {
-		a.UI.Printf("Nothing to do: these rows have moved before\n")
+		a.UI.Printf("Nothing to do: these rows have already moved\n")
 		return nil
 	}
 	verb := "Moved"

@@ -19,9 +19,9 @@ type treeFlags struct {
 
 func (f *treeFlags) add(c *cobra.Command) {
 	c.Flags().StringArrayVar(&f.via, "via", nil,
-		"trust what others have followed of it, by the links of `ROUTE`, such as main/child (may be repeated)")
-	c.Flags().StringVar(&f.called, "called", "", "with --via: the last ledger of the route knows it as `NAME`")
-	c.Flags().StringVar(&f.index, "index", "", "apply for it at the index `CONTRACT`, which keeps the link")
+		"reach the ledger through the links in `ROUTE`, such as main/child (repeatable)")
+	c.Flags().StringVar(&f.called, "called", "", "with --via, the ledger's `NAME` at the end of the route")
+	c.Flags().StringVar(&f.index, "index", "", "ask the index `CONTRACT` to add the link")
 	for _, own := range []string{"key", "delegates", "proof"} {
 		c.MarkFlagsMutuallyExclusive("via", own)
 	}

@@ -26,8 +26,8 @@ type witnessFlags struct {
 }
 
 func (f *witnessFlags) add(c *cobra.Command) {
-	c.Flags().StringArrayVar(&f.named, "witness", nil, "of a database or of Bitcoin: a witness by name or key, as `WHO[=WEIGHT]`")
-	c.Flags().StringVar(&f.registry, "witnesses-from", "", "ask `CONTRACT` who the witnesses are")
+	c.Flags().StringArrayVar(&f.named, "witness", nil, "for a database or Bitcoin, add a witness by name or key: `WHO[=WEIGHT]`")
+	c.Flags().StringVar(&f.registry, "witnesses-from", "", "take the list of witnesses from `CONTRACT`")
 	c.MarkFlagsMutuallyExclusive("witness", "witnesses-from")
 }
 
@@ -54,7 +54,7 @@ func (a Commands) resolveAddress(typed string) (string, error) {
 		return attestor.SQLite + whole, err
 	}
 	if attestor.HasPassword(typed) {
-		return "", cli.Usagef("leave it out here, and give the whole address in AERGO_LINK_NAME",
+		return "", cli.Usagef("omit the password here, and put the full address in AERGO_LINK_NAME",
 			"the address has a password, which everybody could read in the ledger")
 	}
 	if attestor.IsAddress(typed) {
@@ -88,11 +88,14 @@ func (a Commands) witness() *cobra.Command {
 	var req attestor.Request
 	c := &cobra.Command{
 		Use:   "witness NAME [TABLE [KEY...]]",
-		Short: "Look at a database or at Bitcoin, sign what is there, and hand it in",
-		Long: `Vote on what the other witnesses of a link have stated, and state what is new: the rows of TABLE
-that differ from their quotes, those of some keys, or the headers of Bitcoin. A statement passes
-with more than two thirds of the weight, and is then quoted. Each witness takes a look, at the
-link's address or that in AERGO_LINK_NAME.`,
+		Short: "Attest to the state of a linked database or of Bitcoin",
+		Long: `Act as a witness of a link. Vote on the other witnesses' statements, and submit
+a statement of anything new: the rows of TABLE that differ from their quotes,
+the rows with the given keys, or Bitcoin's headers.
+
+A statement passes with more than two thirds of the weight, and its rows are
+then quoted. Each witness reads the source itself, at the link's address or at
+the address in AERGO_LINK_NAME.`,
 		Example: "  aergo link witness bank accounts\n  aergo link witness bank --messages\n  aergo link witness btc",
 		Args:    cli.ExpectArgs(1, -1),
 		RunE: func(c *cobra.Command, args []string) error {
@@ -108,7 +111,7 @@ link's address or that in AERGO_LINK_NAME.`,
 			})
 		},
 	}
-	c.Flags().BoolVar(&req.Messages, "messages", false, "carry messages, by the tables aergo_inbox and aergo_outbox of the database")
+	c.Flags().BoolVar(&req.Messages, "messages", false, "relay messages through the database's tables aergo_inbox and aergo_outbox")
 	return c
 }
 

@@ -35,20 +35,21 @@ func (a Commands) Backup() *cobra.Command {
 	var keep int
 	c := &cobra.Command{
 		Use:   "backup FILE|DIR",
-		Short: "Copy the repository as it is now, while it is in use",
-		Long: `Copy the repository: history, Directory and grants, what is pending and accepted, settings and
-what can be undone. It may be in use, even by a daemon: others wait only a moment. Everything
-that is copied is checked.
+		Short: "Back up the repository, even while it is in use",
+		Long: `Back up the repository: its history, permissions, uncommitted changes, accepted
+submissions, settings and undo log. It may be in use, even by a daemon; others
+wait only briefly. Everything is checked after it is copied.
 
-A backup into a folder copies only what the earlier ones there lack. Any other path names a file
-that holds the whole backup; write DIR/ to create a folder.
+A backup into a folder copies only what the earlier backups there lack. Any
+other path names a single file with the whole backup. Write DIR/ to create a
+folder.
 
-Keys are not copied: back up AERGO_HOME/keys separately.`,
+Private keys are not included: back up AERGO_HOME/keys separately.`,
 		Example: "  aergo backup /media/usb/ledger.backup\n  aergo backup /srv/backups/ledger/ --keep 30",
 		Args:    cli.ExpectArgs(1, 1),
 		RunE: func(c *cobra.Command, args []string) error {
 			if keep < 0 {
-				return cli.Usagef("aergo backup DIR/ --keep 30 keeps the newest 30", "backup: --keep is 0 or more")
+				return cli.Usagef("aergo backup DIR/ --keep 30 keeps the newest 30", "backup: --keep must not be negative")
 			}
 			return a.backup(c.Context(), args[0], keep)
 		},
@@ -69,7 +70,7 @@ func (a Commands) backup(ctx context.Context, typed string, keep int) error {
 	info, err := os.Stat(path)
 	isFolder := err == nil && info.IsDir() || strings.HasSuffix(typed, "/")
 	if !isFolder && keep > 0 {
-		return cli.Usagef("aergo backup "+typed+"/ --keep "+fmt.Sprint(keep), "backup: --keep is for folders")
+		return cli.Usagef("aergo backup "+typed+"/ --keep "+fmt.Sprint(keep), "backup: --keep needs a folder")
 	}
 	return a.WithFolder(ctx, func(r *repo.Repo) error {
 		var made backup.Result
@@ -103,8 +104,9 @@ func (a Commands) restoreCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:   "restore BACKUP [DIR]",
 		Short: "Restore a repository from a backup",
-		Long: `Restore a repository into DIR, or here, as it was when BACKUP was made. BACKUP is a file, or a
-folder of backups, of which the newest is used. Every file is checked.
+		Long: `Restore a repository from a backup into DIR or the current folder. BACKUP is a
+file, or a folder of backups, in which case the newest is used. Every file is
+checked.
 
 Nothing is overwritten: move a damaged repository away first.`,
 		Example: "  aergo backup restore /media/usb/ledger.backup ledger\n  aergo backup restore /srv/backups/ledger\n  aergo backup restore /srv/backups/ledger/00000017.tar ledger",
@@ -171,9 +173,9 @@ type BundleJSON struct {
 func (a Commands) Bundle() *cobra.Command {
 	create := &cobra.Command{
 		Use:   "create FILE [BRANCH...]",
-		Short: "Write branches and their history into a file",
-		Long: `Write all branches, or those that are named, with their history and its tags into a file. Others
-clone, fetch and pull from the file as from a repository.`,
+		Short: "Write branches and their history to a file",
+		Long: `Write all branches, or the named ones, to a file with their history and tags.
+Others can clone, fetch and pull from the file as from a repository.`,
 		Example:           "  aergo bundle create ledger.bundle\n  aergo bundle create ledger.bundle master\n  aergo clone ledger.bundle",
 		Args:              cli.ExpectArgs(1, -1),
 		ValidArgsFunction: a.Complete(cli.RevisionNames),
@@ -182,14 +184,14 @@ clone, fetch and pull from the file as from a repository.`,
 	verify := &cobra.Command{
 		Use:   "verify FILE",
 		Short: "Check a bundle or a backup",
-		Long: `Read a bundle or a backup, execute every block in it again and check every signature, as
-aergo verify --all does.`,
+		Long: `Replay every commit in a bundle or a backup and check every signature, as aergo
+verify --all does.`,
 		Example: "  aergo bundle verify ledger.bundle",
 		Args:    cli.ExpectArgs(1, 1),
 		RunE:    func(c *cobra.Command, args []string) error { return a.verifyBundle(c.Context(), args[0]) },
 	}
 	return cli.NewGroup("bundle",
-		"Move history by file", `Move history by file, without a network: a bundle holds branches, their history and its tags.`, create, verify)
+		"Transfer history as a file", "Transfer history without a network. A bundle is a file with branches, their\nhistory and their tags.", create, verify)
 }
 
 func (a Commands) bundle(ctx context.Context, typed string, names []string) error {

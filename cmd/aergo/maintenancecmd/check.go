@@ -34,14 +34,14 @@ func (a Commands) Verify() *cobra.Command {
 	var req repo.VerifyRequest
 	c := &cobra.Command{
 		Use:   "verify [REV]",
-		Short: "Execute every block again and check every signature",
-		Long: `Execute every block that a revision leads back to again, from the root, and check that
-signatures, verdicts and states are what the blocks say. With --all, everything that
-branches and tags lead to.
+		Short: "Replay the history and check every signature",
+		Long: `Replay every commit that leads to a revision, and check that its signatures,
+outcomes and resulting data match what it records. With --all, verify all
+branches and tags.
 
-A shallow clone is executed from its oldest whole blocks on, with the states that their headers
-name, and older blocks are checked by header. In a filtered clone nothing is executed, and rows
-are checked by proof.`,
+A shallow clone is replayed from its oldest complete commits, and only the
+headers of older commits are checked. In a filtered clone nothing is replayed,
+and the rows are checked by proofs.`,
 		Example:           "  aergo verify\n  aergo verify v1\n  aergo verify --all",
 		Args:              cli.ExpectArgs(0, 1),
 		ValidArgsFunction: a.Complete(cli.RevisionNames),
@@ -53,7 +53,7 @@ are checked by proof.`,
 			return a.verify(c.Context(), req)
 		},
 	}
-	c.Flags().BoolVar(&req.All, "all", false, "everything that branches and tags lead to")
+	c.Flags().BoolVar(&req.All, "all", false, "verify all branches and tags")
 	return c
 }
 
@@ -67,20 +67,20 @@ func (a Commands) verifyIn(ctx context.Context, r repo.API, req repo.VerifyReque
 	if err != nil {
 		return err
 	}
-	line := fmt.Sprintf("Good: %s with %s executed again, %s checked",
-		cli.Count(v.Blocks, "block", ""), cli.Transactions(v.Transactions), cli.Count(v.Signatures, "signature", ""))
+	line := fmt.Sprintf("Verified %s: %s replayed, %s checked",
+		cli.Count(v.Blocks, "commit", ""), cli.Changes(v.Transactions), cli.Count(v.Signatures, "signature", ""))
 	if v.Foreign > 0 {
-		line += fmt.Sprintf("; %s of other repositories by hash, link and signature", cli.Count(v.Foreign, "block", ""))
+		line += fmt.Sprintf("; %s of other repositories checked by hash and signature only", cli.Count(v.Foreign, "commit", ""))
 	}
 	if v.Erased > 0 {
-		line += fmt.Sprintf("; %s with erased values, as their signed erasures say", cli.Count(v.Erased, "block", ""))
+		line += fmt.Sprintf("; %s with erased values checked against signed erasures", cli.Count(v.Erased, "commit", ""))
 	}
 	if v.Proved > 0 {
-		line = fmt.Sprintf("Good by proof: %s, not executed, %s checked",
-			cli.Count(v.Proved, "block", ""), cli.Count(v.Signatures, "signature", ""))
+		line = fmt.Sprintf("Verified %s by proof: nothing replayed, %s checked",
+			cli.Count(v.Proved, "commit", ""), cli.Count(v.Signatures, "signature", ""))
 	}
 	if v.Beyond > 0 {
-		line += fmt.Sprintf("; %s before the boundary by header", cli.Count(v.Beyond, "block", ""))
+		line += fmt.Sprintf("; %s before the shallow boundary checked by header only", cli.Count(v.Beyond, "commit", ""))
 	}
 	out := VerifiedJSON{v.Blocks, v.Foreign, v.Transactions, v.Signatures, v.Excluded, v.Tags, v.Beyond, v.Proved, v.Erased}
 	return a.UI.Result(out, "%s\n", line)
@@ -115,18 +115,18 @@ func (a Commands) Fsck() *cobra.Command {
 	var from []string
 	c := &cobra.Command{
 		Use:   "fsck",
-		Short: "Read every stored byte, say what is damaged, and repair it",
-		Long: `Read everything that is stored, and say what is damaged or missing, by file and offset.
-Without --repair it changes nothing. Exits with 5 if anything is wrong.
+		Short: "Check the stored data for damage, and repair it",
+		Long: `Read all stored data, and report anything damaged or missing by file and offset.
+Exit with 5 if there is damage. Without --repair, nothing is changed.
 
-With --repair it corrects what can be worked out, such as a bit that has changed on the disk,
-sets lost branches and tags to what the operation log says, and takes missing objects from the
-remotes, or from where --from says. All of them are checked. A backup also gives back pending
-work and stashes that are lost, unless newer work has taken their place. Partly unreadable files
-are kept, with the extension .damaged.
+--repair corrects flipped bits, restores lost branches and tags from the
+operation log, and fetches missing objects from the remotes or from --from.
+Everything it fetches is checked. A backup can also restore lost uncommitted
+changes and stashes, unless newer ones have replaced them. Partly unreadable
+files are kept with the extension .damaged.
 
-It also checks the schemas on every branch. If a merge by an earlier version has damaged one,
---repair adds a commit that makes the table readable again.`,
+fsck also checks the schemas on every branch. If a merge by an earlier version
+damaged one, --repair adds a commit that makes the table readable again.`,
 		Example: "  aergo fsck\n  aergo fsck --repair\n  aergo fsck --repair --from /media/usb/ledger.backup",
 		Args:    cli.ExpectArgs(0, 0),
 		RunE: func(c *cobra.Command, _ []string) error {
@@ -134,14 +134,14 @@ It also checks the schemas on every branch. If a merge by an earlier version has
 				return a.repair(c.Context(), from)
 			}
 			if len(from) > 0 {
-				return cli.Usagef("aergo fsck --repair --from "+from[0], "fsck: --from goes with --repair")
+				return cli.Usagef("aergo fsck --repair --from "+from[0], "fsck: --from needs --repair")
 			}
 			return a.fsck(c.Context())
 		},
 	}
-	c.Flags().BoolVar(&repair, "repair", false, "repair what is damaged")
+	c.Flags().BoolVar(&repair, "repair", false, "repair the damage")
 	c.Flags().StringArrayVar(&from, "from", nil,
-		"take missing objects from a `REPOSITORY`: a remote, an address, a path, a backup or a bundle")
+		"fetch missing objects from `REPOSITORY`: a remote, address, path, backup or bundle")
 	return c
 }
 
@@ -154,7 +154,7 @@ func (a Commands) fsck(ctx context.Context) error {
 		if err := a.printFsck(f); err != nil || len(f.Problems) == 0 {
 			return err
 		}
-		return cli.WithHint("aergo fsck --repair repairs what it can, and takes the rest from the remotes", &damagedError{len(f.Problems)})
+		return cli.WithHint("aergo fsck --repair repairs what it can, and fetches the rest from the remotes", &damagedError{len(f.Problems)})
 	})
 }
 
@@ -194,11 +194,13 @@ func (a Commands) printFsck(f repo.FsckReport) error {
 		a.UI.Note("%s at the end of a file are left from an interrupted command, and do no harm", ui.Bytes(int64(f.TornBytes)))
 	}
 	if f.FilesElsewhere > 0 {
-		a.UI.Note("%s of %s not here: aergo file get brings them", cli.Number(f.FilesElsewhere), cli.Count(f.Files, "file is", "files are"))
+		a.UI.Note("%s of %s not downloaded; aergo file get fetches them", cli.Number(f.FilesElsewhere), cli.Count(f.Files, "file is", "files are"))
 	}
-	word := "Sound"
+	word := "No damage"
 	if len(f.Problems) > 0 {
-		word = "Read"
+		word = "Checked"
+	} else {
+		a.UI.MuteIfQuiet()
 	}
 	a.UI.Printf("%s: %s in %s, %s; %s, %s\n", word, cli.Count(f.Objects, "object", ""), cli.Count(f.Packs, "pack", ""),
 		ui.Bytes(int64(f.Bytes)), cli.Count(f.Refs, "ref", ""), cli.Count(f.Operations, "operation", ""))
@@ -218,9 +220,9 @@ type GcJSON struct {
 func (a Commands) GC() *cobra.Command {
 	return &cobra.Command{
 		Use:   "gc",
-		Short: "Remove unreachable data, and pack the rest",
-		Long: `Remove everything that no branch, tag, remote, pending transaction or undoable operation leads
-to, and pack the rest. A second run changes nothing.`,
+		Short: "Remove unreachable data and compress the rest",
+		Long: `Remove all data that is not reachable from a branch, tag, remote, uncommitted
+change or undoable command, and compress the rest.`,
 		Args: cli.ExpectArgs(0, 0),
 		RunE: a.InRepository(a.gc),
 	}

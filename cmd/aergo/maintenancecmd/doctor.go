@@ -31,10 +31,10 @@ type FindingJSON struct {
 func (a Commands) Doctor() *cobra.Command {
 	return &cobra.Command{
 		Use:   "doctor",
-		Short: "Say what is wrong, and what to type",
-		Long: `Look for anything that stops commands from working: the key of your identity, the repository's
-folder, whether it can be written, what is stored and, at a node, the network. It changes nothing.
-Exits with 1 if anything is wrong.`,
+		Short: "Diagnose problems and suggest fixes",
+		Long: `Check for problems that keep commands from working: your key, the repository's
+folder and its permissions, the stored data and, on a node, the network. Nothing
+is changed. Exit with 1 if there is a problem.`,
 		Args: cli.ExpectArgs(0, 0),
 		RunE: func(c *cobra.Command, _ []string) error { return a.doctor(c.Context()) },
 	}
@@ -179,8 +179,8 @@ func (a Commands) checkRepository(ctx context.Context) error {
 func volumeFault(all []blobstore.Volume) error {
 	for _, v := range all {
 		if !v.There {
-			return cli.WithHint("bring it back, or rebuild it in an empty folder: aergo store repair "+v.Place,
-				fmt.Errorf("%w: %s is not there", blobstore.ErrVolume, v.Place))
+			return cli.WithHint("reconnect it, or rebuild it in an empty folder: aergo store repair "+v.Place,
+				fmt.Errorf("%w: %s is missing", blobstore.ErrVolume, v.Place))
 		}
 	}
 	for _, v := range all {

@@ -25,20 +25,21 @@ func (a Commands) Erase() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "erase TABLE KEY [FIELD...]",
 		Short: "Erase a row's earlier values from the whole history",
-		Long: `Erase the values that fields of a row have had, all fields if none is named, from every branch,
-and from every clone that pulls. What they have now on the branch that is checked out stays:
-change or delete it first.
+		Long: `Erase the earlier values of a row's fields, or of all its fields, from every
+branch and from every clone that pulls. The current values on this branch stay,
+so change or delete them first.
 
-This cannot be undone. A signed tag says what was erased, when, by whom and why; "erased: " and
-the reason replace the value. Its hash stays, and a short value can be guessed from that, so
-change a leaked password anyway.`,
+This cannot be undone. A signed tag records what was erased, when, by whom and
+why, and each value is replaced by "erased: " and the reason. The value's hash
+stays, and a short value can be guessed from it, so change a leaked password
+anyway.`,
 		Example: "  aergo put accounts ada note='call back' && aergo commit -m 'No password here'\n  aergo erase accounts ada note --reason 'a password was pasted'",
 		Args:    cli.ExpectArgs(2, -1),
 		RunE: a.InRepository(func(ctx context.Context, r repo.API, args []string) error {
 			return a.erase(ctx, r, repo.EraseRequest{Table: args[0], Key: args[1], Fields: args[2:], Reason: reason})
 		}),
 	}
-	c.Flags().StringVar(&reason, "reason", "", "`TEXT` that replaces the value")
+	c.Flags().StringVar(&reason, "reason", "", "replace the values with the reason `TEXT`")
 	_ = c.MarkFlagRequired("reason")
 	return c
 }
@@ -50,7 +51,7 @@ func (a Commands) erase(ctx context.Context, r repo.API, req repo.EraseRequest) 
 	}
 	if name, _, hasDot := strings.Cut(req.Table, "."); hasDot {
 		if _, err := r.Get(ctx, link.Table, name, ""); err == nil {
-			a.UI.Note("the proofs by which the row was quoted still have its values: calls are never changed")
+			a.UI.Note("the proofs with which the row was quoted still contain its values, because calls cannot be changed")
 		}
 	}
 	out := ErasedJSON{[]string{}, e.Values, e.Blocks, e.Here}
@@ -60,7 +61,7 @@ func (a Commands) erase(ctx context.Context, r repo.API, req repo.EraseRequest) 
 	if a.UI.JSON {
 		return a.UI.PrintJSON(out)
 	}
-	a.UI.Printf("Erased %s from %s; tag %s says so\n", cli.Count(e.Values, "value", ""), cli.Count(e.Blocks, "block", ""), out.Tags[0])
+	a.UI.Printf("Erased %s from %s, recorded in tag %s\n", cli.Count(e.Values, "value", ""), cli.Count(e.Blocks, "commit", ""), out.Tags[0])
 	if e.Here {
 		a.UI.Printf("Only this clone is affected: to erase them in its network, run the command in the folder of a delegate\n")
 	}

@@ -52,7 +52,7 @@ func TestUsageErrorsNeedNoRepository(t *testing.T) {
 		"fsck --from other":         "aergo fsck --repair --from other",
 		"erase t a":                 "--reason is missing",
 		"backup b/ --keep -1":       "--keep is 0 or more",
-		"backup file --keep 3":      "--keep is for folders",
+		"backup file --keep 3":      "--keep needs a folder",
 		"backup .aergo/packs/saved": "would be lost with it",
 		"store values elsewhere":    "neither volumes nor rows",
 	})
@@ -70,10 +70,10 @@ func TestFsckFailsOnDamageInBothForms(t *testing.T) {
 
 func TestVerifyClaimsNoMoreThanItDid(t *testing.T) {
 	for want, verified := range map[string]repo.VerifyResult{
-		"Good: 2 blocks with 1 transaction executed again, 3 signatures checked\n": {
+		"Verified 2 commits: 1 change replayed, 3 signatures checked\n": {
 			Blocks: 2, Transactions: 1, Signatures: 3,
 		},
-		"Good by proof: 4 blocks, not executed, 4 signatures checked; 9 blocks before the boundary by header\n": {
+		"Verified 4 commits by proof: nothing replayed, 4 signatures checked; 9 commits before the shallow boundary checked by header only\n": {
 			Proved: 4, Signatures: 4, Beyond: 9,
 		},
 	} {
@@ -83,10 +83,10 @@ func TestVerifyClaimsNoMoreThanItDid(t *testing.T) {
 
 func TestUpgradeSaysWhatHappened(t *testing.T) {
 	m := open(t, fakeAPI{upgraded: repo.UpgradeResult{From: 1, To: 2, Branches: []ref.Name{"a", "b", "c", "d", "e", "f", "g"}}})
-	m.Ends(problem.ExitDone, "says so on a, b, c, d, e and 2 more\n", "upgrade")
+	m.Ends(problem.ExitDone, "empty commit on a, b, c, d, e and 2 more\n", "upgrade")
 	m.Ends(problem.ExitDone, "nothing was changed", "upgrade --dry-run")
 
-	open(t, fakeAPI{upgraded: repo.UpgradeResult{From: 2, To: 2}}).Prints("This repository is of edition 2 already\n", "upgrade")
+	open(t, fakeAPI{upgraded: repo.UpgradeResult{From: 2, To: 2}}).Prints("This repository already uses edition 2\n", "upgrade")
 
 	m = open(t, fakeAPI{upgraded: repo.UpgradeResult{From: 1, To: 2, Network: true, Voter: "ada", Missing: []string{"ben", "cyd"}}})
 	m.Ends(problem.ExitDone, "too: ben, cyd\n", "upgrade")

@@ -23,22 +23,24 @@ type StoreJSON struct {
 func (a Commands) Store() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "store",
-		Short: "Manage where file contents are stored, and check object stores",
-		Long: `The contents of a repository's files are stored in volumes, each of which has a full copy. The
-first is the repository's own folder. Long values of tables can be stored there too.`,
+		Short: "Manage storage volumes and object stores",
+		Long: `Manage where the contents of stored files are kept. Each volume holds a full
+copy, and the first volume is the repository's own folder. Long values of tables
+can be kept there too.`,
 		Example: "  aergo store volumes\n  aergo store add /mnt/b\n  aergo store repair",
 		Args:    cli.ExpectArgs(0, 0),
 		RunE:    func(c *cobra.Command, _ []string) error { return c.Help() },
 	}
 	c.AddCommand(a.volumes(), a.addVolume(), a.removeVolume(), a.repairVolumes(), a.moveValues(), a.extendStore(), &cobra.Command{
 		Use:   "check ADDRESS",
-		Short: "Check that an object store keeps its promises",
-		Long: `Check that an object store replaces an object only if it is still the version that the writer has
-seen. Repositories rely on that: where it fails, changes are lost silently. Many writers replace
-one object at the same time, and one may win; then they count to a number together. It needs the
-rights to put and get, writes to one small object of its own, and removes that if it may.
+		Short: "Check that an object store supports conditional writes",
+		Long: `Check that an object store supports conditional writes. Without them, concurrent
+changes to a repository are silently lost.
 
-aergo init --store runs a shorter check before it makes a repository.`,
+Several writers race to replace one object, and exactly one must win; then they
+increment a number together. The check needs permission to put and get. It
+writes one small object, and removes it if it may. aergo init --store runs a
+shorter check before it creates a repository.`,
 		Example: "  aergo store check s3://ledgers/prices\n  aergo store check 's3://ledgers/prices?endpoint=https://s3.example:9000'",
 		Args:    cli.ExpectArgs(1, 1),
 		RunE:    func(c *cobra.Command, args []string) error { return a.checkStore(c.Context(), args[0]) },
@@ -55,10 +57,11 @@ func (a Commands) extendStore() *cobra.Command {
 	return &cobra.Command{
 		Use:   "extend ADDRESS",
 		Short: "Extend a repository in an object store to a second location",
-		Long: `Extend a repository in an object store to another place, such as a bucket of another server, when
-it has outgrown the first. Existing data stays where it is, and new data goes to the new place.
-From then on both addresses lead to the same repository, and both places are needed. Others may
-work meanwhile. Versions of aergo that lack this feature refuse the repository afterwards.`,
+		Long: `Extend a repository that has outgrown its object store to another location, such
+as a bucket on another server. Existing data stays where it is, and new data
+goes to the new location. Both addresses then lead to the same repository, and
+both locations are needed. Others can keep working meanwhile. Versions of aergo
+without this feature refuse the repository afterwards.`,
 		Example: "  aergo store extend s3://more/prices\n  aergo store extend 's3://more/prices?endpoint=https://s3.example:9000'",
 		Args:    cli.ExpectArgs(1, 1),
 		RunE:    func(c *cobra.Command, args []string) error { return a.extendTo(c.Context(), args[0]) },
@@ -92,6 +95,6 @@ func (a Commands) checkStore(ctx context.Context, typed string) error {
 		return err
 	}
 	return a.UI.Result(StoreJSON{Store: at.String(), Writers: done.Writers, Rounds: done.Rounds, Changes: done.Added, Requests: cost.Requests},
-		"%s keeps its promises: in %d rounds one of %d writers has won, and of %d changes none is lost (%d requests)\n",
+		"%s passed the check: each of %d rounds had one winner among %d writers, and none of %d changes was lost (%d requests)\n",
 		at, done.Rounds, done.Writers, done.Added, cost.Requests)
 }

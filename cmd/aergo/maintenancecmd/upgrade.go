@@ -29,21 +29,23 @@ func (a Commands) Upgrade() *cobra.Command {
 	var req repo.UpgradeRequest
 	c := &cobra.Command{
 		Use:   "upgrade",
-		Short: "Upgrade the repository to the newest rules for merges",
-		Long: `Upgrade a repository made by an earlier version to edition 3 of the rules, in which schemas
-merge like rows and an open conflict never loses a value. Rows, history, open conflicts and what
-is pending stay. This needs the owner's key.
+		Short: "Upgrade the repository to the newest merge rules",
+		Long: `Upgrade a repository from an earlier version to edition 3 of the merge rules, in
+which schemas merge like rows and an unresolved conflict never loses a value.
+Rows, history, conflicts and uncommitted changes are kept. You need the owner's
+key.
 
-Versions up to 0.3 cannot read the repository afterwards. Begin with the one that everybody
-pushes to; each clone is then told to upgrade when it pulls. aergo undo takes it back.
+Versions up to 0.3 cannot read the repository afterwards. Start with the
+repository that everyone pushes to; each clone is asked to upgrade when it next
+pulls. aergo undo reverses the upgrade.
 
-Where delegates run the repository, this is the vote of the node in whose folder it is run, and
-cannot be taken back. The network upgrades when everybody who can be elected has voted.`,
+In a network, this command casts the vote of the node in whose folder you run
+it, and cannot be undone. The network upgrades once all candidates have voted.`,
 		Example: "  aergo upgrade --dry-run\n  aergo upgrade",
 		Args:    cli.ExpectArgs(0, 0),
 		RunE:    func(c *cobra.Command, _ []string) error { return a.upgrade(c.Context(), req) },
 	}
-	c.Flags().BoolVarP(&req.DryRun, "dry-run", "n", false, "say what would happen, and change nothing")
+	c.Flags().BoolVarP(&req.DryRun, "dry-run", "n", false, "show what would happen, and change nothing")
 	return c
 }
 
@@ -59,7 +61,7 @@ func (a Commands) upgrade(ctx context.Context, req repo.UpgradeRequest) error {
 		lines := describeUpgrade(u)
 		switch {
 		case u.From == u.To:
-			lines = []string{fmt.Sprintf("This repository is of edition %d already", u.To)}
+			lines = []string{fmt.Sprintf("This repository already uses edition %d", u.To)}
 		case u.Network:
 			lines = describeVote(u)
 		}
@@ -71,29 +73,29 @@ func (a Commands) upgrade(ctx context.Context, req repo.UpgradeRequest) error {
 }
 
 // gainWords say what the newest edition offers.
-const gainWords = "schemas merge like rows and an open conflict never loses a value"
+const gainWords = "schemas merge like rows and an unresolved conflict never loses a value"
 
 // describeUpgrade says what an upgrade by the owner has done, or would do.
 func describeUpgrade(u repo.UpgradeResult) []string {
 	did, has, reads := "Upgraded",
-		"An empty block says so on ", "Versions up to 0.3 can no longer read this repository; its clones upgrade before they pull again"
+		"Recorded it with an empty commit on ", "Versions up to 0.3 can no longer read this repository; its clones must upgrade before they pull again"
 	if u.DryRun {
 		did, has, reads = "Would upgrade",
-			"An empty block would say so on ", "Versions up to 0.3 could no longer read this repository; nothing was changed"
+			"Would record it with an empty commit on ", "Versions up to 0.3 could no longer read this repository; nothing was changed"
 	}
 	lines := []string{fmt.Sprintf("%s from edition %d to %d, in which %s", did, u.From, u.To, gainWords)}
 	if len(u.Branches) > 0 {
 		lines = append(lines, has+listFirstFew(u.Branches))
 	}
 	if len(u.Remotes) > 0 {
-		lines = append(lines, "To take pushes from here, a remote has to be upgraded, too: "+listFirstFew(u.Remotes))
+		lines = append(lines, "Upgrade these remotes too, before you push to them: "+listFirstFew(u.Remotes))
 	}
 	return append(lines, reads)
 }
 
 // describeVote says what a vote has done, or would do.
 func describeVote(u repo.UpgradeResult) []string {
-	did, goes := "has voted", "That was the last vote: new blocks are of that edition"
+	did, goes := "has voted", "That was the last vote: new commits use that edition"
 	switch {
 	case u.Already:
 		did = "has voted already"

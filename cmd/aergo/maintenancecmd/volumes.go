@@ -50,7 +50,7 @@ func (a Commands) listVolumes(ctx context.Context, r repo.API) error {
 			state += ", shared with copies of this repository"
 		}
 		if !v.There {
-			state = "not there"
+			state = "missing"
 		}
 		shown := VolumeJSON{v.Place, v.There, v.Objects, v.Lacking, v.SizeBytes, v.Shared, v.Values}
 		out.Item(shown, v.Place, cli.Number(v.Objects), ui.Bytes(int64(min(v.SizeBytes, 1<<62))), state)
@@ -66,12 +66,14 @@ func (a Commands) moveValues() *cobra.Command {
 	const inVolumes, besideRows = "volumes", "rows"
 	return &cobra.Command{
 		Use:   "values volumes|rows",
-		Short: "Move long values of tables to the volumes, or back beside the rows",
-		Long: `Move long values of tables, those that make a row longer than 63 KiB, to the volumes, each of
-which then has all of them. New ones are written beside the rows, and the next aergo gc moves
-them. With the argument rows they move back, and stay there.
+		Short: "Move long values to the volumes, or back beside the rows",
+		Long: `Move long values, which make a row longer than 63 KiB, to the volumes. Each
+volume then holds all of them. New long values are written beside the rows, and
+the next aergo gc moves them. With the argument rows, move them back beside the
+rows and keep them there.
 
-Versions of aergo that lack this feature refuse the repository while its values are in volumes.`,
+Versions of aergo without this feature refuse the repository while its values
+are in volumes.`,
 		Example:   "  aergo store add /mnt/b\n  aergo store remove own\n  aergo store values volumes\n  aergo store values rows",
 		Args:      cli.ExpectArgs(1, 1),
 		ValidArgs: []string{inVolumes, besideRows},
@@ -106,10 +108,11 @@ func (a Commands) resolveLocation(typed string) (string, error) {
 func (a Commands) addVolume() *cobra.Command {
 	return a.changeVolumes(&cobra.Command{
 		Use:   "add PLACE",
-		Short: "Keep another copy of file contents, in a folder or an object store",
-		Long: `Keep another copy of file contents, in an existing folder, such as one on another disk, or in an
-object store. Existing contents are copied; others may work meanwhile. own is the repository's
-own folder.`,
+		Short: "Add a volume: a folder or an object store",
+		Long: `Add a volume, which keeps another copy of file contents. PLACE is an existing
+folder, such as one on another disk, an object store, or own for the
+repository's own folder. Existing contents are copied, and others can keep
+working meanwhile.`,
 		Example: "  aergo store add /mnt/b\n  aergo store add s3://ledgers/files\n  aergo store remove own",
 	}, repo.API.AddVolume)
 }
@@ -118,8 +121,8 @@ func (a Commands) removeVolume() *cobra.Command {
 	return a.changeVolumes(&cobra.Command{
 		Use:   "remove PLACE",
 		Short: "Stop using a volume",
-		Long: `Stop using a volume, once another one has everything that it holds. Its files stay for you to
-delete.`,
+		Long: `Stop using a volume. Another volume must hold all of its contents. Its files are
+not deleted.`,
 		Example: "  aergo store remove /mnt/b",
 	}, repo.API.RemoveVolume)
 }
@@ -146,9 +149,10 @@ func (a Commands) repairVolumes() *cobra.Command {
 	return &cobra.Command{
 		Use:   "repair [PLACE]",
 		Short: "Repair missing or damaged contents from the other volumes",
-		Long: `Read all volumes, and copy what one lacks or has damaged from the others. To rebuild a volume
-that was lost with its disk, name its place. If this repository is a copy of another, the
-original's volume is left alone, and the copy gets its own folder there.`,
+		Long: `Read all volumes, and replace missing or damaged contents from the other
+volumes. To rebuild a volume whose disk was lost, name its PLACE. If this
+repository is a copy of another, the original's volume is not touched, and the
+copy gets its own folder there.`,
 		Example: "  aergo store repair\n  aergo store repair /mnt/b",
 		Args:    cli.ExpectArgs(0, 1),
 		RunE: func(c *cobra.Command, args []string) error {

@@ -73,7 +73,7 @@ func operationLines(ops []repo.Operation) string {
 func printCells(s *ui.Streams, cells []repo.Cell) {
 	for i, c := range cells {
 		if i == shownMax {
-			s.Printf("\n  and %s more in the way\n", cli.Number(len(cells)-i))
+			s.Printf("\n  and %s more conflicts\n", cli.Number(len(cells)-i))
 			return
 		}
 		title := RowOf(c.Table, c.Key)
@@ -116,7 +116,7 @@ func valueText(enc []byte) string {
 func versionText(v repo.Version, field string) string {
 	switch {
 	case !v.Known:
-		return "(a value that is not here)"
+		return "(value not in this clone)"
 	case !v.Exists && field == "":
 		return "(no row)"
 	case !v.Exists:
@@ -176,16 +176,16 @@ func (a Commands) listConflicts(ctx context.Context, r repo.API, at string, all 
 		}
 		a.UI.Printf("\n%s", operationLines(c.Operations))
 		if c.Block.IsZero() {
-			a.UI.Printf("excluded beyond the depth of this clone\n")
+			a.UI.Printf("excluded by a commit that is not in this shallow clone\n")
 		} else {
-			a.UI.Printf("excluded by block %s at height %s, %s: %s\n",
+			a.UI.Printf("excluded by commit %s at height %s, %s: %s\n",
 				c.Block.Short(), cli.Number(c.Height), cli.FormatTime(c.Decided), cli.ReasonText(c.Exclusion))
 		}
 		printCells(a.UI, c.Cells)
 		return a.UI.Failed()
 	})
 	if err == nil && n == 0 && !a.UI.JSON {
-		a.UI.Note("nothing is excluded")
+		a.UI.Note("no changes are excluded")
 	}
 	return err
 }

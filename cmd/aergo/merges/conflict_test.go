@@ -32,10 +32,10 @@ func TestCellsInWords(t *testing.T) {
 	one := value.AppendInt(nil, 1)
 	by := &repo.Writer{Author: object.Identity{Name: "bob"}, Time: time.Date(2026, 1, 2, 3, 4, 5, 0, time.Local)}
 	for want, v := range map[string]repo.Version{
-		"(a value that is not here)": {},
-		"(no value)":                 {Known: true},
-		"1":                          {Known: true, Exists: true, Value: one},
-		"incr 1":                     {Known: true, Exists: true, Value: one, Delta: table.Incr},
+		"(value not in this clone)": {},
+		"(no value)":                {Known: true},
+		"1":                         {Known: true, Exists: true, Value: one},
+		"incr 1":                    {Known: true, Exists: true, Value: one, Delta: table.Incr},
 	} {
 		if got := versionText(v, "n"); got != want {
 			t.Errorf("%+v is %q, want %q", v, got, want)
@@ -51,13 +51,13 @@ func TestCellsInWords(t *testing.T) {
 	var out bytes.Buffer
 	printCells(&ui.Streams{Out: &out}, cells)
 	got := out.String()
-	if !strings.HasSuffix(got, "\n  and 2 more in the way\n") ||
+	if !strings.HasSuffix(got, "\n  and 2 more conflicts\n") ||
 		strings.Count(got, `t/a\n  the row that the author saw is not there`) != shownMax ||
-		!strings.Contains(got, "    base    (a value that is not here)  bob  2026-01-02 03:04\n") {
+		!strings.Contains(got, "    base    (value not in this clone)  bob  2026-01-02 03:04\n") {
 		t.Errorf("printed\n%s", got)
 	}
 	text := describeConflict(repo.Conflict{Cells: cells})
-	if !strings.HasSuffix(text, "  and 2 more in the way\n") {
+	if !strings.HasSuffix(text, "  and 2 more conflicts\n") {
 		t.Errorf("in the way:\n%s", text)
 	}
 	if text := describeConflict(repo.Conflict{

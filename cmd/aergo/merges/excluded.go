@@ -17,7 +17,7 @@ func (a Commands) Excluded() *cobra.Command {
 	var all bool
 	list := &cobra.Command{
 		Use:               "list [REV]",
-		Short:             "List what merges left out and nobody has decided; with -v what stood in the way",
+		Short:             "List the unresolved excluded transactions; -v shows why",
 		Args:              cli.ExpectArgs(0, 1),
 		ValidArgsFunction: a.Complete(cli.RevisionNames),
 		RunE: a.InRepository(func(ctx context.Context, r repo.API, args []string) error {
@@ -26,22 +26,24 @@ func (a Commands) Excluded() *cobra.Command {
 	}
 	show := &cobra.Command{
 		Use:   "show TX",
-		Short: "Show what a transaction does, and what stood in its way",
-		Long: `Show what a transaction does and, for every branch that excluded it, each field in its way:
-base is what it was before both changed it, ours what the branch holds against it, theirs
-what the transaction wants, each with who wrote it. The rule that decided comes first.`,
+		Short: "Show a transaction and its conflicts",
+		Long: `Show what a transaction does, and its conflicts on each branch that excluded it.
+Each conflict has its reason and three values, with their authors: base is the
+value before both sides changed it, ours is the branch's value, and theirs is
+the transaction's.`,
 		Example: "  aergo excluded show 3f2a9c1e.17",
 		Args:    cli.ExpectArgs(1, 1),
 		RunE:    func(c *cobra.Command, args []string) error { return a.why(c.Context(), args[0], true) },
 	}
 	c := cli.NewGroup("excluded",
-		"List, replay or drop what merges left out", `List the transactions that merges left out and that are still open, try them again, or give
-them up for good. Without a subcommand it lists them. replay --set changes a transaction that
-cannot be replayed as it is. Where a cell lists the value of a transaction, replay chooses
-that value and drop the one that is shown; aergo conflicts and aergo resolve do the same by
-row and field.`, list, show, newReplay(a), newDrop(a))
+		"List, replay or drop the changes that merges excluded", `List, replay or drop the transactions that merges excluded because of a
+conflict. Without a subcommand, list the unresolved ones.
+
+For a conflicting cell, replay takes their value and drop keeps yours. replay
+--set alters a transaction that cannot be replayed as it is. aergo conflicts and
+aergo resolve do the same by row and field.`, list, show, newReplay(a), newDrop(a))
 	for _, of := range []*cobra.Command{c, list} {
-		of.Flags().BoolVar(&all, "all", false, "also what has been decided since")
+		of.Flags().BoolVar(&all, "all", false, "also list resolved transactions")
 	}
 	c.Example = "  aergo excluded\n  aergo excluded show 3f2a9c1e.17\n  aergo excluded replay 3f2a9c1e.17 --set price=12\n  aergo excluded drop --all"
 	c.RunE = list.RunE
@@ -53,21 +55,21 @@ func newDrop(a Commands) *cobra.Command {
 	var message string
 	c := &cobra.Command{
 		Use:   "drop TX|BATCH | --all",
-		Short: "Give up excluded transactions",
+		Short: "Discard excluded transactions, keeping your values",
 		Args:  cli.ExpectArgs(0, 1),
 		RunE: func(c *cobra.Command, args []string) error {
 			what, err := namedOrAll(c, args, all)
 			if err != nil {
 				return err
 			}
-			about := mergeReport{what: cmp.Or(what, "what was excluded"), action: dropWords()}
+			about := mergeReport{what: cmp.Or(what, "the excluded changes"), action: dropWords()}
 			return a.runOrder(c.Context(), about, func(ctx context.Context, r repo.API) (repo.MergeResult, error) {
 				return r.DropExcluded(ctx, what, message)
 			})
 		},
 	}
-	c.Flags().BoolVar(&all, "all", false, "all that are excluded")
-	c.Flags().StringVarP(&message, "message", "m", "", "`MESSAGE` that says why")
+	c.Flags().BoolVar(&all, "all", false, "select all excluded transactions")
+	c.Flags().StringVarP(&message, "message", "m", "", "use `MESSAGE` as the commit message")
 	return c
 }
 
@@ -104,11 +106,11 @@ func (a Commands) listExcluded(ctx context.Context, r repo.API, at string, all b
 			return err
 		}
 		if len(list) == 0 && !a.UI.JSON {
-			a.UI.Note("nothing is excluded")
+			a.UI.Note("no changes are excluded")
 		}
 		cli.PrintExclusions(a.UI, list, 0)
 		if open := slices.IndexFunc(list, func(x repo.Exclusion) bool { return !x.Decided }); open >= 0 && at == "" {
-			a.UI.Note("aergo excluded show %s tells more; decide with aergo resolve, or with replay and drop", list[open].Transaction)
+			a.UI.Note("for details, run aergo excluded show %s; to resolve the conflicts, run aergo resolve", list[open].Transaction)
 		}
 		return nil
 	})

@@ -68,10 +68,10 @@ type mergeFlags struct {
 
 func (m *mergeFlags) add(c *cobra.Command) {
 	f := c.Flags()
-	f.StringVarP(&m.message, "message", "m", "", "`MESSAGE` that says why")
-	f.BoolVar(&m.strict, "strict", false, "change nothing and exit with 1 if the merge brings a conflict")
-	f.BoolVar(&m.ours, "ours", false, "decide all conflicts in favour of this branch")
-	f.BoolVar(&m.theirs, "theirs", false, "decide all conflicts in favour of the other side")
+	f.StringVarP(&m.message, "message", "m", "", "use `MESSAGE` as the commit message")
+	f.BoolVar(&m.strict, "strict", false, "change nothing and exit with 1 if the merge would conflict")
+	f.BoolVar(&m.ours, "ours", false, "resolve all conflicts in favour of the target branch")
+	f.BoolVar(&m.theirs, "theirs", false, "resolve all conflicts in favour of the incoming changes")
 	c.MarkFlagsMutuallyExclusive("ours", "theirs", "strict")
 }
 
@@ -92,12 +92,14 @@ func (a Commands) Merge() *cobra.Command {
 	var into string
 	c := &cobra.Command{
 		Use:   "merge REV",
-		Short: "Bring a branch's transactions to the one that is checked out",
-		Long: `Take every transaction that another branch has and this one lacks, each with its author's
-signature, and run it again here. Numbers that both sides added to add up, changes of
-different fields of a row both apply, and equal changes agree. Where both have written
-different values the branch goes on showing its own, and the cell is open: aergo conflicts
-lists it, and aergo resolve decides.`,
+		Short: "Merge a branch into the current branch",
+		Long: `Merge another branch by replaying the changes that this branch lacks, each with
+its author's signature. Increments from both sides are summed, edits to
+different fields of a row both apply, and equal edits agree.
+
+If both sides wrote different values to a cell, the merge still succeeds. The
+branch keeps its own value and records a conflict. aergo conflicts lists the
+conflicts, and aergo resolve resolves them.`,
 		Example:           "  aergo merge feature\n  aergo merge feature --dry-run\n  aergo merge master --into feature --strict",
 		Args:              cli.ExpectArgs(1, 1),
 		ValidArgsFunction: a.Complete(cli.RevisionNames),
@@ -107,8 +109,8 @@ lists it, and aergo resolve decides.`,
 		}),
 	}
 	flags.add(c)
-	c.Flags().StringVar(&into, "into", "", "merge into `BRANCH`, not into what is checked out")
-	c.Flags().BoolVarP(&req.DryRun, "dry-run", "n", false, "say what would happen and change nothing")
+	c.Flags().StringVar(&into, "into", "", "merge into `BRANCH` instead of the current branch")
+	c.Flags().BoolVarP(&req.DryRun, "dry-run", "n", false, "show what would happen, and change nothing")
 	_ = c.RegisterFlagCompletionFunc("into", a.Complete(cli.BranchNames))
 	return c
 }
@@ -149,8 +151,8 @@ type actionWords struct{ past, base, into string }
 
 // The words for each kind of merge.
 func mergeWords() actionWords  { return actionWords{"Merged", "merge", "into"} }
-func pushWords() actionWords   { return actionWords{"Pushed", "push", "into"} }
-func pickWords() actionWords   { return actionWords{"Picked", "pick", "into"} }
+func pushWords() actionWords   { return actionWords{"Pushed", "push", "to"} }
+func pickWords() actionWords   { return actionWords{"Cherry-picked", "cherry-pick", "onto"} }
 func replayWords() actionWords { return actionWords{"Replayed", "replay", "on"} }
 func dropWords() actionWords   { return actionWords{"Dropped", "drop", "on"} }
 
@@ -158,7 +160,7 @@ func (a Commands) printMerged(m repo.MergeResult, about mergeReport) error {
 	if a.UI.JSON {
 		return a.UI.PrintJSON(mergedShape(m))
 	}
-	a.UI.Printf("%s\n", mergedLine(m, about))
+	a.UI.PrintWrapped("", ui.Plain, mergedLine(m, about))
 	list := m.Excluded
 	if a.UI.IsTerminal && len(m.Cells) > 0 { // the cells say the rest in words
 		list = slices.DeleteFunc(slices.Clone(list), func(x repo.Exclusion) bool { return x.Reason.Conflict() })
@@ -176,35 +178,41 @@ func (a Commands) printDecidedAndOpen(m repo.MergeResult, about mergeReport) {
 	a.printDecided(m, about)
 	a.printOpenCells(m, about)
 	a.printOpen(m, about)
+	if !m.DryRun && !about.refused {
+		a.WarnIfMuted(max(m.Open, countOpen(m)))
+	}
 }
 
 // noteDoubled names rows that came though the target has them, under keys that are written differently.
 func (a Commands) noteDoubled(m repo.MergeResult) {
 	for _, d := range m.Doubled {
-		a.UI.Note("two rows are %s, with keys that are written differently: aergo schema %s --merge-keys combines them",
+		a.UI.Note("%s exists twice, with keys that are spelled differently; to combine them, run aergo schema %s --merge-keys",
 			cli.RowName(d.Table, d.Key), d.Table)
 	}
 }
 
-// printOpen says what is open on the target if that is more than the report has named.
+// printOpen counts the unresolved conflicts of the target, if it has more than the report has named.
 func (a Commands) printOpen(m repo.MergeResult, about mergeReport) {
-	named := uint64(len(m.Overruled))
+	switch {
+	case m.Open <= countOpen(m):
+	case about.action == pushWords():
+		a.UI.Printf("%s on the remote\n", describeUnresolved(m.Open))
+	case about.into != "":
+		a.UI.Advise(ui.Red, describeUnresolved(m.Open), "run aergo conflicts --at "+about.into)
+	default:
+		a.PrintUnresolved(m.Open)
+	}
+}
+
+// countOpen counts the transactions with unresolved conflicts that the report of a merge names.
+func countOpen(m repo.MergeResult) uint64 {
+	n := uint64(len(m.Overruled))
 	for _, x := range m.Excluded {
 		if isOpen(x) {
-			named++
+			n++
 		}
 	}
-	if m.Open <= named {
-		return
-	}
-	switch open := LeftOpen(m.Open); {
-	case about.action == pushWords():
-		a.UI.Printf("%s there\n", open)
-	case about.into != "":
-		a.UI.Printf("%s: aergo conflicts --at %s\n", open, about.into)
-	default:
-		a.UI.Printf("%s: aergo conflicts\n", open)
-	}
+	return n
 }
 
 // isOpen reports whether a merge leaves it to people to decide about what it has excluded.
@@ -212,21 +220,22 @@ func isOpen(x repo.Exclusion) bool {
 	return !x.Decided && x.Reason != object.ReasonOurs && x.Reason != object.ReasonSuperseded
 }
 
-// listCommand is the command that lists what a report leaves out: by a merge that said which side is right it
-// is decided.
-func listCommand(list []repo.Exclusion) string {
-	if slices.ContainsFunc(list, isOpen) {
-		return "aergo conflicts"
-	}
-	return "aergo excluded --all"
+// describeUnresolved counts transactions with unresolved conflicts. Each may conflict in several cells.
+func describeUnresolved(n uint64) string {
+	return cli.Count(n, "change has", "changes have") + " unresolved conflicts"
 }
 
-// LeftOpen says how much merges have left out that nobody has decided.
-func LeftOpen(n uint64) string {
-	if n == 1 {
-		return "1 change is left open"
+// PrintUnresolved says that n transactions have unresolved conflicts, and how to list them.
+func (a Commands) PrintUnresolved(n uint64) {
+	a.UI.Advise(ui.Red, describeUnresolved(n), "run aergo conflicts")
+}
+
+// WarnIfMuted reports n transactions with unresolved conflicts although --quiet hides the report. A conflict
+// does not fail a command, so it would otherwise go unnoticed.
+func (a Commands) WarnIfMuted(n uint64) {
+	if n > 0 && a.UI.IsMuted() {
+		a.UI.Warn("%s; run aergo conflicts", describeUnresolved(n))
 	}
-	return cli.Number(n) + " changes are left open"
 }
 
 // printMergedWithConflicts is printMerged for people at a terminal when something was left out: it says
@@ -250,20 +259,21 @@ func nextStepHint(m repo.MergeResult, about mergeReport) string {
 		if into != "" {
 			into = " --into " + into
 		}
-		return "next: aergo merge " + ui.Clean(about.what) + into + " to take what applies; the rest is kept, excluded"
+		return "To merge now and resolve the conflicts later, run aergo merge " + ui.Clean(about.what) + into
 	}
-	return "next: aergo excluded show " + m.Excluded[0].Transaction.String()
+	return "For details, run aergo excluded show " + m.Excluded[0].Transaction.String()
 }
 
 // mergedLine is the report in one line.
 func mergedLine(m repo.MergeResult, about mergeReport) string {
 	overruled := overruledPart(m, about)
-	if m.UpToDate {
-		if overruled != "" {
-			return fmt.Sprintf("Nothing to do: %s has decided all of %s, %s", m.Target, about.what, overruled)
-		}
-		return fmt.Sprintf("Nothing to do: %s has all of %s", m.Target, about.what)
+	switch {
+	case m.UpToDate && overruled != "":
+		return fmt.Sprintf("Already up to date: %s has merged %s, %s", m.Target, about.what, overruled)
+	case m.UpToDate:
+		return fmt.Sprintf("Already up to date: %s has all of %s", m.Target, about.what)
 	}
+
 	nothingDone := m.DryRun || about.refused
 	n, done := m.Applied, about.action.past
 	if about.action == dropWords() {
@@ -272,35 +282,47 @@ func mergedLine(m repo.MergeResult, about mergeReport) string {
 	if nothingDone {
 		done = "Would " + about.action.base
 	}
-	line := fmt.Sprintf("%s %s %s %s", done, cli.Transactions(n), about.action.into, m.Target)
+	line := fmt.Sprintf("%s %s %s %s", done, cli.Changes(n), about.action.into, m.Target)
 	switch {
 	case nothingDone:
+	case m.FastForward && about.action == mergeWords():
+		line = fmt.Sprintf("Fast-forwarded %s to %s with %s", m.Target, m.Block.Short(), cli.Changes(n))
 	case m.FastForward:
-		line += " by moving it to " + m.Block.Short()
+		line += ", fast-forward to " + m.Block.Short()
 	default:
 		line += " as " + m.Block.Short()
 	}
-	var rest []string
+
+	parts := append([]string{line}, mergedCounts(m, nothingDone)...)
+	if overruled != "" {
+		parts = append(parts, overruled)
+	}
+	return strings.Join(parts, ", ")
+}
+
+// mergedCounts describes the transactions of a merge that did not simply apply.
+func mergedCounts(m repo.MergeResult, nothingDone bool) (parts []string) {
 	for _, part := range []struct {
 		n    uint64
 		word string
 	}{
-		{m.Resolved, "resolved"}, {m.Forced, "forced"}, {m.Already, "here already"},
-		{m.Inherited, "excluded there already"}, {m.Dropped, "dropped there"},
+		{m.Resolved, "resolved by merge logic"}, {m.Forced, "forced"}, {m.Already, "already merged"},
+		{m.Inherited, "in conflict from an earlier merge"}, {m.Dropped, "dropped by the other side"},
 	} {
 		if part.n > 0 {
-			rest = append(rest, cli.Number(part.n)+" "+part.word)
+			parts = append(parts, cli.Number(part.n)+" "+part.word)
 		}
 	}
-	if n := uint64(len(m.Excluded)); n > 0 {
-		excluded := cli.Number(n) + " excluded"
-		if !nothingDone {
-			excluded += ": " + listCommand(m.Excluded)
-		}
-		rest = append(rest, excluded)
+	if len(m.Excluded) == 0 {
+		return parts
 	}
-	if overruled != "" {
-		rest = append(rest, overruled)
+
+	word, advice := " in conflict", "; run aergo conflicts"
+	if !slices.ContainsFunc(m.Excluded, isOpen) { // the merge has chosen a side
+		word, advice = " discarded", "; see aergo excluded --all"
 	}
-	return strings.Join(append([]string{line}, rest...), ", ")
+	if nothingDone {
+		advice = ""
+	}
+	return append(parts, cli.Number(len(m.Excluded))+word+advice)
 }

@@ -17,7 +17,7 @@ import (
 // cellTitle names a cell for people, with the name that its row has.
 func cellTitle(c repo.OpenCell) string {
 	if c.Table == "" {
-		return "a transaction that waits"
+		return "a waiting transaction"
 	}
 	title := RowOf(c.Table, c.Key)
 	if c.Name != "" && !strings.HasSuffix(title, "/"+c.Name) {
@@ -37,7 +37,7 @@ func claimText(c repo.Claim, field string) string {
 		return versionText(c.Version, field)
 	}
 	if len(c.Operations) == 0 {
-		return "(a transaction that is not here, or cannot be read)"
+		return "(transaction not in this clone, or unreadable)"
 	}
 	return strings.ReplaceAll(strings.TrimSpace(operationLines(c.Operations)), "\n  ", "; ")
 }
@@ -107,52 +107,91 @@ func (a Commands) printOpenCells(m repo.MergeResult, about mergeReport) {
 	shown, listed, before := "ours", "theirs", ""
 	switch {
 	case about.action == pushWords() && !about.followed:
-		shown, listed = "shown there", "listed"
+		shown, listed = "remote", "yours"
 		before = strings.TrimSuffix("aergo pull "+about.what, " origin") + ", then "
 	case about.into != "":
 		before = "aergo checkout " + about.into + ", then "
 	}
-	is := "is"
-	if m.DryRun || about.refused && !m.UpToDate {
-		is = "would be"
+	heading := "Conflict in "
+	isExpected := m.DryRun || about.refused && !m.UpToDate
+	if isExpected {
+		heading = "Would conflict in "
 	}
 
 	for _, c := range m.Cells {
-		a.UI.Printf("%s %s open:\n", a.UI.Strong(ui.Clean(cellTitle(c))), is)
+		a.UI.PrintWrapped(a.UI.Paint(ui.Red, heading), ui.Bold, cellTitle(c)+":")
 		printSides(a.UI, c, shown, listed)
-		if is == "is" {
-			a.UI.Printf("  decide: %s%s\n", before, resolveChoices(c))
+		if !isExpected {
+			a.UI.PrintWrapped("  ", ui.Faint, "to resolve: "+before+resolveChoices(c))
 		}
 	}
 	if more := m.CellCount - uint64(len(m.Cells)); more > 0 {
-		a.UI.Printf("and %s\n", cli.Count(more, "more cell", ""))
+		a.UI.Printf("and %s\n", cli.Count(more, "more conflict", ""))
 	}
 }
 
 // printSides writes the values of a cell, each with its author. shown and listed are the names of the sides.
 func printSides(s *ui.Streams, c repo.OpenCell, shown, listed string) {
 	if c.Summary != "" {
-		s.Printf("  %s\n", ui.Clean(c.Summary))
+		s.PrintWrapped("  ", ui.Plain, c.Summary)
 	}
-	t := s.Table(ui.Column{}, ui.Column{}, ui.Column{}, ui.Column{}, ui.Column{})
-	add := func(side string, x repo.Claim) {
-		author, at, tx := writerCells(x.By)
-		t.Row("  "+side, briefClaim(c, x), author, at, tx)
-	}
+
+	var sides []side
 	if c.Table != "" {
-		add(shown, repo.Claim{Version: c.Ours})
+		sides = append(sides, newSide(shown, ui.Green, c, repo.Claim{Version: c.Ours}))
 	}
 	for _, x := range c.Others[:min(len(c.Others), shownMax)] {
 		if x.Waits {
-			add("waits", x)
+			sides = append(sides, newSide("waiting", ui.Yellow, c, x))
 		} else {
-			add(listed, x)
+			sides = append(sides, newSide(listed, ui.Yellow, c, x))
 		}
 	}
-	t.Close()
+
+	if fitsTable(s, sides) {
+		t := s.Table(ui.Column{}, ui.Column{}, ui.Column{}, ui.Column{}, ui.Column{})
+		for _, x := range sides {
+			t.StyledRow(s.Paint(x.style, "  "+x.name), s.Paint(x.style, x.text),
+				s.Paint(ui.Cyan, x.author), s.Paint(ui.Faint, x.time), s.Paint(ui.Faint, x.tx))
+		}
+		t.Close()
+	} else {
+		for _, x := range sides {
+			name := s.Paint(x.style, ui.Pad("  "+x.name, sideNameColumns))
+			s.PrintCut(name + s.Paint(ui.Cyan, x.author) + s.Paint(ui.Faint, "  "+x.time+"  "+x.tx))
+			s.PrintWrapped("    ", x.style, x.text)
+		}
+	}
 	if more := len(c.Others) - shownMax; more > 0 {
 		s.Printf("  and %s more\n", cli.Number(more))
 	}
+}
+
+// side is one value of a conflict, as it is printed.
+type side struct {
+	name, text       string
+	author, time, tx string
+	style            ui.Style
+}
+
+// sideNameColumns is the width of the longest name of a side, with its indentation and the gap after it.
+const sideNameColumns = len("  waiting  ")
+
+func newSide(name string, style ui.Style, c repo.OpenCell, x repo.Claim) side {
+	author, at, tx := writerCells(x.By)
+	return side{name: name, text: briefClaim(c, x), author: author, time: at, tx: tx, style: style}
+}
+
+// fitsTable reports whether each side fits on one line. A table would cut a longer value, perhaps before the
+// difference.
+func fitsTable(s *ui.Streams, sides []side) bool {
+	var text, author, rest int
+	for _, x := range sides {
+		text = max(text, ui.Width(x.text))
+		author = max(author, ui.Width(x.author))
+		rest = max(rest, ui.Width("    "+x.time+"  "+x.tx))
+	}
+	return s.Columns() == 0 || sideNameColumns+text+author+rest <= s.Columns()
 }
 
 // briefClaim is claimText of bounded length. The edits of a row are the point of their conflict, so only
@@ -204,24 +243,24 @@ const givenUpMax = 100
 
 // printDecided writes what an order has given up, and what a merge has made of what others gave up.
 func (a Commands) printDecided(m repo.MergeResult, about mergeReport) {
-	title := "Taken back"
+	title := "Reverted"
 	if m.DryRun || about.refused {
-		title = "Would be taken back"
+		title = "Would be reverted"
 	}
 	givenUp := m.GivenUp
 	if about.action == mergeWords() || about.action == pushWords() { // a chosen side may decide any number of cells
 		givenUp = givenUp[:min(len(givenUp), givenUpMax)]
 	}
 	if m.DryRun {
-		a.printGivenUp("Would be given up", givenUp)
+		a.printGivenUp("Would be discarded", givenUp)
 	} else {
-		a.printGivenUp("Given up", givenUp)
+		a.printGivenUp("Discarded", givenUp)
 	}
 	if more := len(m.GivenUp) - len(givenUp); more > 0 {
-		a.UI.Printf("  and values in %s: aergo excluded --all\n", cli.Count(more, "more cell", ""))
+		a.UI.Printf("  and values in %s; see aergo excluded --all\n", cli.Count(more, "more cell", ""))
 	}
-	a.printClaims(title+", since somebody has given it up", m.TakenBack)
-	a.printClaims("Given up by somebody, but it cannot be taken back and stays", m.Staying)
+	a.printClaims(title+", because it was discarded on the other side", m.TakenBack)
+	a.printClaims("Discarded on the other side, but kept because it cannot be reverted", m.Staying)
 }
 
 // CellReportJSON holds the fields that the report of a merge has from edition 2 on.

@@ -53,7 +53,7 @@ func decideCommands(list []repo.Exclusion, into string) string {
 	if into != "" {
 		before = "aergo checkout " + into + ", then "
 	}
-	return fmt.Sprintf("%saergo excluded drop %s keeps what is there, aergo excluded replay %s --set FIELD=VALUE decides otherwise",
+	return fmt.Sprintf("%saergo excluded drop %s keeps the current value; aergo excluded replay %s --set FIELD=VALUE sets another",
 		before, what, first)
 }
 
@@ -75,9 +75,9 @@ func overruledPart(m repo.MergeResult, about mergeReport) string {
 	case len(m.Overruled) == 0:
 		return ""
 	case about.action == pushWords():
-		return n + " excluded there before"
+		return n + " still in conflict on the remote"
 	}
-	return fmt.Sprintf("%s excluded before: %s", n, showCommand(m.Overruled, about.into))
+	return fmt.Sprintf("%s still in conflict; run %s", n, showCommand(m.Overruled, about.into))
 }
 
 // printOverruled lists what stays excluded on the target although the source applied it.
@@ -85,12 +85,12 @@ func (a Commands) printOverruled(m repo.MergeResult, about mergeReport) {
 	if len(m.Overruled) == 0 {
 		return
 	}
-	why := fmt.Sprintf("Applied by %s, and excluded on %s before:", ui.Clean(about.what), m.Target)
+	why := fmt.Sprintf("%s has these changes, but they conflicted on %s earlier:", ui.Clean(about.what), m.Target)
 	switch about.action {
 	case pickWords():
-		why = fmt.Sprintf("Excluded on %s before:", m.Target)
+		why = fmt.Sprintf("These changes conflicted on %s earlier:", m.Target)
 	case pushWords():
-		why = fmt.Sprintf("Applied here, and excluded on %s there before:", m.Target)
+		why = fmt.Sprintf("You have these changes, but they conflicted on the remote's %s earlier:", m.Target)
 	}
 	a.UI.Printf("%s\n", why)
 	cli.PrintExclusions(a.UI, m.Overruled, cli.ExclusionRowsMax)
@@ -103,7 +103,7 @@ func (a Commands) printNeeds(list []repo.Need) {
 		if n.Field != "" {
 			what += " field " + n.Field
 		}
-		a.UI.Printf("%s builds on %s by %s, which made %s: %s\n",
+		a.UI.Printf("%s depends on %s by %s, which wrote %s: %s\n",
 			n.Transaction, n.On, ui.Clean(n.Author.Name), ui.Clean(what), ui.Clean(cli.FirstLine(n.Message)))
 	}
 }
@@ -112,15 +112,15 @@ func (a Commands) printNeeds(list []repo.Need) {
 func orderHint(m repo.MergeResult) string {
 	switch {
 	case len(m.Overruled) > 0:
-		return replayCommand(m.Overruled) + " tries again what is excluded here"
+		return replayCommand(m.Overruled) + " retries the excluded changes"
 	case len(m.Needs) > 0:
-		return fmt.Sprintf("pick what it builds on first: aergo cherry-pick %s", m.Needs[0].On)
+		return fmt.Sprintf("pick the change that it depends on first: aergo cherry-pick %s", m.Needs[0].On)
 	case len(m.Excluded) > 0 && m.Excluded[0].Reason == object.ReasonRevoked:
-		return fmt.Sprintf("do it in your own name: aergo excluded replay %s --set FIELD=VALUE", m.Excluded[0].Transaction)
+		return fmt.Sprintf("to apply it in your own name, run aergo excluded replay %s --set FIELD=VALUE", m.Excluded[0].Transaction)
 	case len(m.Excluded) > 0 && m.Excluded[0].Reason == object.ReasonContract:
-		return fmt.Sprintf("aergo why %s shows the call, and aergo call --dry-run where it is refused", m.Excluded[0].Transaction)
+		return fmt.Sprintf("aergo why %s shows the call, and aergo call --dry-run shows why it is refused", m.Excluded[0].Transaction)
 	}
-	return "aergo get TABLE KEY shows what is there now"
+	return "aergo get TABLE KEY shows the current row"
 }
 
 // withStrictMergeHint gives a strict merge that was refused for what earlier decisions left out the
@@ -129,11 +129,11 @@ func withStrictMergeHint(m repo.MergeResult, into string, err error) error {
 	switch {
 	case len(m.Excluded) > 0:
 	case len(m.Cells) > 0 && (m.UpToDate || len(m.Overruled) > 0) && into == "":
-		return cli.WithHint("decide it first: "+resolveChoices(m.Cells[0]), err)
+		return cli.WithHint("resolve the conflict first: "+resolveChoices(m.Cells[0]), err)
 	case len(m.Overruled) > 0:
 		return cli.WithHint(decideCommands(m.Overruled, into), err)
 	case m.Inherited > 0:
-		return cli.WithHint("merge without --strict to leave out what the source has left out", err)
+		return cli.WithHint("to accept the other side's unresolved conflicts, merge without --strict", err)
 	}
 	return err
 }

@@ -20,10 +20,10 @@ func (a Commands) CherryPick() *cobra.Command {
 	var message string
 	c := &cobra.Command{
 		Use:   "cherry-pick TX|BATCH|BLOCK",
-		Short: "Take single transactions from elsewhere",
-		Long: `Take one transaction (as in 3f2a9c1e.17), a batch, or what a block took, and bring it to
-the branch that is checked out, with its author's signature. If any of it conflicts, or
-is excluded there, nothing is taken.`,
+		Short: "Apply a commit or a single change from another branch",
+		Long: `Apply a commit (BLOCK), a signed batch or one transaction (such as 3f2a9c1e.17)
+to the current branch, with its author's signature. If any part conflicts, or is
+already excluded on this branch, nothing is applied.`,
 		Example: "  aergo cherry-pick 3f2a9c1e.17\n  aergo cherry-pick feature~1",
 		Args:    cli.ExpectArgs(1, 1),
 		RunE: func(c *cobra.Command, args []string) error {
@@ -33,7 +33,7 @@ is excluded there, nothing is taken.`,
 				})
 		},
 	}
-	c.Flags().StringVarP(&message, "message", "m", "", "`MESSAGE` that says why")
+	c.Flags().StringVarP(&message, "message", "m", "", "use `MESSAGE` as the commit message")
 	return c
 }
 
@@ -70,12 +70,13 @@ func (a Commands) Revert() *cobra.Command {
 	var keep bool
 	c := &cobra.Command{
 		Use:   "revert TX|BATCH|BLOCK|FROM..TO",
-		Short: "Take back what transactions did, in a new block",
-		Long: `Take back what transactions did on this branch, by new transactions with the opposite effects:
-what was added is subtracted, what was set becomes what it was. If any of it has been changed
-since, nothing happens; with --keep-changed that stays, and the rest is taken back.
+		Short: "Reverse earlier changes with a new commit",
+		Long: `Reverse a commit (BLOCK), a signed batch or one transaction with a new commit:
+increments are subtracted, and other values are set back. FROM..TO names the
+commits after FROM, up to and including TO.
 
-FROM..TO names the blocks after FROM, up to and including TO.`,
+If any affected cell has changed since, nothing is reverted. With
+--keep-changed, those changes stay and the rest is reverted.`,
 		Example: "  aergo revert master~2\n  aergo revert 3f2a9c1e.17 -m \"Paid twice\"\n  aergo revert 3f2a9c1e --keep-changed",
 		Args:    cli.ExpectArgs(1, 1),
 		RunE: a.InRepository(func(ctx context.Context, r repo.API, args []string) error {
@@ -89,7 +90,7 @@ FROM..TO names the blocks after FROM, up to and including TO.`,
 			return a.printReverted(args[0], done)
 		}),
 	}
-	c.Flags().StringVarP(&message, "message", "m", "", "`MESSAGE` that says why")
+	c.Flags().StringVarP(&message, "message", "m", "", "use `MESSAGE` as the commit message")
 	c.Flags().BoolVar(&keep, "keep-changed", false, "skip transactions whose rows have changed since, and list them")
 	return c
 }
@@ -97,7 +98,7 @@ FROM..TO names the blocks after FROM, up to and including TO.`,
 func (a Commands) revert(ctx context.Context, r repo.API, what, message string) error {
 	done, err := r.Revert(ctx, what, message)
 	if errors.Is(err, repo.ErrConflict) {
-		err = cli.WithHint("aergo blame TABLE KEY shows who has changed it since; aergo revert --keep-changed "+what+" takes back the rest", err)
+		err = cli.WithHint("aergo blame TABLE KEY shows who changed it since; aergo revert --keep-changed "+what+" reverts the rest", err)
 	}
 	if err != nil {
 		return err
@@ -117,7 +118,7 @@ func (a Commands) printReverted(what string, done repo.RevertResult) error {
 	if len(done.Kept) > 0 {
 		kept = fmt.Sprintf("; %s kept", cli.Number(len(done.Kept)))
 	}
-	a.UI.Printf("Reverted %s on %s by %s, in block %s%s\n", what, done.Branch, cli.Transactions(done.Transactions), done.Block.Short(), kept)
+	a.UI.Printf("Reverted %s on %s with %s, as %s%s\n", what, done.Branch, cli.Changes(done.Transactions), done.Block.Short(), kept)
 	t := a.UI.Table(ui.Column{Title: "TX"}, ui.Column{Title: "REASON"}, ui.Column{Title: "ROW"}, ui.Column{Title: "FIELD"})
 	for _, k := range done.Kept {
 		row := ""

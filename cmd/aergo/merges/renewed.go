@@ -66,7 +66,7 @@ func (a Commands) replay(ctx context.Context, req repo.ReplayRequest) error {
 		if err != nil && !errors.Is(err, repo.ErrConflict) {
 			return err
 		}
-		about := mergeReport{what: cmp.Or(req.Name, "what was excluded"), action: replayWords(), refused: err != nil}
+		about := mergeReport{what: cmp.Or(req.Name, "the excluded changes"), action: replayWords(), refused: err != nil}
 		return cmp.Or(a.printReplayed(done, about), cli.WithHint(replayHint(done), err))
 	})
 }
@@ -91,10 +91,10 @@ func (a Commands) printRenewal(c *repo.Renewal, dryRun bool) error {
 	call, who := formatCall(c), ui.Clean(c.Author.Name)
 	switch {
 	case c.IsOthers:
-		a.UI.Printf("%s is %s's, who signs it anew by aergo excluded replay %s: %s\n", c.Original, who, c.Original, call)
+		a.UI.Printf("%s must be signed again by %s, with aergo excluded replay %s: %s\n", c.Original, who, c.Original, call)
 		return nil
 	case c.Why != "":
-		a.UI.Printf("%s is not signed anew: %s\n", c.Original, call)
+		a.UI.Printf("%s was not signed again: %s\n", c.Original, call)
 		return nil
 	}
 
@@ -105,7 +105,7 @@ func (a Commands) printRenewal(c *repo.Renewal, dryRun bool) error {
 	if value.KindOf(c.Did.Result) != value.KindNull {
 		returns = ", which returns " + ui.Clean(cli.Plain(c.Did.Result))
 	}
-	a.UI.Printf("%s %s signed anew as %s: %s%s\n", c.Original, is, c.Transaction, call, returns)
+	a.UI.Printf("%s %s signed again as %s: %s%s\n", c.Original, is, c.Transaction, call, returns)
 	for _, e := range c.Did.Events {
 		a.UI.Printf("%s\n", cli.EventLine(e))
 	}
@@ -131,8 +131,8 @@ func replayHint(done repo.ReplayResult) string {
 
 	c := &done.Calls[at]
 	if c.IsOthers {
-		return "ask " + ui.Clean(c.Author.Name) + " to pull and type aergo excluded replay " + c.Original.String()
+		return "ask " + ui.Clean(c.Author.Name) + " to pull and run aergo excluded replay " + c.Original.String()
 	}
 	return "aergo contract show " + ui.Clean(c.Call.Contract) +
-		" shows the function: call it as it is now, then aergo excluded drop " + c.Original.String()
+		" shows the current function; call it again, then run aergo excluded drop " + c.Original.String()
 }

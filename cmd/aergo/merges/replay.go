@@ -28,26 +28,27 @@ func newReplay(a Commands) *cobra.Command {
 	var set []string
 	c := &cobra.Command{
 		Use:   "replay TX|BATCH | --all | TX --set FIELD=VALUE...",
-		Short: "Try excluded transactions again",
-		Long: `Try excluded transactions again, as their authors signed them; what conflicts still stays
-excluded. Where a cell lists the value of one, that value is chosen.
+		Short: "Apply excluded transactions, taking their values",
+		Long: `Apply excluded transactions again, as their authors signed them. In a
+conflicting cell, their value is chosen. A transaction that still cannot apply
+stays excluded.
 
-A call of yours whose function has changed is signed again for the current function, replacing
-the original; you see what it answers, emits and changes. Other people's calls have to be signed
-by them.
+If the function of one of your own calls has changed, the call is signed again
+and replaces the original. You see its result, events and changes. Other people
+must sign their own calls again.
 
-With --set, do what one transaction wants in another way: a new transaction, signed by you, with
-the fields given, on top of what is there now. The original stays its author's and is dropped in
-the same block; the new one's message names it. FIELD=VALUE is written as for put; if the
-transaction changes several rows, TABLE/KEY:FIELD=VALUE says which is meant. For an incr, append
-or remove the value is what is added or taken away.`,
+--set replaces one transaction with a new one that you sign, with the given
+values. The same commit drops the original and names it in its message. Write
+FIELD=VALUE as for put, or TABLE/KEY:FIELD=VALUE if the transaction changes
+several rows. For an incr, append or remove, the value is the amount or element
+to add or remove.`,
 		Example: `  aergo excluded replay --all --dry-run
   aergo excluded replay 3f2a9c1e.17 --set price=12
   aergo excluded replay 3f2a9c1e.17 --set accounts/ada:balance=5 accounts/bob:balance=7`,
 		RunE: func(c *cobra.Command, args []string) error {
 			if c.Flags().Changed("set") {
 				if all || len(args) == 0 {
-					return cli.Usagef("usage: "+c.UseLine(), "%s: --set repairs one transaction: name it", c.CommandPath())
+					return cli.Usagef("usage: "+c.UseLine(), "%s: --set needs exactly one transaction", c.CommandPath())
 				}
 				return a.repair(c.Context(), args[0], slices.Concat(set, args[1:]), req.Message)
 			}
@@ -63,10 +64,10 @@ or remove the value is what is added or taken away.`,
 		},
 	}
 	f := c.Flags()
-	f.BoolVar(&all, "all", false, "all that are excluded")
-	f.StringVarP(&req.Message, "message", "m", "", "`MESSAGE` that says why")
-	f.BoolVarP(&req.DryRun, "dry-run", "n", false, "say what would happen and change nothing")
-	f.StringArrayVar(&set, "set", nil, "do it with `FIELD=VALUE`, signed by you (may be repeated)")
+	f.BoolVar(&all, "all", false, "select all excluded transactions")
+	f.StringVarP(&req.Message, "message", "m", "", "use `MESSAGE` as the commit message")
+	f.BoolVarP(&req.DryRun, "dry-run", "n", false, "show what would happen, and change nothing")
+	f.StringArrayVar(&set, "set", nil, "apply it with `FIELD=VALUE`, signed by you (repeatable)")
 	c.MarkFlagsMutuallyExclusive("dry-run", "set")
 	return c
 }
@@ -75,7 +76,7 @@ func (a Commands) repair(ctx context.Context, what string, set []string, message
 	return a.WithRepository(ctx, func(r repo.API) error {
 		story, err := r.Transaction(ctx, what)
 		if err != nil {
-			return hintTransaction("aergo excluded names transactions, as in 3f2a9c1e.17", err)
+			return hintTransaction("aergo excluded lists the IDs of transactions, such as 3f2a9c1e.17", err)
 		}
 		req := repo.RepairRequest{Transaction: shape.TxID(story.Transaction), Message: message}
 		if req.Set, err = a.readChanges(ctx, r, story, set); err != nil {
@@ -93,7 +94,7 @@ func (a Commands) repair(ctx context.Context, what string, set []string, message
 		if done.Partial {
 			original = "the rest of the original stays"
 		}
-		return a.UI.Result(out, "Repaired %s of %s on %s as %s.0, in block %s; %s\n",
+		return a.UI.Result(out, "Replaced %s of %s on %s with %s.0, in commit %s; %s\n",
 			done.Original, ui.Clean(done.Author.Name), done.Branch, done.Batch.Short(), done.Block.Short(), original)
 	})
 }
@@ -108,9 +109,9 @@ func (a Commands) readChanges(ctx context.Context, r repo.API, story repo.Story,
 		at, field := matchRow(rows, arg)
 		switch {
 		case len(story.Operations) == 1 && story.Operations[0].Call != nil:
-			return nil, cli.Usagef("aergo "+story.Operations[0].CallText()+" calls it with other arguments, then aergo excluded drop gives this one up", "transaction %s calls a contract, and sets no fields itself", story.Transaction)
+			return nil, cli.Usagef("aergo "+story.Operations[0].CallText()+" calls it again with the arguments that you give; then discard this call with aergo excluded drop", "transaction %s calls a contract, and sets no fields itself", story.Transaction)
 		case len(rows) == 0:
-			return nil, cli.Usagef("aergo excluded drop gives it up", "transaction %s cannot be read", story.Transaction)
+			return nil, cli.Usagef("to discard it, run aergo excluded drop", "transaction %s cannot be read", story.Transaction)
 		case at < 0:
 			return nil, cli.Usagef("write "+rows[0].label+":FIELD=VALUE for a row that it changes", "%q does not say which row", ui.Clean(arg))
 		case !strings.Contains(field, "="):

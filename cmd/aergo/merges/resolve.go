@@ -43,21 +43,22 @@ func (a Commands) Resolve() *cobra.Command {
 	var sides mergeFlags
 	c := &cobra.Command{
 		Use:   "resolve TABLE KEY [FIELD] --ours | --theirs | --of NAME | --both | FIELD=VALUE...",
-		Short: "Decide between the values that a merge left open",
-		Long: `Decide an open cell, or without FIELD all that is open in a row: for the value that the
-branch shows, for the other one, for that of an author, or for a new one. The decision is
-committed at once and travels with the branch; aergo undo takes it back.
+		Short: "Resolve conflicts",
+		Long: `Resolve the conflict in a cell, or without FIELD all conflicts in a row. Keep
+the branch's value (--ours), take the other value (--theirs), take one author's
+value (--of), or set a new value. Without arguments, on a terminal, resolve asks
+about each conflict in turn.
 
-A transaction that waits because of the cell is applied as a whole if it is chosen, and given up
-otherwise. Whatever is given up is printed, with its author.
+The resolution is committed at once, and aergo undo reverses it. Discarded
+values are printed with their authors. A transaction that was waiting for the
+cell is applied whole if you choose it, and discarded otherwise.
 
-If two people have made different rows with one key, the choice is between whole rows. --both keeps
-both: the newer gets a free key, or --new-key, and the references to it follow. Add --ours,
---theirs or --of to name the row that keeps its key.
+If two people added different rows with the same key, you choose between whole
+rows. --both keeps both: the newer row gets a free key or --new-key, and
+references to it are updated. Add --ours, --theirs or --of to say which row
+keeps its key.
 
-With --schema there is no KEY, and FIELD is a column or a rule of the table.
-
-Without arguments, on a terminal, it asks about each conflict in turn.`,
+With --schema there is no KEY, and FIELD is a column or a rule of the table.`,
 		Example: `  aergo resolve
   aergo resolve stock pen price --theirs
   aergo resolve stock pen --of ann
@@ -78,13 +79,13 @@ Without arguments, on a terminal, it asks about each conflict in turn.`,
 		},
 	}
 	f := c.Flags()
-	f.BoolVar(&sides.ours, "ours", false, "keep what the branch shows")
+	f.BoolVar(&sides.ours, "ours", false, "keep this branch's value")
 	f.BoolVar(&sides.theirs, "theirs", false, "take the other value")
-	f.StringVar(&req.Of, "of", "", "take the value of the author, or the transaction, with this `NAME`")
+	f.StringVar(&req.Of, "of", "", "take the value of the author or transaction `NAME`")
 	f.BoolVar(&req.Both, "both", false, "keep both of two new rows, and give one a new key")
-	f.StringVar(&req.NewKey, "new-key", "", "with --both, the `KEY` of the row that moves")
-	f.BoolVar(&req.Schema, "schema", false, "decide about the table's columns and rules")
-	f.StringVarP(&req.Message, "message", "m", "", "`MESSAGE` that says why")
+	f.StringVar(&req.NewKey, "new-key", "", "with --both, give the moved row this `KEY`")
+	f.BoolVar(&req.Schema, "schema", false, "resolve a conflict in the table's columns or rules")
+	f.StringVarP(&req.Message, "message", "m", "", "use `MESSAGE` as the commit message")
 	c.MarkFlagsMutuallyExclusive("ours", "theirs", "of")
 	return c
 }
@@ -96,7 +97,7 @@ func parseResolveArgs(c *cobra.Command, args []string, req *repo.ResolveRequest)
 	case req.Schema && len(args) > 0:
 		req.Table, set = args[0], args[1:]
 	case len(args) < 2:
-		return nil, cli.Usagef("aergo conflicts lists what is open", "%s: name a table and a key", c.CommandPath())
+		return nil, cli.Usagef("aergo conflicts lists the conflicts", "%s: name a table and a key", c.CommandPath())
 	default:
 		req.Table, req.Key, set = args[0], args[1], args[2:]
 	}
@@ -111,7 +112,7 @@ func parseResolveArgs(c *cobra.Command, args []string, req *repo.ResolveRequest)
 	}
 	switch {
 	case len(set) > 0 && req.Schema:
-		return nil, cli.Usagef("aergo schema "+ui.Clean(cli.ShellWord(req.Table))+" redefines a column, which decides it",
+		return nil, cli.Usagef("aergo schema "+ui.Clean(cli.ShellWord(req.Table))+" redefines a column, which resolves its conflict",
 			"%s: --schema takes no new values", c.CommandPath())
 	case req.Both && (len(set) > 0 || req.Field != "" || req.Schema):
 		return nil, usage("--both is for whole rows, and takes no field")
@@ -120,7 +121,7 @@ func parseResolveArgs(c *cobra.Command, args []string, req *repo.ResolveRequest)
 	case !req.Both && isChosen == (len(set) > 0):
 		return nil, usage("give exactly one of --ours, --theirs, --of NAME, --both or FIELD=VALUE")
 	case len(set) > 0 && req.Field != "" && !strings.HasPrefix(set[0], req.Field+"=") && !strings.HasPrefix(set[0], req.Field+":="):
-		return nil, usage("the value is not for the field that is named")
+		return nil, usage("FIELD=VALUE names a different field than FIELD")
 	}
 	return set, nil
 }
@@ -159,15 +160,15 @@ func (a Commands) printResolved(done repo.Decision) {
 			ui.Clean(cellTitle(c)), done.Branch, done.Block.Short(), ui.Clean(truncate(versionText(c.Ours, c.Field))))
 	}
 	for _, m := range done.Moves {
-		text := fmt.Sprintf("The row that %s made as %s is now %s", m.Author.Name, RowOf(m.Table, m.From), RowOf(m.Table, m.To))
+		text := fmt.Sprintf("The row that %s added as %s is now %s", m.Author.Name, RowOf(m.Table, m.From), RowOf(m.Table, m.To))
 		if m.References > 0 {
 			text += ", also in " + cli.Count(m.References, "row that refers to it", "rows that refer to it")
 		}
 		a.UI.Printf("%s\n", ui.Clean(text))
 	}
-	a.printClaims("Done", done.Done)
-	a.printGivenUp("Given up", done.Cells)
+	a.printClaims("Applied", done.Done)
+	a.printGivenUp("Discarded", done.Cells)
 	if done.Open > 0 {
-		a.UI.Printf("%s: aergo conflicts\n", LeftOpen(done.Open))
+		a.PrintUnresolved(done.Open)
 	}
 }

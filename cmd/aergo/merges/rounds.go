@@ -1,7 +1,6 @@
 package merges
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"maps"
@@ -52,21 +51,23 @@ func (a Commands) Sync() *cobra.Command {
 	var every time.Duration
 	c := &cobra.Command{
 		Use:   "sync [REPOSITORY[:BRANCH]]",
-		Short: "Take in your files, commit, pull and push",
-		Long: `Take in what you have saved in working files, commit all that is pending, pull, push, and
-write what others have changed into the files. Without a repository it is origin, if there
-is one.
+		Short: "Commit your edits, pull and push",
+		Long: `Commit your saved edits to working files and all other uncommitted changes, then
+pull, push, and write other people's changes into the files. The remote is
+origin unless you name another. Without -m, the commit message says which rows
+changed.
 
-A file that cannot be taken in, one that a spreadsheet has open, or an unreachable remote is
-reported, and the rest is done. Conflicts are named and stay open: aergo resolve decides. With
---watch it runs until you stop it, and retries what it had to skip.`,
+If a file cannot be read or is open in a spreadsheet, or if the remote is
+unreachable, sync reports that and does the rest. Conflicts are reported and
+stay unresolved until you run aergo resolve. With --watch, sync repeats until
+you stop it, and retries the steps that it skipped.`,
 		Example:           "  aergo sync -m \"Count the stock\"\n  aergo sync --watch",
 		Args:              cli.ExpectArgs(0, 1),
 		ValidArgsFunction: a.Complete(share.RemoteNames),
 		RunE: func(c *cobra.Command, args []string) error {
 			s.args = args
 			if every <= 0 || c.Flags().Changed("every") && !watch {
-				return cli.Usagef("aergo sync --watch --every 30s", "sync: --every needs --watch, and a time above 0")
+				return cli.Usagef("aergo sync --watch --every 30s", "sync: --every needs --watch and a positive duration")
 			}
 			if watch {
 				return s.watch(c.Context(), every)
@@ -75,7 +76,7 @@ reported, and the rest is done. Conflicts are named and stay open: aergo resolve
 		},
 	}
 	f := c.Flags()
-	f.StringVarP(&s.message, "message", "m", "", "`MESSAGE` of the commit (default: one that names the files)")
+	f.StringVarP(&s.message, "message", "m", "", "use `MESSAGE` as the commit message (default: a summary)")
 	f.BoolVarP(&watch, "watch", "w", false, "repeat until you stop it")
 	f.DurationVar(&every, "every", 5*time.Second, "with --watch, wait `DURATION` between rounds")
 	return c
@@ -87,7 +88,7 @@ func (s *syncer) runOnce(ctx context.Context) error {
 		return err
 	}
 	if len(s.troubles) == 0 && !s.busy && !s.UI.JSON {
-		s.UI.Printf("Nothing to do\n")
+		s.UI.Printf("Already up to date\n")
 	}
 	if err := s.printRound(true, 0); err != nil {
 		return err
@@ -187,16 +188,18 @@ func (s *syncer) commit(ctx context.Context, r repo.API, wasPending bool) error 
 		return nil
 	}
 	s.busy = true
-	var names []string
 	for i := range s.done.Taken {
-		if names = append(names, s.done.Taken[i].Path); !s.UI.JSON {
+		if !s.UI.JSON {
 			if err := tables.New(s.App).PrintTaken(&s.done.Taken[i]); err != nil {
 				return err
 			}
 		}
 	}
-	usual := "Edit " + cmp.Or(strings.Join(names, ", "), "tables")
-	done, err := r.Commit(ctx, repo.CommitRequest{Message: cmp.Or(s.message, usual)})
+	message := s.message
+	if message == "" {
+		message = tables.DescribeUncommitted(ctx, r, s.done.Taken)
+	}
+	done, err := r.Commit(ctx, repo.CommitRequest{Message: message})
 	if errors.Is(err, repo.ErrNothing) { // another command was faster
 		return nil
 	}
@@ -207,7 +210,7 @@ func (s *syncer) commit(ctx context.Context, r repo.API, wasPending bool) error 
 	if s.done.Committed = &committed; s.UI.JSON {
 		return nil
 	}
-	s.UI.Printf("Committed %s to %s as block %s\n", cli.Transactions(done.Transactions), done.Branch, done.Block.Short())
+	s.UI.Printf("Committed %s to %s as %s\n", cli.Changes(done.Transactions), done.Branch, done.Block.Short())
 	cli.PrintExclusions(s.UI, done.Excluded, cli.ExclusionRowsMax)
 	return nil
 }
@@ -227,7 +230,7 @@ func (s *syncer) exchange(ctx context.Context, r repo.API) error {
 	case !pulled.UpToDate:
 		shape.NameFields(ctx, r, pulled.Excluded)
 		merged := mergedShape(pulled.Merged)
-		if s.done.Pulled, s.busy = &merged, true; !s.UI.JSON {
+		if s.done.Pulled, s.busy = &merged, true; !s.UI.JSON && !s.UI.IsMuted() {
 			pulled.Open = 0 // the round ends with that
 			if err := s.printMerged(pulled.Merged, mergeReport{what: formatTarget(s.args), action: mergeWords()}); err != nil {
 				return err
@@ -246,7 +249,7 @@ func (s *syncer) exchange(ctx context.Context, r repo.API) error {
 		return pushWaitingError(pushed, formatTarget(s.args))
 	}
 	merged := mergedShape(pushed.Merged)
-	if s.done.Pushed, s.busy = &merged, true; s.UI.JSON {
+	if s.done.Pushed, s.busy = &merged, true; s.UI.JSON || s.UI.IsMuted() {
 		return nil
 	}
 	isKnown := pushed.FastForward || len(pushed.Excluded) <= len(pulled.Excluded) // the pull has named what is open
@@ -263,7 +266,8 @@ func (s *syncer) printRound(worth bool, open uint64) error {
 	case worth && s.UI.JSON:
 		return s.UI.PrintJSON(s.done)
 	case worth && s.done.Open > 0 && s.done.Open != open:
-		s.UI.Printf("%s: aergo conflicts\n", LeftOpen(s.done.Open))
+		s.PrintUnresolved(s.done.Open)
+		s.WarnIfMuted(s.done.Open)
 	}
 	return nil
 }

@@ -54,11 +54,12 @@ func (a Commands) Fetch() *cobra.Command {
 	var all bool
 	c := &cobra.Command{
 		Use:   "fetch [REPOSITORY[:BRANCH]]",
-		Short: "Download what a remote has, without merging it",
-		Long: `Download a remote's branches and tags. No branch here moves; log, diff and
-merge take what was fetched as remote/branch. Without a repository it is origin.
+		Short: "Download a remote's commits without merging them",
+		Long: `Download a remote's branches and tags. Your own branches do not move; name the
+fetched ones as REMOTE/BRANCH in log, diff and merge. The remote is origin
+unless you name another.
 
-In a shallow clone, --depth and --unshallow also bring older blocks.`,
+In a shallow clone, --depth and --unshallow also download older commits.`,
 		Example:           "  aergo fetch\n  aergo fetch ada:feature && aergo diff master ada/feature\n  aergo fetch --unshallow",
 		Args:              cli.ExpectArgs(0, 1),
 		ValidArgsFunction: a.Complete(share.RemoteNames),
@@ -66,7 +67,7 @@ In a shallow clone, --depth and --unshallow also bring older blocks.`,
 			remote, branch := share.New(a.App).RemoteAndBranch(args)
 			deeper := all || c.Flags().Changed("depth")
 			if deeper && branch != "" {
-				return cli.Usagef("leave out :"+string(branch), "fetch: --depth and --unshallow are about all branches of a remote")
+				return cli.Usagef("leave out :"+string(branch), "fetch: --depth and --unshallow apply to all branches of a remote")
 			}
 			return a.fetch(c.Context(), func(ctx context.Context, r repo.API) (repo.FetchResult, error) {
 				switch {
@@ -79,8 +80,8 @@ In a shallow clone, --depth and --unshallow also bring older blocks.`,
 			})
 		},
 	}
-	c.Flags().Uint64Var(&depth, "depth", 0, "fetch the last `N` blocks of each branch in full")
-	c.Flags().BoolVar(&all, "unshallow", false, "fetch all blocks in full")
+	c.Flags().Uint64Var(&depth, "depth", 0, "fetch the last `N` commits of each branch in full")
+	c.Flags().BoolVar(&all, "unshallow", false, "fetch the whole history")
 	c.MarkFlagsMutuallyExclusive("depth", "unshallow")
 	return c
 }
@@ -113,7 +114,7 @@ func (a Commands) fetch(ctx context.Context, fetch func(context.Context, repo.AP
 			t.Row(string(tag.Name), tag.Block.Short(), "new tag")
 		}
 		t.Close()
-		a.UI.Printf("Fetched %s in %s\n", cli.Count(f.Transfer.Blocks, "block", ""), cli.Count(f.Transfer.Objects, "object", ""))
+		a.UI.Printf("Fetched %s in %s\n", cli.Count(f.Transfer.Blocks, "commit", ""), cli.Count(f.Transfer.Objects, "object", ""))
 		return nil
 	})
 }
@@ -129,10 +130,10 @@ func (a Commands) noteRepaired(f repo.FetchResult) {
 func (a Commands) noteConflicts(list []repo.TagConflict) {
 	for _, c := range list {
 		if c.Ours.IsZero() {
-			a.UI.Note("tag %s was refused there: you may not write it", c.Name)
+			a.UI.Note("the remote refused tag %s: you may not write it", c.Name)
 			continue
 		}
-		a.UI.Note("tag %s is not changed: it names block %s here and block %s there", c.Name, c.Ours.Short(), c.Theirs.Short())
+		a.UI.Note("tag %s was not updated: it points to %s here and to %s on the remote", c.Name, c.Ours.Short(), c.Theirs.Short())
 	}
 }
 
@@ -147,10 +148,10 @@ func (a Commands) Pull() *cobra.Command {
 	var flags mergeFlags
 	c := &cobra.Command{
 		Use:   "pull [REPOSITORY[:BRANCH]]",
-		Short: "Merge a branch of another repository into the one checked out",
-		Long: `Fetch a branch of another repository, named as a remote or by its path, and merge it into
-the branch that is checked out. Without a repository it is origin, without a branch the one
-of the same name.`,
+		Short: "Fetch a remote's branch and merge it",
+		Long: `Fetch a branch from another repository and merge it into the current branch.
+REPOSITORY is a remote, a path or an address, and defaults to origin. BRANCH
+defaults to the name of the current branch.`,
 		Example:           "  aergo pull origin:master\n  aergo pull ../ada:feature\n  aergo pull",
 		Args:              cli.ExpectArgs(0, 2),
 		ValidArgsFunction: a.Complete(share.RemoteNames),
@@ -183,7 +184,7 @@ func (a Commands) pull(ctx context.Context, r repo.API, args []string, req repo.
 // hintOrigin says how a repository gets the remote that is meant when none is named.
 func hintOrigin(remote string, err error) error {
 	if (remote == "" || remote == "origin") && errors.Is(err, repo.ErrNoRepository) {
-		return cli.WithDefaultHint("aergo remote lists the remotes; aergo remote add origin REPOSITORY names one, by its path or address", err)
+		return cli.WithDefaultHint("aergo remote lists the remotes; to add one, run aergo remote add origin REPOSITORY", err)
 	}
 	return err
 }
@@ -206,45 +207,59 @@ type PushedJSON struct {
 // Push returns the command aergo push.
 func (a Commands) Push() *cobra.Command {
 	var flags mergeFlags
+	var dryRun bool
 	c := &cobra.Command{
 		Use:   "push [REPOSITORY[:BRANCH]]",
-		Short: "Ask another repository to merge what is checked out",
-		Long: `Ask another repository, named as a remote or by its path, to merge the branch that is checked out
-into a branch of its own, which it makes if there is none. Only what it lacks is sent. Without a
-repository it is origin, without a branch the one of the same name.
+		Short: "Send your commits to a remote, which merges them",
+		Long: `Send the current branch to another repository, which merges it into its own
+branch, or creates that branch. Unlike in git, you need not pull first.
+REPOSITORY is a remote, a path or an address, and defaults to origin. BRANCH
+defaults to the name of the current branch.
 
-In a shared folder your own key seals the merge, if you may write on every branch. Any other push
-waits there for somebody who may, and the command fails: see aergo share.`,
+In a shared folder, you sign the merge yourself if you may write to every
+branch. Otherwise the push waits there for someone who may, and the command
+fails; see aergo share.
+
+--dry-run tries the merge on your machine and sends nothing. It does not check
+whether you may push.`,
 		Example:           "  aergo push origin:master\n  aergo push ../ada:from-bob --strict\n  aergo push",
 		Args:              cli.ExpectArgs(0, 2),
 		ValidArgsFunction: a.Complete(share.RemoteNames),
 		RunE: a.InRepository(func(ctx context.Context, r repo.API, args []string) error {
 			remote, branch := share.New(a.App).RemoteAndBranch(args)
-			return a.push(ctx, r, args,
+			return a.push(ctx, r, args, dryRun,
 				repo.PushRequest{Remote: remote, Branch: branch, Mode: flags.mode(), Strict: flags.strict, Message: flags.message})
 		}),
 	}
 	flags.add(c)
-	c.Flags().BoolP("set-upstream", "u", false, "as in git; nothing has to be set here")
+	c.Flags().BoolVarP(&dryRun, "dry-run", "n", false, "show what would happen, and send nothing")
+	c.Flags().BoolP("set-upstream", "u", false, "ignored; accepted for compatibility with git")
 	_ = c.Flags().MarkHidden("set-upstream")
 	return c
 }
 
-func (a Commands) push(ctx context.Context, r repo.API, args []string, req repo.PushRequest) error {
+func (a Commands) push(ctx context.Context, r repo.API, args []string, dryRun bool, req repo.PushRequest) error {
+	push := r.Push
+	if dryRun {
+		push = r.PreviewPush
+	}
 	done := a.UI.Waiting("waiting for " + formatTarget(args)) // which merges it; where delegates run it, they have to agree
-	p, err := r.Push(ctx, req)
+	p, err := push(ctx, req)
 	done()
-	if errors.Is(err, context.Canceled) {
-		return cli.WithHint("the remote may have merged it: aergo fetch shows that, and pushing again does no harm", err)
+	if errors.Is(err, context.Canceled) && !dryRun {
+		return cli.WithHint("the remote may have merged your commits; check with aergo fetch, or push again, which is safe", err)
 	}
 	if errors.Is(err, repo.ErrNotPermitted) && cli.LacksKey(err) { // the owner's, which only the owner has
-		return cli.WithHint("aergo directory key prints your key; with it the owner lets you push: aergo directory add NAME --key KEY --grant write", err)
+		return cli.WithHint("send the output of aergo directory key to the owner, who then runs aergo directory add NAME --key KEY --grant write", err)
+	}
+	if errors.Is(err, branch.ErrForeign) {
+		return cli.WithDefaultHint("only clones of one repository can push to each other; to publish this one, run aergo share NEW-FOLDER", err)
 	}
 	if err != nil && !errors.Is(err, repo.ErrConflict) {
 		return hintOrigin(req.Remote, err)
 	}
 	if errors.Is(p.Behind, branch.ErrUpgrade) {
-		defer a.UI.Note("%s is of a later edition; to pull from it, the owner of this repository types: aergo upgrade", formatTarget(args))
+		defer a.UI.Note("%s uses a later edition of the merge rules; before you can pull from it, this repository's owner must run aergo upgrade", formatTarget(args))
 	}
 	if a.UI.JSON {
 		out := PushedJSON{
@@ -267,35 +282,39 @@ func pushWaitingError(p repo.PushResult, where string) error {
 		return nil
 	}
 
-	hint := fmt.Sprintf("the owner types there: aergo merge %s; after aergo upgrade there, pushes by people who may write on every branch are merged at once", p.Left)
-	return cli.WithHint(hint, fmt.Errorf("%w %s: it waits in %s as %s, since your key may not seal there",
+	hint := fmt.Sprintf("ask the owner to run aergo merge %s there; once the owner has run aergo upgrade, pushes by people who may write to every branch are merged at once", p.Left)
+	return cli.WithHint(hint, fmt.Errorf("%w %s: it waits in %s as %s, because you may not sign merges there",
 		remote.ErrWaits, p.Branch, where, p.Left))
 }
 
 func (a Commands) printPushed(p repo.PushResult, where string, refused bool) error {
 	about := mergeReport{what: where, action: pushWords(), refused: refused, followed: !refused && (p.LocalMoved || p.Block == p.Source)}
+	created, pushed := "Created", "Pushed"
+	if p.DryRun {
+		created, pushed = "Would create", "Would push"
+	}
 	switch {
 	case p.Created && !refused:
 		if p.Remote != "" { // of which nothing else may have been typed
 			where = string(p.Remote + ":" + p.Branch)
 		}
 		if p.LocalMoved {
-			defer a.UI.Note("the branch here moved to block %s", p.Block.Short())
+			defer a.UI.Note("fast-forwarded your branch to %s", p.Block.Short())
 		}
-		a.UI.Printf("Made %s at block %s\n", where, p.Block.Short())
+		a.UI.Printf("%s %s at %s\n", created, where, p.Block.Short())
 		return nil
 	case p.UpToDate && len(p.Overruled) == 0 && len(p.Tags) > 0:
 		names := make([]string, len(p.Tags))
 		for i, t := range p.Tags {
 			names[i] = string(t.Name)
 		}
-		a.UI.Printf("Pushed %s: %s; %s has everything else\n", cli.Count(len(names), "tag", ""), strings.Join(names, ", "), where)
+		a.UI.Printf("%s %s: %s; %s has everything else\n", pushed, cli.Count(len(names), "tag", ""), strings.Join(names, ", "), where)
 		return nil
 	case p.UpToDate && len(p.Overruled) == 0:
-		a.UI.Printf("Nothing to do: %s has all of it\n", where)
+		a.UI.Printf("Already up to date: %s has all your commits\n", where)
 		return nil
 	case p.UpToDate:
-		a.UI.Printf("Nothing to do: %s has decided all of it, %s\n", where, overruledPart(p.Merged, about))
+		a.UI.Printf("Already up to date: %s has merged all your commits, %s\n", where, overruledPart(p.Merged, about))
 		a.printOverruled(p.Merged, about)
 		a.printOpenCells(p.Merged, about)
 		return nil
@@ -304,7 +323,7 @@ func (a Commands) printPushed(p repo.PushResult, where string, refused bool) err
 		return err
 	}
 	if p.LocalMoved {
-		a.UI.Note("the branch here moved to block %s", p.Block.Short())
+		a.UI.Note("fast-forwarded your branch to %s", p.Block.Short())
 	}
 	return nil
 }

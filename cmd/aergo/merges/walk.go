@@ -35,7 +35,7 @@ type conflictWalk struct {
 // walkConflicts is aergo resolve without arguments.
 func (a Commands) walkConflicts(ctx context.Context, message string) error {
 	if _, _, ok := a.UI.Terminal(); !ok || a.UI.JSON || a.Env.Getenv("TERM") == "dumb" {
-		return cli.Usagef("aergo conflicts lists what is open; aergo resolve TABLE KEY --ours or --theirs decides a row",
+		return cli.Usagef("aergo conflicts lists the conflicts; aergo resolve TABLE KEY --ours or --theirs resolves a row",
 			"aergo resolve: name a table and a key, or run it on a terminal to be asked about each conflict")
 	}
 	return a.WithRepository(ctx, func(r repo.API) error {
@@ -64,9 +64,9 @@ func (w *conflictWalk) printRest() error {
 	switch {
 	case err != nil:
 	case status.Open > 0:
-		w.UI.Printf("%s: aergo conflicts\n", LeftOpen(status.Open))
+		w.PrintUnresolved(status.Open)
 	default:
-		w.UI.Note("nothing is open")
+		w.UI.Note("no conflicts")
 	}
 	return err
 }
@@ -215,7 +215,7 @@ func (w *conflictWalk) claimOption(key, label string, c repo.OpenCell, x repo.Cl
 	author, at, tx := writerCells(x.By)
 	note := strings.TrimSpace(strings.Join([]string{author, at, tx}, "  "))
 	if x.Waits {
-		note += "  (waits, and is done as a whole)"
+		note += "  (waiting; applies as a whole)"
 	}
 	if len(key) > 1 { // there is no such key
 		key = ""
@@ -272,7 +272,7 @@ func (w *conflictWalk) transactionOptions(x repo.Claim) []prompt.Option {
 	}
 	author, at, tx := writerCells(x.By)
 	return []prompt.Option{
-		{Key: "o", Label: "drop", Text: "give it up", Choose: order(dropWords(), w.repo.DropExcluded)},
+		{Key: "o", Label: "drop", Text: "discard it", Choose: order(dropWords(), w.repo.DropExcluded)},
 		{
 			Key: "t", Label: "replay", Text: ui.Truncate(claimText(x, ""), walkTextMax), Note: strings.Join([]string{author, at, tx}, "  "),
 			Choose: order(replayWords(), w.repo.ReplayExcluded),

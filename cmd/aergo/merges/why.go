@@ -18,9 +18,10 @@ import (
 func (a Commands) Why() *cobra.Command {
 	return &cobra.Command{
 		Use:   "why TX",
-		Short: "Show what became of a transaction, and why",
-		Long: `Show what became of a transaction (as in 3f2a9c1e.17) on each branch: in which block, by
-whose order, by which rule, and who wrote what stood in its way.`,
+		Short: "Show whether a transaction was applied, and why",
+		Long: `Show whether a transaction, such as 3f2a9c1e.17, was applied on each branch: in
+which commit, who merged it, why it was excluded, and who wrote the conflicting
+values.`,
 		Example: "  aergo why 3f2a9c1e.17",
 		Args:    cli.ExpectArgs(1, 1),
 		RunE:    func(c *cobra.Command, args []string) error { return a.why(c.Context(), args[0], false) },
@@ -33,7 +34,7 @@ func (a Commands) why(ctx context.Context, what string, sides bool) error {
 	return a.WithRepository(ctx, func(r repo.API) error {
 		s, err := r.Why(ctx, what)
 		if err != nil {
-			return hintTransaction("aergo excluded and aergo merge name transactions, as in 3f2a9c1e.17", err)
+			return hintTransaction("aergo excluded and aergo merge print the IDs of transactions, such as 3f2a9c1e.17", err)
 		}
 		if a.UI.JSON {
 			return a.UI.PrintJSON(shape.OfStory(s))
@@ -55,7 +56,7 @@ func hintTransaction(hint string, err error) error {
 
 func (a Commands) printFates(s repo.Story, sides bool) {
 	if len(s.Fates) == 0 {
-		a.UI.Printf("\nNo branch has taken it yet\n")
+		a.UI.Printf("\nIt is not on any branch yet\n")
 		return
 	}
 	open, decide := false, ""
@@ -76,12 +77,12 @@ func (a Commands) printFates(s repo.Story, sides bool) {
 	}
 	switch {
 	case sides && decide != "":
-		a.UI.Note("%s takes its value; with --ours what is shown stays", decide)
+		a.UI.Note("%s takes its value; --ours keeps yours", decide)
 	case open && sides && len(s.Operations) > 0 && s.Operations[0].Call != nil:
 		again := strings.TrimPrefix(s.Operations[0].CallText(), "call ")
-		a.UI.Note("aergo excluded replay %s tries it again; if its function has changed, make a new call: aergo call %s; aergo excluded drop %s gives it up", s.Transaction, ui.Clean(again), s.Transaction)
+		a.UI.Note("aergo excluded replay %s retries it; if its function has changed, run aergo call %s; aergo excluded drop %s discards it", s.Transaction, ui.Clean(again), s.Transaction)
 	case open && sides:
-		a.UI.Note("aergo excluded replay %s --set FIELD=VALUE does it in another way; aergo excluded drop %s gives it up",
+		a.UI.Note("aergo excluded replay %s --set FIELD=VALUE applies it with another value; aergo excluded drop %s discards it",
 			s.Transaction, s.Transaction)
 	case open:
 		a.UI.Note("aergo excluded show %s shows all sides", s.Transaction)
@@ -92,7 +93,7 @@ func (a Commands) printFates(s repo.Story, sides bool) {
 // reason.
 func fateText(f repo.Fate) string {
 	var text strings.Builder
-	fmt.Fprintf(&text, "\nOn %s it is %s, by block %s at height %s", f.Branch, f.Verdict, f.Block.Short(), cli.Number(f.Height))
+	fmt.Fprintf(&text, "\nOn %s it is %s, by commit %s at height %s", f.Branch, f.Verdict, f.Block.Short(), cli.Number(f.Height))
 	if x := f.Reason; x != nil {
 		fmt.Fprintf(&text, ": %s", x.Reason)
 		if x.Table != "" {
@@ -103,13 +104,13 @@ func fateText(f repo.Fate) string {
 		}
 	}
 	if o := f.Order; o != nil {
-		fmt.Fprintf(&text, "\n  ordered by %s, %s: %s", ui.Clean(cli.FormatIdentity(o.Signer)), cli.FormatTime(o.Time), o.Kind)
+		fmt.Fprintf(&text, "\n  requested by %s, %s: %s", ui.Clean(cli.FormatIdentity(o.Signer)), cli.FormatTime(o.Time), o.Kind)
 		if subject := cli.FirstLine(o.Message); subject != "" {
 			fmt.Fprintf(&text, ", %s", ui.Clean(subject))
 		}
 	}
 	if x := f.Settled; x != nil {
-		fmt.Fprintf(&text, "\n  decided since by %s, %s: block %s at height %s",
+		fmt.Fprintf(&text, "\n  resolved by %s, %s: commit %s at height %s",
 			ui.Clean(cli.FormatIdentity(x.By)), cli.FormatTime(x.Time), x.Block.Short(), cli.Number(x.Height))
 	}
 	if p := f.Promised; p != nil && (p.Verdict != f.Verdict || (p.Reason == nil) != (f.Reason == nil)) {
@@ -126,7 +127,7 @@ func describeConflict(c repo.Conflict) string {
 	}
 	for i, x := range c.Cells {
 		if i == shownMax {
-			fmt.Fprintf(&text, "  and %s more in the way\n", cli.Number(len(c.Cells)-i))
+			fmt.Fprintf(&text, "  and %s more conflicts\n", cli.Number(len(c.Cells)-i))
 			break
 		}
 		cell := RowOf(x.Table, x.Key)
@@ -134,7 +135,7 @@ func describeConflict(c repo.Conflict) string {
 			cell += " " + x.Field
 		}
 		fmt.Fprintf(&text, "  %s: %s\n", ui.Clean(cell), shape.Rule(x.Reason))
-		fmt.Fprintf(&text, "    held %s", ui.Clean(versionText(x.Ours, x.Field)))
+		fmt.Fprintf(&text, "    the branch had %s", ui.Clean(versionText(x.Ours, x.Field)))
 		if w := x.Ours.By; w != nil {
 			fmt.Fprintf(&text, ", by %s, %s", ui.Clean(cli.FormatIdentity(w.Author)), cli.FormatTime(w.Time))
 			if w.Transaction != (repo.TxID{}) {

@@ -49,22 +49,23 @@ func (a Commands) Checkpoint() *cobra.Command {
 	var request bool
 	c := &cobra.Command{
 		Use:   "checkpoint",
-		Short: "Write what is final, for others to witness",
-		Long: `Write one line for all blocks that the delegates of the repository's network have agreed on,
-signed: a checkpoint in the format of transparency logs (c2sp.org/tlog-checkpoint). Keep one to
-find out later whether history was changed, and compare yours with others' to find out whether
-all are shown the same history. Witnesses can countersign it.
+		Short: "Write a signed checkpoint of a network's history",
+		Long: `Write a signed summary of all final blocks of the repository's network, in the
+checkpoint format of transparency logs (c2sp.org/tlog-checkpoint). Keep it to
+detect later whether the history was changed, and compare it with other people's
+to check that everyone sees the same history. Witnesses can countersign it.
 
-With --since, the file also proves that history goes on from an earlier checkpoint. Only nodes of
-the network can do that. It is then what a witness takes at add-checkpoint (c2sp.org/tlog-witness);
-for a witness that has not seen any checkpoint yet, --request writes that.`,
+With --since, the file also proves that the history extends an earlier
+checkpoint. Only nodes of the network can write that proof. A witness accepts
+such a file at add-checkpoint (c2sp.org/tlog-witness); use --request for a
+witness that has not seen a checkpoint yet.`,
 		Example: "  aergo checkpoint -o monday.checkpoint\n  aergo checkpoint --since monday.checkpoint -o tuesday.checkpoint\n  aergo checkpoint verify tuesday.checkpoint --against monday.checkpoint",
 		Args:    cli.ExpectArgs(0, 0),
 		RunE:    func(c *cobra.Command, _ []string) error { return a.checkpoint(c.Context(), output, since, request) },
 	}
-	c.Flags().StringVarP(&output, "output", "o", "", "write to `FILE`, not to standard output")
-	c.Flags().StringVar(&since, "since", "", "prove that history goes on from the checkpoint in `FILE`")
-	c.Flags().BoolVar(&request, "request", false, "write the request by which a witness gets its first checkpoint")
+	c.Flags().StringVarP(&output, "output", "o", "", "write to `FILE` instead of standard output")
+	c.Flags().StringVar(&since, "since", "", "prove that the history extends the checkpoint in `FILE`")
+	c.Flags().BoolVar(&request, "request", false, "write a witness's first request")
 	c.MarkFlagsMutuallyExclusive("since", "request")
 	c.AddCommand(newCheckpointVerify(a), newCheckpointKey(a))
 	return c
@@ -78,10 +79,10 @@ type VerifierKeyJSON struct {
 func newCheckpointKey(a Commands) *cobra.Command {
 	return &cobra.Command{
 		Use:   "key",
-		Short: "Print the key by which witnesses know your checkpoints",
-		Long: `Print the key by which witnesses know your checkpoints, as they are configured with it
-(c2sp.org/signed-note). A witness answers a checkpoint with lines of its own: add them to the end
-of the file, and aergo checkpoint verify --witness checks them.`,
+		Short: "Print the key with which witnesses verify your checkpoints",
+		Long: `Print the key with which witnesses verify your checkpoints
+(c2sp.org/signed-note). A witness replies to a checkpoint with signature lines.
+Append them to the file, and check them with aergo checkpoint verify --witness.`,
 		Example: "  aergo checkpoint key\n  cat answer >> tuesday.checkpoint",
 		Args:    cli.ExpectArgs(0, 0),
 		RunE:    a.InRepository(a.checkpointKey),
@@ -163,13 +164,16 @@ func newCheckpointVerify(a Commands) *cobra.Command {
 	var witnesses []string
 	c := &cobra.Command{
 		Use:   "verify FILE",
-		Short: "Check who has signed a checkpoint, and whether history goes on",
-		Long: `Check who has signed a checkpoint: delegates, a node, witnesses. It needs no repository, and asks
-nobody. With --against, check that its history goes on from that of an earlier checkpoint. Two
-checkpoints of the same size can always be compared; otherwise the later one must have been
-written with --since the earlier one.
+		Short: "Check a checkpoint's signatures and consistency",
+		Long: `Check which delegates, nodes and witnesses signed a checkpoint. This needs no
+repository and no network connection.
 
-Exits with 5 if a signature does not hold, or if history was rolled back or split.`,
+With --against, also check that its history extends an earlier checkpoint. Two
+checkpoints of the same size can always be compared. Otherwise, the later one
+must have been written with --since the earlier one.
+
+Exit with 5 if a signature is invalid, or if the history was rolled back or
+split.`,
 		Example: "  aergo checkpoint verify tuesday.checkpoint --against monday.checkpoint",
 		Args:    cli.ExpectArgs(1, 1),
 		RunE: func(_ *cobra.Command, args []string) error {
@@ -189,8 +193,8 @@ Exits with 5 if a signature does not hold, or if history was rolled back or spli
 		},
 	}
 	trusted.add(c, "trust the node whose public key is `KEY`")
-	c.Flags().StringVar(&against, "against", "", "check that history goes on from the checkpoint in `FILE`")
-	c.Flags().StringArrayVar(&witnesses, "witness", nil, "know the witness with this `KEY`; may be repeated")
+	c.Flags().StringVar(&against, "against", "", "check that the history extends the checkpoint in `FILE`")
+	c.Flags().StringArrayVar(&witnesses, "witness", nil, "accept the witness with this `KEY` (repeatable)")
 	return c
 }
 
@@ -259,7 +263,7 @@ func (a Commands) checkConsistency(
 	}
 	if q.Size != old.Log.Size && old.Log.Size < c.Log.Size {
 		return nil, cli.Usagef("ask a node for one: aergo checkpoint --since "+ui.Clean(against)+" -o FILE",
-			"the later checkpoint has no proof that it goes on from this one")
+			"the later checkpoint has no proof that it extends this one")
 	}
 	return &old.Log.Size, q.After(old.Log, c.Log)
 }

@@ -60,25 +60,24 @@ func (a Commands) Daemon() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "daemon",
 		Short: "Serve repositories to others",
-		Long: `Serve the repositories in the folders below a root, to others and over the network, until it is
-asked to stop. Others clone, fetch, pull and push with the addresses that it prints:
-aergo://PEER@HOST:PORT, followed by a slash and the name of a repository, which is the path of
-its folder below the root. The daemon notices repositories that are made or removed. It signs the
-merges of what others push with the key of the repository's owner, which has to be among your
-keys.
+		Long: `Serve all repositories below a root folder until stopped. Others clone, fetch,
+pull and push with the printed address, aergo://PEER@HOST:PORT, followed by a
+slash and the repository's path below the root. The daemon notices new and
+removed repositories. It signs the merges of pushes with the key of the
+repository's owner, which must be among your keys.
 
-Without --public it listens only on this machine. Others are known by their keys: a clone or push
-comes with the key of the identity that makes it. The owner of a repository may do everything
-with it, and others what its Directory permits; to those who may not read it, the repository does
-not seem to exist. Your own commands on this machine go through the daemon while it runs.
+Without --public, it accepts connections only from this machine. Clients are
+identified by their keys. A repository's owner may do everything, and others may
+do what its Directory permits. The repository is invisible to anyone who may not
+read it. While the daemon runs, your own commands on this machine go through it.
 
-With --store a repository in an object store is served, too. The root needs to hold nothing then:
-a daemon that is lost is replaced by starting another one.
+--store also serves a repository from an object store. The root then needs no
+data, so a lost daemon is replaced by starting another.
 
-Settings are options, environment variables such as AERGO_DAEMON_LISTEN, or lines of a TOML file
-such as listen = ["..."]; they take precedence in that order. The file is the one given
-by --config, else AERGO_DAEMON_CONFIG, else daemon.toml in AERGO_HOME. The root is the working
-folder unless it is given.`,
+Settings come from options, then environment variables such as
+AERGO_DAEMON_LISTEN, then a TOML file with lines such as listen = ["..."]. The
+file is the one in --config, else AERGO_DAEMON_CONFIG, else daemon.toml in
+AERGO_HOME. The root defaults to the current folder.`,
 		Example: "  aergo daemon --root /srv/ledgers\n  aergo daemon --listen 0.0.0.0:7846 --public --readable 'open/*'\n  aergo daemon --store s3://ledgers/prices\n  aergo daemon --show-config",
 		Args:    cli.ExpectArgs(0, 0),
 		RunE: func(c *cobra.Command, _ []string) error {
@@ -104,9 +103,9 @@ folder unless it is given.`,
 	}
 	c.AddCommand(newDaemonToken(a), newDaemonSchedules(a))
 	c.AddCommand(hostcmd.Commands(a.App, a.findHost)...)
-	c.Flags().StringVar(&config, "config", "", "read the settings in `FILE`")
+	c.Flags().StringVar(&config, "config", "", "read the settings from `FILE`")
 	c.Flags().BoolVar(&show, "show-config", false, "print the settings, and where each comes from, then exit")
-	c.Flags().BoolVar(&showPeer, "show-peer", false, "print PEER, the name of the daemon's key, then exit; the key is made if there is none")
+	c.Flags().BoolVar(&showPeer, "show-peer", false, "print the daemon's peer ID, creating its key if needed, then exit")
 	return c
 }
 
@@ -274,7 +273,7 @@ func (a Commands) joinStore(ctx context.Context, typed, root string) error {
 	defer done()
 	r, err := local.Join(ctx, at, dir, user)
 	if errors.Is(err, repo.ErrNoRepository) {
-		return cli.WithDefaultHint("make one there: aergo init --store "+at.String()+" DIR", fmt.Errorf("%s: %w", at, err))
+		return cli.WithDefaultHint("create one there: aergo init --store "+at.String()+" DIR", fmt.Errorf("%s: %w", at, err))
 	}
 	if err != nil {
 		return err
@@ -318,19 +317,19 @@ func (a Commands) announce(d *daemon.Daemon, settings daemon.Settings) error {
 		a.UI.Printf("%s\n", at)
 	}
 	if out.Status != "" {
-		a.UI.Note("health, readiness and metrics at %s", out.Status)
+		a.UI.Note("serving health, readiness and metrics at %s", out.Status)
 	}
 	if out.Gateway != "" {
-		a.UI.Note("repositories as pages and as JSON at %s", out.Gateway)
+		a.UI.Note("serving web pages and JSON at %s", out.Gateway)
 	}
 	if out.Postgres != "" {
-		a.UI.Note("repositories as databases at %s/NAME, with a token for the password", out.Postgres)
+		a.UI.Note("serving Postgres at %s/NAME, with a token as the password", out.Postgres)
 	}
 	if out.Ethereum != "" {
-		a.UI.Note("branches as chains of Ethereum at %s/NAME/BRANCH?token=TOKEN", out.Ethereum)
+		a.UI.Note("serving Ethereum JSON-RPC at %s/NAME/BRANCH?token=TOKEN", out.Ethereum)
 	}
 	if settings.EthereumDev != "" {
-		a.UI.Note("branch dev of %s at %s, without a token, and with the accounts of Hardhat and anvil", settings.EthereumDev, out.Ethereum)
+		a.UI.Note("serving branch dev of %s at %s, without a token, with the accounts of Hardhat and anvil", settings.EthereumDev, out.Ethereum)
 	}
 	return a.UI.Flush()
 }

@@ -17,8 +17,8 @@ func newDaemonSchedules(a Commands) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "schedules",
 		Short: "Show the state of the daemon's mirrors and scheduled merges",
-		Long: `Show each rule of the settings mirror and merge, as the daemon has last noted it: whether it is ok,
-has failed or has left conflicts, when it was last done, and when it runs next.`,
+		Long: `Show the last recorded state of each mirror and scheduled merge: whether it
+succeeded, failed or left conflicts, when it last ran, and when it runs next.`,
 		Example: "  aergo daemon schedules --root /srv/ledgers",
 		Args:    cli.ExpectArgs(0, 0),
 		RunE: func(*cobra.Command, []string) error {
@@ -67,7 +67,7 @@ func (a Commands) printSchedule(s mirror.State) error {
 	}
 	for _, b := range s.Branches {
 		if b.Open > 0 {
-			lines = append(lines, string(b.Name)+": "+cli.Count(b.Open, "transaction has", "transactions have")+" open conflicts")
+			lines = append(lines, string(b.Name)+": "+cli.Count(b.Open, "transaction has", "transactions have")+" unresolved conflicts")
 		}
 	}
 	return a.UI.Result(s, "%s\n", strings.Join(lines, "\n  "))

@@ -24,15 +24,18 @@ func newDaemonToken(a Commands) *cobra.Command {
 	var revoke bool
 	c := &cobra.Command{
 		Use:   "token NAME",
-		Short: "Make a token for clients of HTTP and Postgres",
-		Long: `Make a token with which a client of the daemon's HTTP gateway acts as the identity NAME, and may
-see what NAME may. Unless you give a key, it is that of your own identity of this name. The token
-is printed once; the daemon keeps its hash. --revoke revokes all tokens of NAME.
+		Short: "Create a token for HTTP and Postgres clients",
+		Long: `Create a token with which an HTTP or Postgres client acts as the identity NAME,
+with NAME's permissions. Without --key, NAME is one of your own identities. The
+token is printed once, and the daemon stores only its hash. --revoke revokes all
+tokens of NAME.
 
-A client of Postgres gives the token as its password. It can change rows if NAME may write, and the
-key of NAME is among yours, so that the daemon can sign with it. aergo directory key NAME makes one.
+A Postgres client sends the token as its password. It can change rows if NAME
+may write and NAME's key is among your keys, so that the daemon can sign with
+it. aergo directory key NAME creates such a key.
 
-The host's people have tokens of their own, which --revoke leaves alone: see aergo people token.`,
+--revoke does not affect the tokens of the host's people; see aergo people
+token.`,
 		Example: "  aergo daemon token ben --key 4f0c... --root /srv/ledgers\n  aergo daemon token ben --revoke",
 		Args:    cli.ExpectArgs(1, 1),
 		RunE: func(c *cobra.Command, args []string) error {
@@ -46,7 +49,7 @@ The host's people have tokens of their own, which --revoke leaves alone: see aer
 			return a.addToken(c.Context(), at, args[0], publicKey)
 		},
 	}
-	c.Flags().StringVar(&publicKey, "key", "", "public `KEY` of the identity, as aergo directory key prints it")
+	c.Flags().StringVar(&publicKey, "key", "", "the identity's public `KEY`, from aergo directory key")
 	cli.HostFlags(&config, &root, c)
 	c.Flags().BoolVar(&revoke, "revoke", false, "revoke all tokens of this identity")
 	return c
@@ -89,7 +92,7 @@ func (a Commands) addToken(ctx context.Context, root, name, publicKey string) er
 	if a.UI.JSON {
 		return a.UI.PrintJSON(TokenJSON{Name: name, Token: token})
 	}
-	a.UI.Note("this is shown once: send it as Authorization: Bearer TOKEN")
+	a.UI.Note("the token is shown only once; send it as Authorization: Bearer TOKEN")
 	a.UI.Printf("%s\n", token)
 	return nil
 }

@@ -35,24 +35,25 @@ func DirectoryChangedShape(out repo.DirectoryChangeResult) DirectoryChangedJSON 
 func (a Commands) Directory() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "directory",
-		Short: "Show or change who may do what in the repository",
-		Long: `Show or change who may do what in the repository. Its Directory knows identities by their keys, and
-which of these permissions they have on which branches:
+		Short: "Show or change identities and permissions",
+		Long: `Show or change the repository's Directory, which lists identities by their keys,
+and their permissions on branches:
 
   read      see the repository
-  propose   push to branches of one's own: NAME, and those that begin with NAME+
+  propose   push to one's own branches: NAME, and those starting with NAME+
   write     merge into branches
   admin     change the Directory
 
-Each includes those above it. Without grants only the owner may use the repository.
+Each permission includes the ones above it. Without grants, only the owner has
+access.
 
-In a repository that a network runs, the Directory also says who can be elected to make blocks,
-who stakes how much for whom, and where other repositories are. For that, read is enough:
-everybody changes their own part.
+In a network, the Directory also lists the candidates for delegate, the stakes,
+and the addresses of other repositories. Anyone with read access can change
+their own entries.
 
-A clone has a Directory of its own, but contracts know people there by the names of the
-repository that it came from. With --of the commands are about the Directory of another
-repository, which need not be on this machine; your key here signs the change.`,
+A clone has its own Directory, but contracts there use the names from the
+original repository. With --of, the commands act on the Directory of another
+repository, which can be on another machine, and your key signs the change.`,
 		Example: "  aergo directory key\n  aergo directory add ben --key 4f0c...\n  aergo directory grant ben write 'release-*'\n" +
 			"  aergo directory grant anyone read\n  aergo directory revoke ben\n  aergo directory grant cyd propose --of origin",
 		Args: cli.ExpectArgs(0, 0),
@@ -73,7 +74,7 @@ repository, which need not be on this machine; your key here signs the change.`,
 	a.addOfFlag(aboutAny...)
 	c.AddCommand(aboutAny...)
 	c.AddCommand(newDirectoryEvidence(a), &cobra.Command{
-		Use: "key [NAME]", Short: "Print the public key of an identity of yours, to be added elsewhere", Args: cli.ExpectArgs(0, 1),
+		Use: "key [NAME]", Short: "Print your public key, to send to an administrator", Args: cli.ExpectArgs(0, 1),
 		RunE: func(c *cobra.Command, args []string) error { return a.printKey(c.Context(), cli.Arg(args, 0)) },
 	})
 	return c
@@ -108,38 +109,42 @@ func newDirectoryAdd(a Commands) *cobra.Command {
 			if i.Until, err = parseDateOrTime(until); err != nil {
 				return err
 			}
-			changes := []directory.Change{{Add: &i}}
+			changes, done := []directory.Change{{Add: &i}}, "Added "+i.Name
 			if may != "" {
 				g, err := parseGrant(i.Name, may, "*")
 				if err != nil {
 					return err
 				}
 				changes = append(changes, directory.Change{Grant: &g})
+				done += " with " + may + " access"
 			}
-			return a.changeDirectory(c.Context(), repo.DirectoryChange{Changes: changes, Message: message}, "Added "+i.Name)
+			return a.changeDirectory(c.Context(), repo.DirectoryChange{Changes: changes, Message: message}, done)
 		},
 	}
 	f := c.Flags()
-	f.StringVar(&publicKey, "key", "", "public `KEY`, as aergo directory key prints it; may be left out for a known identity")
-	f.BoolVar(&server, "server", false, "a server, not a client")
-	f.StringSliceVar(&i.Roles, "role", nil, "`ROLE` to have; may be repeated")
-	f.StringSliceVar(&i.Addresses, "address", nil, "`ADDRESS` of a server; may be repeated")
-	f.StringVar(&since, "since", "", "valid from `DATE` on")
-	f.StringVar(&until, "until", "", "valid until `DATE`")
-	f.StringVar(&may, "grant", "", "`PERMISSION` on all branches: read, propose, write or admin")
-	f.StringVarP(&message, "message", "m", "", "`MESSAGE` of the change")
+	f.StringVar(&publicKey, "key", "", "the public `KEY`, from aergo directory key; optional for a known identity")
+	f.BoolVar(&server, "server", false, "register a server instead of a client")
+	f.StringSliceVar(&i.Roles, "role", nil, "assign `ROLE` (repeatable)")
+	f.StringSliceVar(&i.Addresses, "address", nil, "register a server's `ADDRESS` (repeatable)")
+	f.StringVar(&since, "since", "", "make the identity valid from `DATE`")
+	f.StringVar(&until, "until", "", "make the identity valid until `DATE`")
+	f.StringVar(&may, "grant", "", "grant `PERMISSION` on all branches: read, propose, write or admin")
+	f.StringVarP(&message, "message", "m", "", "describe the change with `MESSAGE`")
 	return c
 }
 
 func newDirectoryGrant(a Commands) *cobra.Command {
 	var message string
 	c := &cobra.Command{
-		Use: "grant WHO PERMISSION [BRANCHES]", Short: "Grant a permission on branches, or take it back with none",
-		Long: `Grant a permission on branches. WHO is the name of an identity, @NAME or role:NAME for a team or
-role, or anyone. A daemon that serves the repository lists the members of its teams in the Directory
-by itself, and a person who is named here on its machine: aergo people.
-PERMISSION is read, propose, write or admin; none takes back what was granted on the same
-branches. BRANCHES is a pattern with * and ?; without it, all branches are meant.`,
+		Use: "grant WHO PERMISSION [BRANCHES]", Short: "Grant or withdraw a permission on branches",
+		Long: `Grant a permission on branches. WHO is an identity's name, @NAME or role:NAME
+for a team or role, or anyone. A daemon that serves the repository adds the
+members of its teams, and any of its people that you name here, to the Directory
+automatically; see aergo people.
+
+PERMISSION is read, propose, write or admin; none withdraws an earlier grant on
+the same branches. BRANCHES is a pattern with * and ?, and defaults to all
+branches.`,
 		Example: "  aergo directory grant @finance write\n  aergo directory grant ben write 'release-*'\n  aergo directory grant anyone none",
 		Args:    cli.ExpectArgs(2, 3),
 		RunE: func(c *cobra.Command, args []string) error {
@@ -163,27 +168,27 @@ branches. BRANCHES is a pattern with * and ?; without it, all branches are meant
 			})
 		},
 	}
-	c.Flags().StringVarP(&message, "message", "m", "", "`MESSAGE` of the change")
+	c.Flags().StringVarP(&message, "message", "m", "", "describe the change with `MESSAGE`")
 	return c
 }
 
 func newDirectoryRevoke(a Commands) *cobra.Command {
 	var message string
 	c := &cobra.Command{
-		Use: "revoke NAME", Short: "Revoke an identity's key: nothing it signs enters a new block",
-		Long: `Revoke an identity's key. Nothing that it signed enters a new block, whoever merges it: such
-transactions are excluded, with this reason. What is in blocks already stays there.
+		Use: "revoke NAME", Short: "Revoke an identity's key",
+		Long: `Revoke an identity's key. Later commits and merges exclude all changes that it
+signed. Changes that are already committed stay.
 
-The name stays that person's, with all that it owns in contracts: nobody else can be added under
-it. If the same person comes back, or the key was stolen, aergo directory rotate gives the name
-a new key.`,
+The name stays reserved, along with everything that it owns in contracts. If the
+same person returns, or the key was stolen, aergo directory rotate gives the
+name a new key.`,
 		Args: cli.ExpectArgs(1, 1),
 		RunE: func(c *cobra.Command, args []string) error {
 			return a.changeDirectory(c.Context(), repo.DirectoryChange{Changes: []directory.Change{{Revoke: args[0]}}, Message: message},
 				"Revoked the key of "+args[0])
 		},
 	}
-	c.Flags().StringVarP(&message, "message", "m", "", "`MESSAGE` of the change")
+	c.Flags().StringVarP(&message, "message", "m", "", "describe the change with `MESSAGE`")
 	return c
 }
 
@@ -191,12 +196,14 @@ func newDirectoryRotate(a Commands) *cobra.Command {
 	var publicKey, to, message string
 	grace := 7 * 24 * time.Hour
 	c := &cobra.Command{
-		Use: "rotate NAME", Short: "Give an identity another key",
-		Long: `Give an identity another key. What was signed with the old one, on top of blocks from before,
-still counts for a time. The new key has all that the name owns in contracts, so use this only
-for the same person. The old key may be a revoked one, and stays revoked. With --to the new key
-is that of an identity of yours, which is made if it is not there; if NAME is the owner, that
-identity seals blocks here from then on.`,
+		Use: "rotate NAME", Short: "Replace an identity's key",
+		Long: `Replace an identity's key. For a grace period, changes that the old key signed
+on top of earlier commits are still accepted. A revoked key can be replaced, and
+stays revoked. The new key gets everything that the name owns in contracts, so
+use this only for the same person.
+
+With --to, the new key is that of one of your identities, which is created if
+needed. If NAME is the owner, that identity signs the commits here from then on.`,
 		Example: "  aergo directory rotate ben --key 77d1...\n  aergo directory rotate ada --to ada-2027",
 		Args:    cli.ExpectArgs(1, 1),
 		RunE: func(c *cobra.Command, args []string) error {
@@ -204,10 +211,10 @@ identity seals blocks here from then on.`,
 		},
 	}
 	f := c.Flags()
-	f.StringVar(&publicKey, "key", "", "new public `KEY`")
-	f.StringVar(&to, "to", "", "`IDENTITY` of yours whose key it is")
-	f.DurationVar(&grace, "grace", grace, "how long the old key counts for older work")
-	f.StringVarP(&message, "message", "m", "", "`MESSAGE` of the change")
+	f.StringVar(&publicKey, "key", "", "the new public `KEY`")
+	f.StringVar(&to, "to", "", "use the key of your `IDENTITY`")
+	f.DurationVar(&grace, "grace", grace, "accept older work by the old key for this long")
+	f.StringVarP(&message, "message", "m", "", "describe the change with `MESSAGE`")
 	c.MarkFlagsMutuallyExclusive("key", "to")
 	c.MarkFlagsOneRequired("key", "to")
 	return c
@@ -228,7 +235,7 @@ func (a Commands) showDirectory(ctx context.Context) error {
 }
 
 func (a Commands) printDirectory(d repo.DirectoryInfo) {
-	a.UI.Printf("Directory at block %s, height %s, of lineage %s\n\n", d.Block.Short(), cli.Number(d.Height), d.Lineage.Short())
+	a.UI.Printf("Directory at %s, height %s, of lineage %s\n\n", d.Block.Short(), cli.Number(d.Height), d.Lineage.Short())
 	t := a.UI.Table(ui.Column{}, ui.Column{}, ui.Column{})
 	owned := false
 	for _, i := range d.Identities {
@@ -319,13 +326,13 @@ func (a Commands) changeDirectory(ctx context.Context, req repo.DirectoryChange,
 func (a Commands) changeDirectoryOf(ctx context.Context, r directoryAPI, req repo.DirectoryChange, done string) error {
 	out, err := r.ChangeDirectory(ctx, req)
 	if a.DirectoryOf != "" && errors.Is(err, context.Canceled) {
-		return cli.WithHint("it may still happen there: aergo directory show --of "+a.DirectoryOf+" tells", err)
+		return cli.WithHint("the change may still take effect; check with aergo directory show --of "+a.DirectoryOf, err)
 	}
 	if err != nil {
 		return err
 	}
 	return a.UI.Result(DirectoryChangedShape(out),
-		"%s, from Directory block %s at height %s on\n", ui.Clean(done), out.Block.Short(), cli.Number(out.Height))
+		"%s (Directory commit %s, height %s)\n", ui.Clean(done), out.Block.Short(), cli.Number(out.Height))
 }
 
 func (a Commands) rotate(ctx context.Context, name, publicKey, to string, grace time.Duration, message string) error {
@@ -348,7 +355,7 @@ func (a Commands) rotate(ctx context.Context, name, publicKey, to string, grace 
 		req := repo.DirectoryChange{Changes: []directory.Change{{Rotate: &r}}, Message: message}
 		if name == d.Owner.Name {
 			if to == "" {
-				return cli.Usagef("aergo directory rotate "+name+" --to IDENTITY", "the owner seals blocks here: the new key has to be one of yours")
+				return cli.Usagef("aergo directory rotate "+name+" --to IDENTITY", "the owner signs the commits here, so the new key must be one of yours")
 			}
 			req.Owner = to
 		}

@@ -14,9 +14,10 @@ import (
 
 func newDirectoryAdopt(a Commands) *cobra.Command {
 	return &cobra.Command{
-		Use: "adopt", Short: "Copy the access rights of the repository that this one was cloned from",
-		Long: `Copy the identities and grants of a repository of yours that this one was cloned from, as they
-were at the last fetch. Use this when a clone replaces a lost repository.`,
+		Use: "adopt", Short: "Copy the permissions of this clone's origin",
+		Long: `Copy the identities and grants of the repository that you cloned this one from,
+as they were at the last fetch. You must own both. Use this when a clone
+replaces a lost repository.`,
 		Args: cli.ExpectArgs(0, 0),
 		RunE: func(c *cobra.Command, _ []string) error {
 			return a.withDirectory(c.Context(), func(r directoryAPI) error {
@@ -25,11 +26,11 @@ were at the last fetch. Use this when a clone replaces a lost repository.`,
 					return err
 				}
 				if len(d.Former) == 0 {
-					return cli.WithHint("aergo directory add NAME --key KEY --grant write lets somebody in",
-						fmt.Errorf("%w: somebody is known here already, or the repository that this one was cloned from had another owner's key, or let nobody in", repo.ErrNothing))
+					return cli.WithHint("to give someone access, run aergo directory add NAME --key KEY --grant write",
+						fmt.Errorf("%w: this Directory already has identities, or the origin had another owner or gave nobody access", repo.ErrNothing))
 				}
 				return a.changeDirectoryOf(c.Context(), r, repo.DirectoryChange{Changes: d.Former, Message: "As before the clone"},
-					"Let in "+formerNames(d.Former))
+					"Gave access to "+formerNames(d.Former))
 			})
 		},
 	}
@@ -56,6 +57,6 @@ func (a Commands) printFormer(changes []directory.Change) {
 	if len(changes) == 0 {
 		return
 	}
-	a.UI.Printf("\nThe repository that this one was cloned from has let in %s; aergo directory adopt lets them in here\n",
+	a.UI.Printf("\nThe origin gave access to %s; to do the same here, run aergo directory adopt\n",
 		ui.Clean(formerNames(changes)))
 }

@@ -30,10 +30,10 @@ type SealedHeaderJSON struct {
 
 func newDirectoryEvidence(a Commands) *cobra.Command {
 	return &cobra.Command{
-		Use: "evidence", Short: "Show the delegates that have contradicted themselves, with the evidence",
-		Long: `Show the delegates that have contradicted themselves: each has sealed two blocks where an honest
-delegate makes only one. They take no more turns, and their stake is locked. --json includes the
-headers and seals, with which anybody can check that.`,
+		Use: "evidence", Short: "List the delegates that signed conflicting blocks",
+		Long: `List the delegates that signed two blocks where an honest delegate signs only
+one. They produce no more blocks, and their stake is locked. --json includes the
+headers and signatures, with which anyone can check the evidence.`,
 		Args: cli.ExpectArgs(0, 0),
 		RunE: a.InRepository(a.showEvidence),
 	}
@@ -45,7 +45,7 @@ func (a Commands) showEvidence(ctx context.Context, r repo.API, _ []string) erro
 		return err
 	}
 	if len(all) == 0 && !a.UI.JSON {
-		a.UI.Note("no delegate has contradicted itself, as far as is known here")
+		a.UI.Note("no delegate is known to have signed conflicting blocks")
 	}
 	t := a.UI.Table(ui.Column{Title: "NAME"}, ui.Column{Title: "KEY"}, ui.Column{Title: "IN SLOT"},
 		ui.Column{Title: "BLOCK"}, ui.Column{Title: "AND IN SLOT"}, ui.Column{Title: "BLOCK"})

@@ -14,11 +14,13 @@ func newDirectoryLimit(a Commands) *cobra.Command {
 	var message string
 	call, block := directory.Limit{Name: directory.CallSteps}, directory.Limit{Name: directory.BlockSteps}
 	c := &cobra.Command{
-		Use: "limit", Short: "Set how many steps a call of a contract, and all calls of a block, may take",
-		Long: `Set how many steps a call of a contract may take, and all calls of one block together. Everybody
-counts steps alike, and refuses a block that has too many. 0 removes a limit: then a clone has
-the limit of the repository that it came from, and any other repository the default. aergo
-directory shows the limits, and aergo show the steps of a block.`,
+		Use: "limit", Short: "Limit the computation of contract calls",
+		Long: `Limit the steps of one contract call, and of all calls in one block. Every
+machine counts steps alike, and rejects a block that has too many. 0 resets a
+limit: a clone then uses its origin's limit, and any other repository uses the
+default.
+
+aergo directory shows the limits, and aergo show shows the steps of a block.`,
 		Example: "  aergo directory limit --call-steps 50000 --block-steps 5000000\n  aergo directory limit --call-steps 0",
 		Args:    cli.ExpectArgs(0, 0),
 		RunE: func(c *cobra.Command, _ []string) error {
@@ -37,16 +39,16 @@ directory shows the limits, and aergo show the steps of a block.`,
 		},
 	}
 	f := c.Flags()
-	f.Uint64Var(&call.Steps, "call-steps", 0, "most `STEPS` of one call")
-	f.Uint64Var(&block.Steps, "block-steps", 0, "most `STEPS` of all calls of one block")
-	f.StringVarP(&message, "message", "m", "", "`MESSAGE` of the change")
+	f.Uint64Var(&call.Steps, "call-steps", 0, "allow at most `STEPS` for one call")
+	f.Uint64Var(&block.Steps, "block-steps", 0, "allow at most `STEPS` for all calls of one block")
+	f.StringVarP(&message, "message", "m", "", "describe the change with `MESSAGE`")
 	return c
 }
 
 // formatLimit names a new limit of something.
 func formatLimit(steps uint64, of string) string {
 	if steps == 0 {
-		return "the usual limit for " + of
+		return "the default limit for " + of
 	}
 	return cli.Number(steps) + " steps for " + of
 }

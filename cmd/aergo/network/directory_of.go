@@ -24,7 +24,7 @@ type directoryAPI interface {
 // addOfFlag gives commands the option to be about the Directory of another repository.
 func (a Commands) addOfFlag(all ...*cobra.Command) {
 	for _, c := range all {
-		c.Flags().StringVar(&a.DirectoryOf, "of", "", "the Directory of `REMOTE`, a remote's name or its address")
+		c.Flags().StringVar(&a.DirectoryOf, "of", "", "act on the Directory of `REMOTE`, a remote's name or an address")
 	}
 }
 
@@ -71,7 +71,7 @@ func withCloneHint(ctx context.Context, r repo.API, err error) error {
 		return err
 	}
 	if all, failed := r.Remotes(ctx); failed == nil && len(all) > 0 {
-		return cli.WithHint("no network runs a clone; for the Directory that it was cloned from: aergo directory show --of "+string(all[0].Name),
+		return cli.WithHint("a clone is not part of a network; to see its origin's Directory, run aergo directory show --of "+string(all[0].Name),
 			err)
 	}
 	return err

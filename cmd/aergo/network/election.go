@@ -30,16 +30,17 @@ func newDirectoryAllot(a Commands) *cobra.Command {
 			}, args[0]+" has "+cli.Count(n, "token", "")+" to stake")
 		},
 	}
-	c.Flags().StringVarP(&message, "message", "m", "", "`MESSAGE` of the change")
+	c.Flags().StringVarP(&message, "message", "m", "", "describe the change with `MESSAGE`")
 	return c
 }
 
 func newDirectoryVote(a Commands) *cobra.Command {
 	var stake string
 	c := &cobra.Command{
-		Use: "vote CANDIDATE", Short: "Vote for a candidate of a network, by staking tokens",
-		Long: `Vote for a candidate of a network, by staking tokens for it. Without --stake the stake that you have
-moves to the candidate; if you have none, all your tokens are staked.`,
+		Use: "vote CANDIDATE", Short: "Vote for a candidate by staking tokens",
+		Long: `Vote for a candidate by staking tokens on it. Without --stake, your current
+stake moves to the candidate; if you have no stake yet, all your tokens are
+staked.`,
 		Args: cli.ExpectArgs(1, 1),
 		RunE: func(c *cobra.Command, args []string) error {
 			return a.vote(c.Context(), func(v *directory.Vote, tokens uint64) (err error) {
@@ -52,7 +53,7 @@ moves to the candidate; if you have none, all your tokens are staked.`,
 			})
 		},
 	}
-	c.Flags().StringVar(&stake, "stake", "", "`AMOUNT` of tokens to stake")
+	c.Flags().StringVar(&stake, "stake", "", "stake `AMOUNT` tokens")
 	return c
 }
 
@@ -70,7 +71,7 @@ func newDirectoryStake(a Commands) *cobra.Command {
 
 func newDirectoryCandidate(a Commands) *cobra.Command {
 	return &cobra.Command{
-		Use: "candidate", Short: "Stand for election to make blocks of a network", Args: cli.ExpectArgs(0, 0),
+		Use: "candidate", Short: "Stand for election as a delegate", Args: cli.ExpectArgs(0, 0),
 		RunE: func(c *cobra.Command, _ []string) error {
 			return a.changeDirectory(c.Context(), repo.DirectoryChange{Changes: []directory.Change{{Candidate: &directory.Candidate{}}}},
 				"You stand for election")
@@ -80,7 +81,7 @@ func newDirectoryCandidate(a Commands) *cobra.Command {
 
 func newDirectoryResign(a Commands) *cobra.Command {
 	return &cobra.Command{
-		Use: "resign", Short: "Give up your candidacy", Args: cli.ExpectArgs(0, 0),
+		Use: "resign", Short: "Withdraw your candidacy", Args: cli.ExpectArgs(0, 0),
 		RunE: func(c *cobra.Command, _ []string) error {
 			return a.changeDirectory(c.Context(),
 				repo.DirectoryChange{Changes: []directory.Change{{Candidate: &directory.Candidate{Resigned: true}}}},
@@ -93,18 +94,20 @@ func newDirectoryName(a Commands) *cobra.Command {
 	var lineage string
 	var remove bool
 	c := &cobra.Command{
-		Use: "name NAME ADDRESS...", Short: "Say in a network's Directory where a repository of yours is",
-		Long: `Say in a network's Directory where a repository of yours is. Others find it as YOU/NAME. A name
-belongs to one lineage; take it back with --remove before you give it to another repository.
+		Use: "name NAME ADDRESS...", Short: "Register your repository's address in a network",
+		Long: `Register the address of your repository in a network's Directory, so that others
+can clone it as YOU/NAME. Each ADDRESS is that of a daemon that serves it.
 
-An ADDRESS is that of a daemon that serves the repository. Without --lineage, aergo asks the daemons
-which lineage it has, and anyone who clones YOU/NAME gets that repository or an error.`,
+A name is bound to one lineage (a repository and its clones), so a clone of
+YOU/NAME gets that repository or fails. Without --lineage, aergo asks the
+daemons for it. To reuse the name for another repository, first release it with
+--remove.`,
 		Example: "  aergo directory name stock aergo://PEER@shop.example:7846/stock\n  aergo directory name stock --remove",
 		Args:    cli.ExpectArgs(1, -1),
 		RunE: func(c *cobra.Command, args []string) error {
 			n := directory.Name{Name: args[0], Addresses: args[1:]}
 			if remove != (len(n.Addresses) == 0) {
-				return cli.Usagef("usage: "+c.UseLine(), "a name has addresses, or is taken back with --remove")
+				return cli.Usagef("usage: "+c.UseLine(), "give either addresses or --remove")
 			}
 			if lineage != "" {
 				var err error
@@ -115,8 +118,8 @@ which lineage it has, and anyone who clones YOU/NAME gets that repository or an 
 			return a.setName(c.Context(), n)
 		},
 	}
-	c.Flags().StringVar(&lineage, "lineage", "", "`HASH` of the repository's lineage, as aergo directory shows it there")
-	c.Flags().BoolVar(&remove, "remove", false, "take the name back")
+	c.Flags().StringVar(&lineage, "lineage", "", "the repository's lineage `HASH`, from aergo directory there")
+	c.Flags().BoolVar(&remove, "remove", false, "release the name")
 	return c
 }
 
@@ -126,7 +129,7 @@ func (a Commands) setName(ctx context.Context, n directory.Name) error {
 		if _, err := networkIn(ctx, r); err != nil {
 			return err
 		}
-		done := "Your " + n.Name + " is taken back"
+		done := "Your " + n.Name + " is no longer registered"
 		if len(n.Addresses) > 0 {
 			if err := a.completeName(ctx, &n); err != nil {
 				return err
@@ -181,7 +184,7 @@ func (a Commands) vote(ctx context.Context, change func(v *directory.Vote, token
 			done += " for " + v.For
 		}
 		if tokens == 0 {
-			a.UI.Note("you have no tokens to stake; an administrator gives them out: aergo directory allot")
+			a.UI.Note("you have no tokens to stake; an administrator can give you some with aergo directory allot")
 		}
 		return a.changeDirectoryOf(ctx, r, repo.DirectoryChange{Changes: []directory.Change{{Vote: &v}}}, done)
 	})

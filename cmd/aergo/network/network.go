@@ -15,12 +15,14 @@ import (
 
 // Network returns the command aergo network.
 func (a Commands) Network() *cobra.Command {
-	c := cli.NewGroup("network", "Run a repository together with others",
-		`Run a repository together with others. Its owner hands it over to delegates, each with a daemon:
-they take turns to make blocks, and what most of them agree on is final. It is never taken back,
-and goes on as long as two thirds of them are there. Clones pull from and push to any of them.
+	c := cli.NewGroup("network", "Run a repository on a network of delegates",
+		`Run a repository on a network of delegates, each with its own daemon. The
+delegates take turns producing blocks. A block that more than two thirds of them
+sign is final, and is never undone. The network keeps working as long as more
+than two thirds of the delegates are online. Clones can pull from and push to
+any of them.
 
-To see it at work on this machine: aergo network local DIR`,
+To try it on this machine, run aergo demo network or aergo network local DIR.`,
 		newNetworkInit(a), newNetworkTicket(a), newNetworkJoin(a), newNetworkStatus(a), newNetworkLocal(a), newNetworkKnown(a),
 		newNetworkAdmit(a), newNetworkReplace(a), newNetworkSettings(a), newNetworkChange(a),
 		newNetworkChanges(a), newNetworkApprove(a), newNetworkReject(a))

@@ -34,15 +34,17 @@ func newNetworkChange(a Commands) *cobra.Command {
 	var message string
 	c := &cobra.Command{
 		Use:   "change",
-		Short: "Propose another engine, slot length, number of seats or governing contract",
-		Long: `Propose other settings to the delegates of a network. They come into force on all nodes at once
-when more than two thirds of the delegates have approved, and the default branch has the height of
---at. A delegate who proposes approves. Administrators may propose, too.
+		Short: "Propose new settings for the network",
+		Long: `Propose new settings to the delegates of a network. They take effect on all
+nodes at once, when more than two thirds of the delegates have approved and the
+default branch has reached the height of --at. Delegates and administrators can
+propose; a delegate's proposal counts as its approval.
 
-A governor is a contract on the default branch that says who makes blocks, whose submissions come
-first, and which settings may change; aergo contract new NAME --template council writes one. It has
-to be closed, with the contracts that it calls and the tables that it reads. To do without one
-again, give --governor "".`,
+A governor is a contract on the default branch that decides who produces blocks,
+whose submissions come first, and which settings may change. aergo contract new
+NAME --template council writes one. It must be closed, as must the contracts
+that it calls and the tables that it reads. To remove the governor, give
+--governor "".`,
 		Example: "  aergo network change --engine instant\n  aergo network change --slot 500ms --seats 9 --at 1200\n  aergo network change --governor council",
 		Args:    cli.ExpectArgs(0, 0),
 		RunE: func(c *cobra.Command, _ []string) error {
@@ -54,7 +56,7 @@ again, give --governor "".`,
 				return cli.Usagef("give --engine, --slot, --seats, --governor or --settings; aergo network settings shows them",
 					"network change: no setting is named")
 			case within <= 0:
-				return cli.Usagef("give a time such as --within 48h", "network change: the delegates need time to vote")
+				return cli.Usagef("give a time such as --within 48h", "network change: --within must be positive")
 			}
 			p := directory.Amendment{Settings: settings, At: at, Until: uint64(a.Now().Add(within).UnixMilli())}
 			return a.withDirectory(c.Context(), func(r directoryAPI) error { return a.propose(c.Context(), r, p, message) })
@@ -62,13 +64,13 @@ again, give --governor "".`,
 	}
 	f := c.Flags()
 	f.StringVar(&options.engine, "engine", "", engineHelp())
-	f.DurationVar(&options.slot, "slot", 0, "`TIME` that each block has")
+	f.DurationVar(&options.slot, "slot", 0, "allow `TIME` for each block")
 	f.IntVar(&options.seats, "seats", 0, "elect at most `N` delegates")
 	f.StringVar(&options.governor, "governor", "", "let `CONTRACT` govern the network")
 	f.StringVar(&options.file, "settings", "", settingsHelp)
-	f.Uint64Var(&at, "at", 0, "wait until the default branch has the height `N`")
-	f.DurationVar(&within, "within", voteWithin, "`TIME` that the delegates have to approve")
-	f.StringVarP(&message, "message", "m", "", "`MESSAGE` of the change")
+	f.Uint64Var(&at, "at", 0, "take effect once the default branch reaches height `N`")
+	f.DurationVar(&within, "within", voteWithin, "give the delegates `TIME` to approve")
+	f.StringVarP(&message, "message", "m", "", "describe the change with `MESSAGE`")
 	return c
 }
 
@@ -122,8 +124,8 @@ func newNetworkApprove(a Commands) *cobra.Command {
 func newNetworkReject(a Commands) *cobra.Command {
 	return &cobra.Command{
 		Use: "reject CHANGE", Short: "Vote against a change of the settings, as a delegate", Args: cli.ExpectArgs(1, 1),
-		Long: `Vote against a change of the settings, as a delegate. Until the change is in force this also takes
-an approval back. It cannot be taken back itself.`,
+		Long: `Vote against a change of the settings, as a delegate. Until the change takes
+effect, this also withdraws your approval. A rejection cannot be withdrawn.`,
 		RunE: func(c *cobra.Command, args []string) error { return a.voteOn(c.Context(), args[0], false) },
 	}
 }
@@ -183,7 +185,7 @@ func (a Commands) printVoted(out repo.DirectoryChangeResult, m directory.Amendme
 	next := ""
 	switch s.State {
 	case directory.Open:
-		next = fmt.Sprintf("It has %d of the %d votes that it needs. Until %s, %s can type:\n  aergo network approve %d",
+		next = fmt.Sprintf("It has %d of the %d votes that it needs. Until %s, %s can run:\n  aergo network approve %d",
 			len(s.Yes), s.Needs, s.Until.Format("2006-01-02 15:04 MST"), strings.Join(s.Missing(), ", "), s.Number)
 	case directory.Adopted, directory.Enacted:
 		if next = "It is adopted. aergo network changes says when it is in force"; s.At > 0 {
@@ -222,7 +224,7 @@ func newNetworkChanges(a Commands) *cobra.Command {
 
 func (a Commands) printChanges(all []directory.Amendment) {
 	if len(all) == 0 && !a.UI.JSON {
-		a.UI.Printf("Nobody has proposed other settings: aergo network change --help\n")
+		a.UI.Printf("No changes have been proposed; see aergo network change --help\n")
 		return
 	}
 

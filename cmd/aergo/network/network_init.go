@@ -37,19 +37,21 @@ func newNetworkInit(a Commands) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "init",
 		Short: "Hand this repository over to delegates, including you",
-		Long: `Hand this repository over to delegates, including you. This cannot be taken back. From then on
-daemons make the blocks: nothing changes here without one. The delegates can vote for other
-settings later: aergo network change.
+		Long: `Hand this repository over to a network of delegates, including you. This cannot
+be undone. From then on, daemons produce all commits, and nothing changes here
+without one. The delegates can vote for other settings later with aergo network
+change.
 
-Others who are to be delegates from the beginning send you their tickets: aergo network ticket.
-Later delegates are elected. With others you need an address at which your own daemon will be
-reached. It serves the folder around the repository, unless --root names another.`,
+The other founding delegates send you the output of aergo network ticket; later
+delegates are elected. If there are others, give the address at which they can
+reach your daemon. The daemon serves the repository's parent folder, unless
+--root names another.`,
 		Example: "  aergo network init\n  aergo network init --address ada.example:7846 --delegate ben,4f0c... --engine instant",
 		Args:    cli.ExpectArgs(0, 0),
 		RunE: func(c *cobra.Command, _ []string) (err error) {
 			if len(req.tickets) > 0 && len(req.Addresses) == 0 {
 				return cli.Usagef("aergo network init --address HOST:PORT",
-					"network init: the other delegates have to reach your daemon, and --address is missing")
+					"network init: --address is missing; the other delegates need it to reach your daemon")
 			}
 			if req.Network, err = options.foundingParams(a, c, foundSlot, 1+len(req.tickets)); err != nil {
 				return err
@@ -60,15 +62,15 @@ reached. It serves the folder around the repository, unless --root names another
 	f := c.Flags()
 	f.StringVar(&options.engine, "engine", directory.DPoS, engineHelp())
 	f.DurationVar(&options.slot, "slot", 0,
-		"`TIME` that each block has: to make it, and for all to hear of it (default: 250ms, with instant 300ms)")
+		"allow `TIME` to produce and distribute each block (default: 250ms; 300ms with instant)")
 	f.IntVar(&options.seats, "seats", 0, "elect at most `N` delegates (default: 7, or the number of founders)")
 	f.StringVar(&options.file, "settings", "", settingsHelp)
 	f.StringSliceVar(&req.Addresses, "address", nil, addressHelp)
 	f.StringVar(&req.root, "root", "", rootHelp)
 	f.Uint64Var(&req.Tokens, "tokens", foundTokens, "give each delegate `N` tokens, which it stakes for itself")
-	f.StringVarP(&req.Message, "message", "m", "", "`MESSAGE` of the change")
+	f.StringVarP(&req.Message, "message", "m", "", "describe the change with `MESSAGE`")
 	// Tickets have commas.
-	f.StringArrayVar(&req.tickets, "delegate", nil, "`TICKET` of another delegate; may be repeated")
+	f.StringArrayVar(&req.tickets, "delegate", nil, "add a founding delegate by its `TICKET` (repeatable)")
 	return c
 }
 
@@ -197,16 +199,16 @@ func delegatesWithoutGrants(d repo.DirectoryInfo, delegates []string) []string {
 
 func (a Commands) printFounded(req foundOptions, names, readers []string, trust object.Hash) {
 	a.UI.Printf("From now on delegates run this repository: %s\n\n", ui.Clean(strings.Join(names, ", ")))
-	a.UI.Printf("It changes by their blocks only, so each needs a daemon. Yours:\n  %s\n", daemonCommand(req.root, req.Addresses))
+	a.UI.Printf("Each delegate needs a daemon. Start yours:\n  %s\n", daemonCommand(req.root, req.Addresses))
 	if len(req.Addresses) > 0 {
-		a.UI.Printf("While it runs, the others make copies where they have made their tickets:\n  aergo network join %s\n", req.Addresses[0])
+		a.UI.Printf("While it runs, the others run this in the folders where they created their tickets:\n  aergo network join %s\n", req.Addresses[0])
 	}
 
 	if len(readers) > 0 {
-		a.UI.Printf("They may read it. To let them change rows, too, when the daemons run:\n")
+		a.UI.Printf("They have read access. To let them write too, run this once the daemons are up:\n")
 	}
 	for _, name := range readers {
 		a.UI.Printf("  aergo directory grant %s write\n", ui.Clean(name))
 	}
-	a.UI.Printf("Who is there, and what is final:\n  aergo network status\n%s", describeTrust(trust))
+	a.UI.Printf("To see who is online and what is final:\n  aergo network status\n%s", describeTrust(trust))
 }

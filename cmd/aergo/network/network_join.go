@@ -23,13 +23,15 @@ func newNetworkJoin(a Commands) *cobra.Command {
 	var snapshot bool
 	c := &cobra.Command{
 		Use:   "join REPOSITORY [DIR]",
-		Short: "Make a node's copy of a repository that delegates run",
-		Long: `Make a node's copy of a repository that delegates run: the same branches and the same Directory,
-where a clone would have its own. It follows what the delegates agree on as soon as a daemon
-serves it, and makes blocks itself if you are elected. To work on the repository, clone it.
+		Short: "Join a network as a node",
+		Long: `Join a network by creating a node's copy of its repository. Unlike a clone, the
+copy has the same branches and the same Directory. Once a daemon serves it, it
+follows the delegates, and produces blocks if you are elected. To work on the
+data, clone it instead.
 
-Every block is executed again. With --snapshot only the newest one of each branch is, from states
-that the delegates' blocks prove; older blocks have only their headers.`,
+Every block is replayed. With --snapshot, only the newest block of each branch
+is replayed, from a state that the delegates certified; only the headers of
+older blocks are fetched.`,
 		Example: "  aergo network join aergo://12D3KooW...@ada.example:7846/stock\n  aergo network join /srv/ada/stock ben/stock --snapshot",
 		Args:    cli.ExpectArgs(1, 2),
 		RunE: func(c *cobra.Command, args []string) error {
@@ -44,7 +46,7 @@ that the delegates' blocks prove; older blocks have only their headers.`,
 			return a.joinNetwork(c.Context(), args[0], dir, depth)
 		},
 	}
-	c.Flags().BoolVar(&snapshot, "snapshot", false, "begin with the newest states, proved by the delegates' blocks")
+	c.Flags().BoolVar(&snapshot, "snapshot", false, "start from the newest certified state instead of replaying the history")
 	return c
 }
 
@@ -87,13 +89,13 @@ func (a Commands) joinNetwork(ctx context.Context, typed, dir string, depth uint
 	if a.UI.JSON {
 		return a.UI.PrintJSON(cli.ClonedShape(path, made))
 	}
-	a.UI.Printf("Joined with %s in %s, %s at block %s\n\n",
+	a.UI.Printf("Joined with %s in %s, %s at %s\n\n",
 		cli.Count(len(made.Branches), "branch", "branches"), path, made.Branch, made.Head.Short())
 	if err := a.printJoined(path, self); err != nil {
 		return err
 	}
 	if !self.stands {
-		a.UI.Printf("To be elected, stand for it, and have others stake for you:\n  aergo directory candidate\n  aergo directory vote %s\n",
+		a.UI.Printf("To become a delegate, stand for election and ask others to vote for you:\n  aergo directory candidate\n  aergo directory vote %s\n",
 			self.name)
 	}
 	a.UI.Printf("%s", describeTrust(trust))
@@ -140,9 +142,9 @@ func (a Commands) printJoined(path string, self member) error {
 	if !self.known {
 		stranger = fmt.Sprintf(" --key %x --grant read", self.key)
 	}
-	a.UI.Printf(`An administrator lets your daemon in, at the HOST:PORT where others reach it:
+	a.UI.Printf(`Ask an administrator to register the HOST:PORT at which others reach you:
   aergo directory add %[2]s --server --address aergo://%[3]s@HOST:PORT/%[4]s%[5]s
-Start it, and it follows the delegates:
+Then start your daemon, which follows the delegates:
   aergo daemon --root %[1]s --listen HOST:PORT --public
 `, root, self.name, id, filepath.Base(filepath.Dir(path)), stranger)
 	return nil
@@ -163,8 +165,9 @@ func (a Commands) printDelegate(dir string, at peer.Address, addresses []string)
 		}
 	}
 
-	a.UI.Printf(`The others would not find this copy: they look for it by the key of the daemon in your ticket. With ROOT for the
-folder where you have made that, move it, and start the daemon there:
+	a.UI.Printf(`The others would not find this copy, because your ticket names the daemon of
+another folder. Move the copy to ROOT, the folder where you created the ticket,
+and start the daemon there:
   mv %s %s
   %s
 `, dir, filepath.Join("ROOT", name), daemonCommand("ROOT", addresses))

@@ -24,7 +24,7 @@ type KnownNetworkJSON struct {
 
 func newNetworkKnown(a Commands) *cobra.Command {
 	list := &cobra.Command{
-		Use: "list", Short: "List the names that networks have here", Args: cli.ExpectArgs(0, 0),
+		Use: "list", Short: "List your names for networks", Args: cli.ExpectArgs(0, 0),
 		RunE: func(*cobra.Command, []string) error { return a.listKnownNetworks() },
 	}
 	add := &cobra.Command{
@@ -32,15 +32,15 @@ func newNetworkKnown(a Commands) *cobra.Command {
 		RunE: func(c *cobra.Command, args []string) error { return a.addKnownNetwork(c.Context(), args[0], args[1]) },
 	}
 	rm := &cobra.Command{
-		Use: "rm NAME", Short: "Forget the name of a network", Args: cli.ExpectArgs(1, 1),
+		Use: "rm NAME", Short: "Remove your name for a network", Args: cli.ExpectArgs(1, 1),
 		ValidArgsFunction: func(*cobra.Command, []string, string) ([]string, cobra.ShellCompDirective) {
 			return a.knownNetworkNames(), cobra.ShellCompDirectiveNoFileComp
 		},
 		RunE: func(c *cobra.Command, args []string) error { return a.removeKnownNetwork(c.Context(), args[0]) },
 	}
-	c := cli.NewGroup("known", "List, add or forget names of networks",
-		`A name stands for the address of a network, whose Directory says where other repositories are. You
-keep the names for all your repositories. Without a subcommand it lists them.`, list, add, rm)
+	c := cli.NewGroup("known", "List, add or remove your names for networks",
+		`List, add or remove short names for the addresses of networks. The names apply
+to all your repositories. Without a subcommand, list them.`, list, add, rm)
 	c.Example = "  aergo network known add shops aergo://shop.example:7846/registry\n  aergo clone ben/stock@shops\n  aergo network known rm shops"
 	c.RunE = list.RunE
 	return c
@@ -60,7 +60,7 @@ func (a Commands) knownNetworks() (*local.Networks, error) {
 
 // unknownNetworkError is the error for a name that no network has, with the one that was probably meant.
 func unknownNetworkError(k *local.Networks, name string) error {
-	hint := "aergo network known add NAME ADDRESS gives a network a name; its address will do, too"
+	hint := "give the network's address, or name it first with aergo network known add NAME ADDRESS"
 	if meant, ok := ui.Suggest(name, k.Names()); ok {
 		hint = "did you mean " + meant + "?"
 	}
@@ -109,7 +109,7 @@ func (a Commands) addKnownNetwork(ctx context.Context, name, typed string) error
 	}
 	err = a.changeKnownNetworks(ctx, func(k *local.Networks) error {
 		if k.At(name) != "" {
-			return cli.WithHint("choose another name, or forget the old one: aergo network known rm "+name,
+			return cli.WithHint("choose another name, or remove the old one: aergo network known rm "+name,
 				fmt.Errorf("network %s: %w", name, ref.ErrExists))
 		}
 		k.Add(name, address)
@@ -134,5 +134,5 @@ func (a Commands) removeKnownNetwork(ctx context.Context, name string) error {
 		return err
 	}
 	return a.UI.Result(KnownNetworkJSON{Name: name, Address: gone, Removed: true},
-		"Forgot that the network at %s is called %s\n", ui.Clean(gone), name)
+		"The network at %s is no longer called %s\n", ui.Clean(gone), name)
 }

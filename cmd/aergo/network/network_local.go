@@ -53,14 +53,15 @@ func newNetworkLocal(a Commands) *cobra.Command {
 	var options settingOptions
 	c := &cobra.Command{
 		Use:   "local DIR",
-		Short: "Run a network of several daemons on this machine, to try it",
-		Long: `Run a network of several daemons on this machine, to try it, until interrupted. Each has a
-folder, a key and a log of its own in DIR, and a port that only this machine reaches; they run a
-repository called sample, in which you may do everything. Run it again to resume the same
-network.
+		Short: "Run a trial network on this machine",
+		Long: `Run a trial network of several daemons on this machine until interrupted. Each
+daemon has its own folder, key and log in DIR, and listens only on loopback.
+They run a repository called sample, which you administer. Run the command again
+to resume the same network.
 
-With --without some daemons stay away: see what happens when delegates fail. Each can also be
-started by itself, in its folder: AERGO_HOME=$PWD/.home aergo daemon`,
+--without leaves some daemons out, so that you can see what happens when
+delegates fail. To start one separately, run this in its folder:
+AERGO_HOME=$PWD/.home aergo daemon`,
 		Example: "  aergo network local try\n  aergo network local try --without d4",
 		Args:    cli.ExpectArgs(1, 1),
 		RunE: func(c *cobra.Command, args []string) (err error) {
@@ -79,15 +80,38 @@ started by itself, in its folder: AERGO_HOME=$PWD/.home aergo daemon`,
 	}
 	f := c.Flags()
 	f.IntVarP(&req.nodes, "nodes", "n", req.nodes, "run `N` daemons")
-	f.DurationVar(&options.slot, "slot", 0, "`TIME` that each block has (default: 150ms, with instant 300ms)")
+	f.DurationVar(&options.slot, "slot", 0, "allow `TIME` for each block (default: 150ms; 300ms with instant)")
 	f.StringVar(&options.engine, "engine", directory.DPoS, engineHelp())
-	f.StringVar(&req.data, "data", req.data, "begin with `DATA`: sample, a table of 400 codes, or none")
-	f.StringSliceVar(&req.without, "without", nil, "leave out the node `NAME`, such as d4; may be repeated")
+	f.StringVar(&req.data, "data", req.data, "start with `DATA`: sample (a table of 400 codes) or none")
+	f.StringSliceVar(&req.without, "without", nil, "do not start the node `NAME`, such as d4 (repeatable)")
 	return c
 }
 
 // runLocal runs a local network until ctx ends, which is no failure.
 func (a Commands) runLocal(ctx context.Context, req localRequest) error {
+	dir, err := a.Path(req.folder)
+	if err != nil {
+		return err
+	}
+	return a.withLocal(ctx, req, func(nodes []*localnet.Node, trust object.Hash) error {
+		if err := a.announceLocal(dir, nodes, trust); err != nil {
+			return err
+		}
+		<-ctx.Done()
+		return nil
+	})
+}
+
+// WithTrialNetwork runs fn while four delegates run an empty repository in a folder, which the user
+// administers. fn may stop some of them.
+func (a Commands) WithTrialNetwork(ctx context.Context, folder string, fn func([]*localnet.Node) error) error {
+	req := localRequest{folder: folder, nodes: localNodes, network: defaultParams(localSlot, localNodes)}
+	return a.withLocal(ctx, req, func(nodes []*localnet.Node, _ object.Hash) error { return fn(nodes) })
+}
+
+// withLocal creates or resumes a local network, and runs fn once its nodes are connected. trust is the hash
+// of the founding delegates.
+func (a Commands) withLocal(ctx context.Context, req localRequest, fn func(nodes []*localnet.Node, trust object.Hash) error) error {
 	dir, err := a.Path(req.folder)
 	if err != nil {
 		return err
@@ -105,7 +129,7 @@ func (a Commands) runLocal(ctx context.Context, req localRequest) error {
 		Sample: req.data == localnet.Repository, Owner: owner, OwnerKey: private.Public(),
 	})
 	if errors.Is(err, localnet.ErrNotEmpty) {
-		return cli.Usagef("name a folder that is empty or not there", "%s is not empty, and has no network", req.folder)
+		return cli.Usagef("name a new or empty folder", "%s is not empty, and has no network", req.folder)
 	}
 	if err != nil {
 		return err
@@ -121,10 +145,7 @@ func (a Commands) runLocal(ctx context.Context, req localRequest) error {
 		trust, err = a.awaitConnected(ctx, by, nodes)
 	}
 	if err == nil {
-		err = a.announceLocal(dir, nodes, trust)
-	}
-	if err == nil {
-		<-ctx.Done()
+		err = fn(nodes, trust)
 	}
 	return errors.Join(err, localnet.Stop(context.WithoutCancel(ctx), nodes))
 }

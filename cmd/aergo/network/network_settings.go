@@ -33,7 +33,7 @@ const (
 const settingsHelp = "read settings from `FILE`, as aergo network settings prints them; other options override it"
 
 func engineHelp() string {
-	return "`ENGINE` by which the delegates agree: " + strings.Join(directory.Engines(), ", ")
+	return "use the consensus `ENGINE`: " + strings.Join(directory.Engines(), ", ")
 }
 
 // settingOptions are the options of a command that name settings of a network.
@@ -122,12 +122,17 @@ func (o *settingOptions) foundingParams(a Commands, c *cobra.Command, slot time.
 		slot = instantSlot
 	}
 
+	n, err := defaultParams(slot, delegates).With(settings...)
+	return n, withKnownSettings(err)
+}
+
+// defaultParams returns the parameters of a new network for which only the slot length is chosen.
+func defaultParams(slot time.Duration, delegates int) directory.Network {
 	millis := uint64(slot.Milliseconds())
-	n, err := directory.Network{
+	return directory.Network{
 		SlotMillis: millis, ToleranceMillis: toleranceOf(millis), Seats: max(foundSeats, delegates),
 		TermRounds: termRounds, WindowRounds: windowRounds, CertifyEvery: certifyEvery,
-	}.With(settings...)
-	return n, withKnownSettings(err)
+	}
 }
 
 // withKnownSettings gives an error of Network.With its hint.
@@ -147,7 +152,7 @@ func withKnownSettings(err error) error {
 
 func newNetworkSettings(a Commands) *cobra.Command {
 	return &cobra.Command{
-		Use: "settings", Short: "Print the settings that are in force, as a file for --settings", Args: cli.ExpectArgs(0, 0),
+		Use: "settings", Short: "Print the current settings, as a file for --settings", Args: cli.ExpectArgs(0, 0),
 		Example: "  aergo network settings >next.toml\n  aergo network change --settings next.toml",
 		RunE: func(c *cobra.Command, _ []string) error {
 			return a.withDirectory(c.Context(), func(r directoryAPI) error {

@@ -30,14 +30,15 @@ func newNetworkStatus(a Commands) *cobra.Command {
 	var until string
 	c := &cobra.Command{
 		Use:   "status",
-		Short: "Show the network's health, who runs it, and what is final",
-		Long: `Show the network's health, who runs it, what is final, and the hash to trust, as the node here
-sees it. Without a daemon it shows what the files say. The exit code is 0 whatever the health;
-aergo doctor exits with 1 unless it is healthy.
+		Short: "Show the network's health, delegates and final commits",
+		Long: `Show this node's view of the network: its health, its delegates, the final
+commits, and the hash with which proofs are checked. Without a daemon, show the
+stored state. The exit code is 0 whatever the health; aergo doctor exits with 1
+if the network is unhealthy.
 
-With --until it waits first: until a daemon runs the node (running), until that is in touch with
-enough delegates to make something final (ready), or until a block is final here. --wait limits
-that.`,
+--until first waits until a daemon runs this node (running), until it reaches
+enough delegates to make commits final (ready), or until a revision is final
+here. --wait limits the wait.`,
 		Example: "  aergo network status\n  aergo network status --watch\n  aergo network status --until ready --wait 1m",
 		Args:    cli.ExpectArgs(0, 0),
 		RunE: func(c *cobra.Command, _ []string) error {
@@ -57,7 +58,7 @@ that.`,
 		},
 	}
 	c.Flags().BoolVar(&watch, "watch", false, "refresh until interrupted")
-	c.Flags().StringVar(&until, "until", "", "wait until `WHAT`: running, ready, or a block that is to be final here")
+	c.Flags().StringVar(&until, "until", "", "wait for `WHAT`: running, ready, or a revision to become final")
 	return c
 }
 

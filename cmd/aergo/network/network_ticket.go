@@ -28,8 +28,8 @@ type TicketJSON struct {
 }
 
 const (
-	addressHelp = "`HOST:PORT` at which others reach your daemon, or aergo://PEER@HOST:PORT/NAME; may be repeated"
-	rootHelp    = "`DIR` that your daemon is going to serve, where its key is kept"
+	addressHelp = "the `HOST:PORT` at which others reach your daemon, or aergo://PEER@HOST:PORT/NAME (repeatable)"
+	rootHelp    = "the folder `DIR` that your daemon will serve and keep its key in"
 )
 
 func newNetworkTicket(a Commands) *cobra.Command {
@@ -37,14 +37,14 @@ func newNetworkTicket(a Commands) *cobra.Command {
 	var root, name string
 	c := &cobra.Command{
 		Use:   "ticket",
-		Short: "Print the line that makes you a delegate: your key and your daemon's addresses",
-		Long: `Print the line with which the owner of a repository makes you a delegate from the beginning, or an
-administrator admits your daemon later, or puts you in the place of a delegate whose key is lost.
-Nothing in it is secret.
+		Short: "Print a ticket with your key and your daemon's addresses",
+		Long: `Print a ticket: one line with your public key and your daemon's addresses. With
+it, an owner can make you a founding delegate, and an administrator can admit
+your daemon or replace a delegate whose key is lost. It contains no secret.
 
-The machine needs nothing yet. Your key and that of your daemon are made if there are none. The
-daemon's is kept in the folder that it is going to serve: --root, or else the one that you are in.
-Join the network there.`,
+Your key and the daemon's key are created if needed. The daemon's key is kept in
+the folder that it will serve: --root, or the current folder. Run aergo network
+join there later.`,
 		Example: "  aergo network ticket --address ben.example:7846\n  aergo network ticket --address 10.0.0.2:7846 --root /srv/aergo --name ben",
 		Args:    cli.ExpectArgs(0, 0),
 		RunE: func(c *cobra.Command, _ []string) error {
@@ -54,7 +54,7 @@ Join the network there.`,
 	f := c.Flags()
 	f.StringSliceVar(&addresses, "address", nil, addressHelp)
 	f.StringVar(&root, "root", "", rootHelp)
-	f.StringVar(&name, "name", "", "`NAME` that you will have in the network (default: that of your identity)")
+	f.StringVar(&name, "name", "", "use `NAME` in the network (default: your identity's name)")
 	_ = c.MarkFlagRequired("address")
 	return c
 }
@@ -195,16 +195,16 @@ func newNetworkAdmit(a Commands) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "admit TICKET",
 		Short: "Admit a newcomer's daemon to the network, with read access",
-		Long: `Admit the daemon of a ticket to a running network, and let its owner read the repository. It
-follows the delegates, and makes blocks only if its owner is elected. Only an administrator can
-do this.`,
+		Long: `Admit a ticket's daemon to a running network, and give its owner read access.
+The daemon follows the delegates, and produces blocks only if its owner is
+elected. You must be an administrator.`,
 		Example: "  aergo network admit cyd,4f0c...",
 		Args:    cli.ExpectArgs(1, 1),
 		RunE: func(c *cobra.Command, args []string) error {
 			return a.withDirectory(c.Context(), func(r directoryAPI) error { return a.admit(c.Context(), r, args[0], message) })
 		},
 	}
-	c.Flags().StringVarP(&message, "message", "m", "", "`MESSAGE` of the change")
+	c.Flags().StringVarP(&message, "message", "m", "", "describe the change with `MESSAGE`")
 	return c
 }
 
@@ -240,7 +240,7 @@ func (a Commands) admitMachine(ctx context.Context, r directoryAPI, req repo.Dir
 	if err := a.changeDirectoryOf(ctx, r, req, done); err != nil || a.UI.JSON {
 		return err
 	}
-	a.UI.Printf("The new machine makes a copy where it has made its ticket:\n  aergo network join %s\n", ui.Clean(from.String()))
+	a.UI.Printf("On the new machine, run this in the folder where the ticket was created:\n  aergo network join %s\n", ui.Clean(from.String()))
 	return nil
 }
 
@@ -248,20 +248,22 @@ func newNetworkReplace(a Commands) *cobra.Command {
 	var ticket, message string
 	c := &cobra.Command{
 		Use:   "replace NAME --by TICKET",
-		Short: "Give a delegate whose key or disk is lost a new key and address",
-		Long: `Give a delegate whose key or disk is lost the key and the addresses of a ticket, which the new
-machine prints: aergo network ticket. The name keeps its rights, its tokens and the votes for it,
-and the old key stops counting at once. The new one gets the seat at the next election.
+		Short: "Replace a delegate's lost key and address",
+		Long: `Replace the key and addresses of a delegate whose key or disk is lost. The new
+machine prints its ticket with aergo network ticket. The delegate keeps its
+permissions, tokens and votes. The old key is invalid at once, and the new key
+takes the seat at the next election.
 
-This needs an administrator, and enough other delegates to make a block final.`,
+You must be an administrator, and enough other delegates must be online to make
+a block final.`,
 		Example: "  aergo network replace dee --by dee,4f0c...",
 		Args:    cli.ExpectArgs(1, 1),
 		RunE: func(c *cobra.Command, args []string) error {
 			return a.withDirectory(c.Context(), func(r directoryAPI) error { return a.replace(c.Context(), r, args[0], ticket, message) })
 		},
 	}
-	c.Flags().StringVar(&ticket, "by", "", "`TICKET` of the new machine")
-	c.Flags().StringVarP(&message, "message", "m", "", "`MESSAGE` of the change")
+	c.Flags().StringVar(&ticket, "by", "", "the new machine's `TICKET`")
+	c.Flags().StringVarP(&message, "message", "m", "", "describe the change with `MESSAGE`")
 	_ = c.MarkFlagRequired("by")
 	return c
 }

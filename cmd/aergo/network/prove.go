@@ -30,18 +30,19 @@ func (a Commands) Prove() *cobra.Command {
 	var output string
 	c := &cobra.Command{
 		Use:   "prove REV TABLE KEY -o FILE | prove REV TX -o FILE",
-		Short: "Write a file that proves what a row was, or what a call answered",
-		Long: `Write a file that proves to anybody what a row was at a revision, or that there was no such
-row. To check it, aergo verify-proof needs the file and nothing else.
+		Short: "Write a proof of a row or of a call's result",
+		Long: `Write a file that proves a row's values at a revision, or that the row did not
+exist. Anyone can check it with aergo verify-proof, without the repository.
 
-With a transaction in place of the row, it proves what a call of a contract has answered and
-emitted when it ran last up to the revision: aergo events shows their names.
+Given a transaction instead of a row, it proves the result and events of a
+contract call, as it last ran up to the revision. aergo events shows the IDs of
+such transactions.
 
-The owner vouches for the block or, where a network runs the repository, its delegates, as soon
-as they have certified it.
+The proof rests on the owner's signature or, in a network, on the delegates'
+certificate once they have issued it.
 
-A proof holds parts of the state as they are stored: anyone who reads it can see some rows beside
-the one that it is about.`,
+A proof contains parts of the stored data, so anyone who has it can also see
+some neighbouring rows.`,
 		Example:           "  aergo prove master accounts ada -o ada.proof\n  aergo prove master 3f2a9c1e.17 -o paid.proof\n  aergo verify-proof ada.proof",
 		Args:              cli.ExpectArgs(2, 3),
 		ValidArgsFunction: a.Complete(cli.RevisionNames, cli.TableNames),
@@ -93,17 +94,19 @@ func (a Commands) VerifyProof() *cobra.Command {
 	var trusted trustFlags
 	c := &cobra.Command{
 		Use:   "verify-proof FILE",
-		Short: "Check a file that proves what a row was",
-		Long: `Check a file that aergo prove has written, and say what it shows and on whose word. It needs
-no repository, and asks nobody.
+		Short: "Check a proof written by aergo prove",
+		Long: `Check a proof written by aergo prove, and show what it proves and who signed it.
+This needs no repository and no network connection. Exit with 5 if the proof is
+invalid.
 
-You decide whom to trust: the founder of the ledger, by the ledger's lineage; the owner, by key;
-or the founding delegates, by their hash. The lineage is enough unless the founder started a
-network together with others. Without such an option the file itself names one of them, which you
-have to compare. Exits with 5 if the proof does not hold.
+Say whom you trust: the ledger's founder (--lineage), its owner (--key), or its
+founding delegates (--delegates). The lineage is enough unless the founder
+started a network together with others. Without such an option, the file names
+its own signer, which you must compare with a value that you know.
 
-It also checks evidence that delegates have certified two histories. A clone keeps such evidence
-in its repository's evidence folder when a remote shows it a different history from before.`,
+It also checks evidence that delegates certified two different histories. A
+clone saves such evidence in its evidence folder when a remote's history
+contradicts what it fetched earlier.`,
 		Example: "  aergo verify-proof ada.proof\n  aergo verify-proof ada.proof --lineage 3f2a...",
 		Args:    cli.ExpectArgs(1, 1),
 		RunE: func(_ *cobra.Command, args []string) error {
@@ -167,9 +170,9 @@ func (a Commands) verifyProof(file string, trust lightclient.Trust) error {
 	t.Row("of", time.UnixMilli(int64(shown.TimeMillis)).UTC().Format(time.RFC3339))
 	t.Row("lineage", shown.Lineage.String())
 	if f := shown.Final; f != nil {
-		t.Row("shown by", fmt.Sprintf("%d of %s, who have agreed on it", f.Signers, cli.Count(len(f.Delegates), "delegate", "")))
+		t.Row("shown by", fmt.Sprintf("%d of %s, who certified it", f.Signers, cli.Count(len(f.Delegates), "delegate", "")))
 	} else {
-		t.Row("shown by", "the seal of "+cli.FormatIdentity(shown.Owner))
+		t.Row("shown by", "the signature of "+cli.FormatIdentity(shown.Owner))
 	}
 	printTrust(t, trust, given)
 	t.Close()

@@ -19,8 +19,8 @@ import (
 type trustFlags struct{ delegates, lineage, key string }
 
 func (f *trustFlags) add(c *cobra.Command, key string) {
-	c.Flags().StringVar(&f.lineage, "lineage", "", "trust the founder of the ledger named `HASH`")
-	c.Flags().StringVar(&f.delegates, "delegates", "", "trust the founding delegates named `HASH`")
+	c.Flags().StringVar(&f.lineage, "lineage", "", "trust the founder of the ledger with the lineage `HASH`")
+	c.Flags().StringVar(&f.delegates, "delegates", "", "trust the founding delegates with this `HASH`")
 	c.Flags().StringVar(&f.key, "key", "", key)
 }
 
@@ -80,7 +80,7 @@ func printTrust(t *ui.Table, trust lightclient.Trust, given bool) {
 // noteTrust warns a user who has not said whom to trust.
 func (a Commands) noteTrust(given bool) {
 	if !given {
-		a.UI.Note("the file itself names whom to trust, and anybody could have made it: compare that with what you know, or pass --lineage, --delegates or --key")
+		a.UI.Note("the file names its own signer, so anyone could have made it; compare the signer with one that you know, or pass --lineage, --delegates or --key")
 	}
 }
 

@@ -32,21 +32,23 @@ func (a Commands) Web() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "web",
 		Short: "Open this repository in your browser",
-		Long: `Show this repository in your browser, where you edit tables like a spreadsheet and decide what
-merges left open. What you type is pending until you press Commit; aergo drafts shows it.
+		Long: `Open this repository in your browser, where you can edit tables like a
+spreadsheet and resolve conflicts. Your edits stay drafts until you press
+Commit; aergo drafts lists them.
 
-The address signs in the first person who opens it, so do not pass it on. Only this machine can
-reach it. Ctrl-C ends it.
+The printed address signs in the first person who opens it, so do not share it.
+Only this machine can reach it. Ctrl-C stops the server.
 
-With --guest and --listen, others edit with you. Each guest gets a personal address, reads the
-whole repository and edits its sheets. Your key signs what they commit, under their names.
-Nothing is encrypted on the way: use a network that you trust, or a VPN.`,
+With --guest and --listen, others can edit with you. Each guest gets a personal
+address, and can read the whole repository and edit its tables. Your key signs
+their commits, under their names. The connection is not encrypted, so use a
+trusted network or a VPN.`,
 		Example: "  aergo web\n  aergo web --no-browser\n  aergo web --listen 192.168.1.20 --guest Bo --guest Cy",
 		Args:    cli.ExpectArgs(0, 0),
 		RunE:    func(c *cobra.Command, _ []string) error { return a.web(c.Context(), o) },
 	}
-	c.Flags().BoolVar(&o.noBrowser, "no-browser", false, "print the address, and open nothing")
-	c.Flags().StringArrayVar(&o.guests, "guest", nil, "let `NAME` edit from another machine; once for each person")
+	c.Flags().BoolVar(&o.noBrowser, "no-browser", false, "print the address without opening a browser")
+	c.Flags().StringArrayVar(&o.guests, "guest", nil, "let `NAME` edit from another machine (repeatable)")
 	c.Flags().StringVar(&o.listen, "listen", "", "accept guests at `IP[:PORT]`, an address of this machine")
 	return c
 }
@@ -71,7 +73,7 @@ func guestsHint() string {
 
 func (a Commands) web(ctx context.Context, o webOptions) error {
 	if (o.listen == "") != (len(o.guests) == 0) {
-		return cli.Usagef(guestsHint(), "--guest and --listen go together")
+		return cli.Usagef(guestsHint(), "--guest and --listen must be used together")
 	}
 	path, err := a.Find()
 	if err != nil {

@@ -28,8 +28,9 @@ func (a *commands) add() *cobra.Command {
 	req := people.Request{Verb: people.Add}
 	c := &cobra.Command{
 		Use: "add NAME", Short: "Add a person or a program",
-		Long: `Add a person or a program, for whom the daemon keeps a key from now on. Those who sign in need
-not be added, unless they are to be in teams before their first sign-in: then use --invite.`,
+		Long: `Add a person or a program, for whom the daemon then keeps a key. People who sign
+in are added automatically. To put them into teams before their first sign-in,
+add them with --invite.`,
 		Example: "  aergo people add ada --team aergo-admins --invite\n  aergo people add nightly --team jobs",
 		Args:    cli.ExpectArgs(1, 1),
 		RunE: func(c *cobra.Command, args []string) error {
@@ -37,15 +38,15 @@ not be added, unless they are to be in teams before their first sign-in: then us
 			return a.applyChange(c.Context(), req)
 		},
 	}
-	c.Flags().StringSliceVar(&req.Teams, "team", nil, "put into `TEAM`; may be repeated")
-	c.Flags().BoolVar(&req.Invite, "invite", false, "the first account that signs in under this name is this person")
+	c.Flags().StringSliceVar(&req.Teams, "team", nil, "add to `TEAM` (repeatable)")
+	c.Flags().BoolVar(&req.Invite, "invite", false, "link the first account that signs in under this name")
 	c.Flags().StringVarP(&req.Label, "message", "m", "", "record `REASON` with the change")
 	return c
 }
 
 func (a *commands) mail() *cobra.Command {
 	return &cobra.Command{
-		Use: "mail NAME ADDRESS", Short: "Set where a person gets mail, until a sign-in brings the account's address", Args: cli.ExpectArgs(2, 2),
+		Use: "mail NAME ADDRESS", Short: "Set a person's mail address until they next sign in", Args: cli.ExpectArgs(2, 2),
 		RunE: func(c *cobra.Command, args []string) error {
 			return a.applyChange(c.Context(), people.Request{Verb: people.SetMail, Person: args[0], Email: args[1]})
 		},
@@ -57,11 +58,13 @@ func (a *commands) key() *cobra.Command {
 	var remove bool
 	c := &cobra.Command{
 		Use: "key NAME KEY", Short: "Register the key of a person's machine, or revoke it",
-		Long: `Register the key of a person's machine, as aergo directory key or aergo people prove prints it
-there. What it signs is by that person, in all repositories. People can do it themselves, on
-their Account page. A repository that knows the key under the same name knows the same person.
+		Long: `Register the key of a person's machine, from aergo directory key or aergo people
+prove there. Everything that the key signs is attributed to that person, in all
+repositories. People can also do this on their Account page. A repository that
+already knows the key under the same name treats it as the same person.
 
---remove revokes the key, here and in all Directories; its first eight digits will do.`,
+--remove revokes the key on this host and in all Directories. Its first eight
+digits are enough.`,
 		Example: "  aergo people key ben 4f0c... --label laptop\n  aergo people key ben 4f0c81d2 --remove",
 		Args:    cli.ExpectArgs(2, 2),
 		RunE: func(c *cobra.Command, args []string) error {
@@ -71,7 +74,7 @@ their Account page. A repository that knows the key under the same name knows th
 			return a.applyChange(c.Context(), req)
 		},
 	}
-	c.Flags().StringVar(&req.Label, "label", "", "`TEXT` that says which machine it is")
+	c.Flags().StringVar(&req.Label, "label", "", "label the machine with `TEXT`")
 	c.Flags().BoolVar(&remove, "remove", false, "revoke the key")
 	return c
 }
@@ -79,10 +82,10 @@ their Account page. A repository that knows the key under the same name knows th
 func (a *commands) token() *cobra.Command {
 	req := people.Request{Verb: people.AddToken}
 	c := &cobra.Command{
-		Use: "token NAME", Short: "Make a token for a person or a program, or revoke one",
-		Long: `Make a token that stands for a person or a program: in requests to the gateway, as the password
-for Postgres, and for clone and push over HTTPS. It is printed once; the host keeps its hash.
-People can do it themselves, on their Account page.`,
+		Use: "token NAME", Short: "Create or revoke a token for a person or a program",
+		Long: `Create a token for a person or a program. It works for HTTP requests, as the
+Postgres password, and for clone and push over HTTPS. It is printed once, and
+the host stores only its hash. People can also do this on their Account page.`,
 		Example: "  aergo people token nightly --days 90 --label prices\n  aergo people token nightly --remove 3fa1c09b77d2",
 		Args:    cli.ExpectArgs(1, 1),
 		RunE: func(c *cobra.Command, args []string) error {
@@ -92,8 +95,8 @@ People can do it themselves, on their Account page.`,
 			return a.applyChange(c.Context(), req)
 		},
 	}
-	c.Flags().StringVar(&req.Label, "label", "", "`TEXT` that says what it is for")
-	c.Flags().IntVar(&req.Days, "days", 0, "it expires after `N` days (default: never)")
+	c.Flags().StringVar(&req.Label, "label", "", "label the token with `TEXT`")
+	c.Flags().IntVar(&req.Days, "days", 0, "expire the token after `N` days (default: never)")
 	c.Flags().StringVar(&req.Token, "remove", "", "revoke the token with `ID`, as aergo people show lists it")
 	c.MarkFlagsMutuallyExclusive("days", "remove")
 	return c
@@ -108,12 +111,12 @@ type RevokedJSON struct {
 func (a *commands) revoke() *cobra.Command {
 	req := people.Request{Verb: people.Revoke}
 	c := &cobra.Command{
-		Use: "revoke NAME", Short: "Revoke all of somebody's access",
-		Long: `Revoke all of somebody's access. From that moment on no session, token or key of the person
-counts on this host, nor does signing in again; open downloads, streams and connections are cut.
-The command then waits until the daemon has revoked the keys in the Directories of all
-repositories, and says where it could not. What the person has written stays, and so does the
-name.`,
+		Use: "revoke NAME", Short: "Revoke all of a person's access",
+		Long: `Revoke all of a person's access. Their sessions, tokens and keys stop working on
+this host at once, they cannot sign in again, and their open downloads, streams
+and connections are closed. The command then waits until the daemon has revoked
+their keys in all repositories, and reports any failure. Their name and their
+commits stay.`,
 		Example: "  aergo people revoke ben -m 'has left the company'",
 		Args:    cli.ExpectArgs(1, 1),
 		RunE: func(c *cobra.Command, args []string) error {
@@ -142,11 +145,11 @@ func (a *commands) putOut(ctx context.Context, req people.Request) error {
 	report, err := dirsync.Await(ctx, users, done.N)
 	switch {
 	case err != nil:
-		return cli.WithHint(done.Person+" is revoked regardless; aergo people tells whether the repositories have followed", err)
+		return cli.WithHint(done.Person+" is revoked regardless; aergo people shows whether the repositories are updated", err)
 	case a.UI.JSON:
 		return a.UI.PrintJSON(RevokedJSON{done, report})
 	case report.Followed >= done.N && len(report.Troubles) == 0:
-		a.UI.Printf("The Directories of all repositories have followed\n")
+		a.UI.Printf("Updated the Directories of all repositories\n")
 		return nil
 	}
 	a.noteLedgers(report, done.N)
@@ -161,9 +164,10 @@ type ProofJSON struct {
 
 func (a *commands) prove() *cobra.Command {
 	return &cobra.Command{
-		Use: "prove NAME", Short: "Print your key on this machine, to register it on a host where you are NAME",
-		Long: `Print the public key of your identity on this machine, with a signature that proves that you hold
-it. Paste that into the Account page of a host where you are NAME. It has no secret in it.`,
+		Use: "prove NAME", Short: "Print your key with a proof, to register it on a host",
+		Long: `Print your public key on this machine, with a signature that proves that you
+hold it. Paste it into the Account page of a host where you are NAME. It
+contains no secret.`,
 		Args: cli.ExpectArgs(1, 1),
 		RunE: func(c *cobra.Command, args []string) error {
 			user, done, err := a.User()

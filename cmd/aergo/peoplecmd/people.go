@@ -34,13 +34,17 @@ func Command(app *cli.App, findRoot RootFinder) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "people",
 		Short: "Manage the people and teams of a host",
-		Long: `Manage the people and teams of a host, once for all repositories that its daemon serves. Run it
-on that machine, as the daemon's user; the daemon need not be stopped, and need not run.
+		Long: `Manage the people and teams of a host, for all repositories that its daemon
+serves. Run it on the daemon's machine, as its user, whether or not the daemon
+is running.
 
-People join by signing in, with OpenID Connect or LDAP, or are added here. The daemon keeps a key
-for each, and signs with it what they do on its pages and with their tokens. A repository grants
-to a team by aergo directory grant @TEAM PERMISSION, and its Directory then lists the members by
-itself. All people are in @everyone; those in @aergo-admins can do the same as here on the pages.`,
+People join by signing in with OpenID Connect or LDAP, or are added here. The
+daemon keeps a key for each person, and signs their actions on its pages and
+with their tokens. After aergo directory grant @TEAM PERMISSION, a repository's
+Directory lists the team's members automatically.
+
+All people are in @everyone. Members of @aergo-admins can manage people on the
+web pages.`,
 		Example: "  aergo people --root /srv/ledgers\n  aergo people add ben --team finance --invite\n  aergo people token ben\n  aergo people revoke ben -m 'has left'",
 		Args:    cli.ExpectArgs(0, 0),
 		RunE:    func(*cobra.Command, []string) error { return a.list() },
@@ -57,15 +61,15 @@ itself. All people are in @everyone; those in @aergo-admins can do the same as h
 			RunE: func(_ *cobra.Command, args []string) error { return a.show(args[0]) },
 		},
 		{
-			Use: "log [NAME]", Short: "Show who has changed what, the oldest first", Args: cli.ExpectArgs(0, 1),
+			Use: "log [NAME]", Short: "List the changes to people and teams, oldest first", Args: cli.ExpectArgs(0, 1),
 			RunE: func(_ *cobra.Command, args []string) error { return a.log(args) },
 		},
 		a.add(), a.mail(), a.key(), a.token(), a.revoke(),
-		a.changeCommand(people.Join, "join NAME TEAM...", "Put a person into teams", 2, people.MaxTeams+1),
-		a.changeCommand(people.Leave, "leave NAME TEAM...", "Take a person out of teams", 2, people.MaxTeams+1),
-		a.changeCommand(people.Invite, "invite NAME", "Let the next new account that signs in under this name be this person", 1, 1),
+		a.changeCommand(people.Join, "join NAME TEAM...", "Add a person to teams", 2, people.MaxTeams+1),
+		a.changeCommand(people.Leave, "leave NAME TEAM...", "Remove a person from teams", 2, people.MaxTeams+1),
+		a.changeCommand(people.Invite, "invite NAME", "Link the next account that signs in under this name", 1, 1),
 		a.changeCommand(people.SignOut, "sign-out NAME", "End all sessions of a person", 1, 1),
-		a.changeCommand(people.Restore, "restore NAME", "Restore the access of a revoked person, with a new key and no teams", 1, 1),
+		a.changeCommand(people.Restore, "restore NAME", "Restore a revoked person, with a new key and no teams", 1, 1),
 	}
 	cli.HostFlags(&a.config, &a.root, append(onHost, c)...)
 	c.AddCommand(append(onHost, a.prove())...)

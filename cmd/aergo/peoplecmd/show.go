@@ -25,7 +25,7 @@ func (a *commands) list() error {
 		return err
 	}
 	if len(roll.People) == 0 {
-		a.UI.Note("nobody is known yet: people come by signing in, or by aergo people add NAME")
+		a.UI.Note("there are no people yet; they can sign in, or you can run aergo people add NAME")
 		return nil
 	}
 
@@ -43,7 +43,7 @@ func (a *commands) list() error {
 // noteLedgers says where the repositories are behind the last change of the user store.
 func (a *commands) noteLedgers(report dirsync.Report, last uint64) {
 	if report.Followed < last {
-		a.UI.Note("the Directories have not all followed yet: they do while the daemon runs")
+		a.UI.Note("some Directories are not updated yet; the daemon updates them while it runs")
 	}
 	for _, t := range report.Troubles {
 		a.UI.Note("%s: %s", ui.Clean(t.Repository), ui.Clean(t.What))

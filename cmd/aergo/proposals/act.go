@@ -21,12 +21,12 @@ func (a Commands) Propose() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "propose [BRANCH]",
 		Short: "Ask for your commits to be reviewed and merged",
-		Long: `Ask for what is committed here to be merged into master. In a clone this pushes to a branch of
-your own in origin, such as ben+master, and opens a proposal there. The permission propose is
-enough. Run it again after more commits to add them to the proposal.
+		Long: `Ask for your commits to be reviewed and merged into master. In a clone, this
+pushes to your own branch on origin, such as ben+master, and opens a proposal
+there. The propose permission is enough. Run it again to add new commits to the
+proposal.
 
-In the repository itself it proposes the branch that is checked out. BRANCH names another one
-that is there already.`,
+In the repository itself, it proposes the current branch, or an existing BRANCH.`,
 		Example: "  aergo propose\n  aergo propose -m 'Prices for 2027' --into release",
 		Args:    cli.ExpectArgs(0, 1),
 		RunE: func(c *cobra.Command, args []string) error {
@@ -39,8 +39,8 @@ that is there already.`,
 
 	w.add(c)
 	c.Flags().StringVarP(&req.Text, "message", "m", "",
-		"`TEXT` with the title, and the reason on further lines (default: the first commit's message)")
-	c.Flags().StringVar((*string)(&req.Into), "into", "", "the `BRANCH` to merge it into")
+		"use `TEXT` as the title and, after its first line, the description (default: the first commit's message)")
+	c.Flags().StringVar((*string)(&req.Into), "into", "", "propose to merge into `BRANCH`")
 	c.Flags().StringVar(&req.As, "as", "", "sign as the identity `NAME`")
 	return c
 }
@@ -62,10 +62,10 @@ func (a Commands) actCommand(kind proposal.Kind, short string) *cobra.Command {
 	}
 
 	w.add(c)
-	c.Flags().StringVarP(&req.Text, "message", "m", "", "the `TEXT` that goes with it")
+	c.Flags().StringVarP(&req.Text, "message", "m", "", "add the comment `TEXT`")
 	c.Flags().StringVar(&req.As, "as", "", "sign as the identity `NAME`")
 	if isVerdict || kind == proposal.Merge {
-		c.Flags().StringVar(&req.Head, "head", "", "refuse if the proposal has moved on from `BLOCK`, as show prints it")
+		c.Flags().StringVar(&req.Head, "head", "", "fail unless the proposal's head is `BLOCK`, the commit that show prints")
 	}
 	if kind == proposal.Comment {
 		c.Use, c.Args = c.Use+" [TABLE [KEY [FIELD]]]", cli.ExpectArgs(1, 4)
@@ -105,9 +105,9 @@ func onlyHead(ctx context.Context, r repo.API, req proposal.Request) (string, er
 	}
 
 	if d.State == proposal.IsOpen && d.Head != d.Events[0].Head {
-		hint := fmt.Sprintf("aergo proposals show %d shows it as it is now, and how to approve that", d.Number)
+		hint := fmt.Sprintf("aergo proposals show %d shows its current state, and the command that approves it", d.Number)
 		return "", cli.WithHint(hint,
-			fmt.Errorf("proposal %d: %w: it has changed since it was opened, and no --head says what you have seen", d.Number, proposal.ErrRefused))
+			fmt.Errorf("proposal %d: %w: it has changed since it was opened, so --head must name the commit that you reviewed", d.Number, proposal.ErrRefused))
 	}
 	return d.Head.String(), nil
 }
@@ -115,7 +115,7 @@ func onlyHead(ctx context.Context, r repo.API, req proposal.Request) (string, er
 // notePending says that what is not committed stays here.
 func (a Commands) notePending(ctx context.Context, r repo.API) {
 	if s, err := r.Status(ctx); err == nil && s.Pending > 0 {
-		a.UI.Note("what is pending is not proposed: aergo commit comes first")
+		a.UI.Note("your uncommitted changes are not part of the proposal; run aergo commit first")
 	}
 }
 
@@ -133,9 +133,9 @@ func describeOutcome(req proposal.Request, p *proposal.Proposal) string {
 	case proposal.Reopen:
 		return fmt.Sprintf("Reopened proposal %d: %s", p.Number, p.Standing())
 	case proposal.Merge:
-		text := fmt.Sprintf("Merged proposal %d into %s, as block %s", p.Number, p.Into, p.Block.Short())
+		text := fmt.Sprintf("Merged proposal %d into %s as %s", p.Number, p.Into, p.Block.Short())
 		if req.Remote != "" {
-			text += "; aergo pull brings it here"
+			text += "; run aergo pull to get it"
 		}
 		return text
 	}

@@ -32,14 +32,14 @@ type remoteFlags struct {
 }
 
 func (f *remoteFlags) add(c *cobra.Command) {
-	c.Flags().StringVar(&f.remote, "remote", "", "the proposals of `REMOTE`; a clone means origin")
-	c.Flags().BoolVar(&f.here, "here", false, "the proposals of this repository, even if it is a clone")
+	c.Flags().StringVar(&f.remote, "remote", "", "use the proposals of `REMOTE` (default in a clone: origin)")
+	c.Flags().BoolVar(&f.here, "here", false, "use this repository's own proposals, even in a clone")
 	c.MarkFlagsMutuallyExclusive("remote", "here")
 }
 
 func (f *remoteFlags) readFlags(c *cobra.Command) {
 	f.add(c)
-	c.Flags().BoolVar(&f.offline, "offline", false, "show what was fetched last")
+	c.Flags().BoolVar(&f.offline, "offline", false, "do not fetch first")
 }
 
 // resolve returns the remote that has the proposals, and nothing for this repository: that is meant if it has
@@ -91,12 +91,13 @@ func parseNumber(arg string) (uint64, error) {
 func (a Commands) Proposals() *cobra.Command {
 	c := a.list("proposals")
 	c.Short = "List, review and merge proposals"
-	c.Long = `List the proposals that wait, and review them. Comments and approvals are signed, and stored in
-the ledger, so that every clone has them. In a clone the commands are about the proposals of
-origin.
+	c.Long = `List, review and merge proposals, which are like pull requests. Comments and
+approvals are signed and stored in the repository, so every clone has them. In a
+clone, the commands act on the proposals of origin.
 
-An approval is for one head: the next push makes it stale. Nobody can approve their own work.
-aergo proposals rule protects a branch, so that it moves by approved proposals alone.`
+An approval applies to one commit, so the next push makes it stale. Nobody can
+approve their own work. aergo proposals rule protects a branch, so that only
+approved proposals can change it.`
 	c.Example = `  aergo proposals
   aergo proposals show 3
   aergo proposals comment 3 prices bolt price -m 'Is that net?'
@@ -108,11 +109,11 @@ aergo proposals rule protects a branch, so that it moves by approved proposals a
 	c.AddCommand(
 		a.list("list"), a.show(), a.diff(),
 		a.actCommand(proposal.Comment, "Comment on a proposal, or on a table, row or cell of it"),
-		a.actCommand(proposal.Approve, "Approve a proposal at the head that you have seen"),
-		a.actCommand(proposal.RequestChanges, "Ask for changes, and take your approval back"),
+		a.actCommand(proposal.Approve, "Approve the commit of a proposal that you reviewed"),
+		a.actCommand(proposal.RequestChanges, "Request changes, and withdraw your approval"),
 		a.actCommand(proposal.Merge, "Merge a proposal that has its approvals and no conflicts"),
 		a.actCommand(proposal.Close, "Close a proposal without merging it"),
-		a.actCommand(proposal.Reopen, "Open a closed proposal again"),
+		a.actCommand(proposal.Reopen, "Reopen a closed proposal"),
 		a.rule(),
 	)
 	return c
@@ -122,7 +123,7 @@ func (a Commands) list(use string) *cobra.Command {
 	var w remoteFlags
 	var q proposal.Query
 	c := &cobra.Command{
-		Use: use, Short: "List the proposals that wait", Args: cli.ExpectArgs(0, 0),
+		Use: use, Short: "List the open proposals", Args: cli.ExpectArgs(0, 0),
 		RunE: func(c *cobra.Command, _ []string) error {
 			if q.Limit < 0 {
 				return cli.Usagef("aergo proposals -n 10", "the limit must be 0 or more")
@@ -139,14 +140,14 @@ func (a Commands) list(use string) *cobra.Command {
 		},
 	}
 	w.readFlags(c)
-	c.Flags().BoolVarP(&q.All, "all", "a", false, "include merged and closed ones")
-	c.Flags().IntVarP(&q.Limit, "limit", "n", 0, "only the newest `N`")
+	c.Flags().BoolVarP(&q.All, "all", "a", false, "also list merged and closed proposals")
+	c.Flags().IntVarP(&q.Limit, "limit", "n", 0, "list only the newest `N`")
 	return c
 }
 
 func (a Commands) printList(all []proposal.Proposal) {
 	if len(all) == 0 && !a.UI.JSON {
-		a.UI.Printf("No proposal waits; aergo propose makes one\n")
+		a.UI.Printf("No open proposals; open one with aergo propose\n")
 		return
 	}
 

@@ -19,12 +19,12 @@ func (a Commands) rule() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "rule [BRANCH]",
 		Short: "Show or set the approvals that a branch requires",
-		Long: `Protect a branch: from then on it moves only by approved proposals, even for its owner, and
-everybody who clones, fetches or verifies checks that. This needs the permission admin. Without
-options the command shows the rules.
+		Long: `Protect a branch, so that only approved proposals can change it, even for its
+owner. Everyone who clones, fetches or verifies the branch checks the approvals.
+You need the admin permission. Without options, show the rules.
 
-An approval counts if its signer may write on the branch, or is named by --from, and wrote none
-of what is merged. --approvals 0 lifts the protection.`,
+An approval counts if its signer may write to the branch or is named by --from,
+and wrote none of the merged changes. --approvals 0 removes the protection.`,
 		Example: "  aergo proposals rule master --approvals 2 --from @finance\n  aergo proposals rule",
 		Args:    cli.ExpectArgs(0, 1),
 		RunE: func(c *cobra.Command, args []string) error {
@@ -53,8 +53,8 @@ of what is merged. --approvals 0 lifts the protection.`,
 	}
 
 	w.add(c)
-	c.Flags().Uint64Var(&req.Approvals, "approvals", 0, "`N` people have to approve")
-	c.Flags().StringArrayVar(&req.From, "from", nil, "one of them is `WHO`: a name, or a team such as @finance; may be repeated")
+	c.Flags().Uint64Var(&req.Approvals, "approvals", 0, "require `N` approvals")
+	c.Flags().StringArrayVar(&req.From, "from", nil, "require an approval from `WHO`: a name, or a team such as @finance (repeatable)")
 	c.Flags().StringVar(&req.As, "as", "", "sign as the identity `NAME`")
 	return c
 }

@@ -44,7 +44,7 @@ func (a Commands) proposalCommand(
 }
 
 func (a Commands) diff() *cobra.Command {
-	return a.proposalCommand("diff NUMBER [TABLE]", "Show which fields of which rows a proposal changes", 2,
+	return a.proposalCommand("diff NUMBER [TABLE]", "Show a proposal's changes, cell by cell", 2,
 		func(ctx context.Context, r repo.API, d *proposal.Details, more []string) error {
 			each := repo.WholeDifferences(ctx, r, tables.New(a.App).PrintDifference)
 			return r.Diff(ctx, d.Base.String(), d.Head.String(), cli.Arg(more, 0), each)
@@ -87,7 +87,7 @@ func (a Commands) printParagraphs(all ...[]string) {
 // changeLines lists the commits that a proposal brings, and counts its rows.
 func changeLines(ctx context.Context, r repo.API, d *proposal.Details) (lines []string, err error) {
 	if _, err := r.Resolve(ctx, d.Head.String()); err != nil {
-		return []string{"Its blocks are not here: " + err.Error()}, ctx.Err()
+		return []string{"Its commits are not in this clone: " + err.Error()}, ctx.Err()
 	}
 	for _, c := range d.Commits {
 		lines = append(lines, fmt.Sprintf("  %s  %s: %s (%s)",
@@ -143,7 +143,7 @@ func nextLines(d *proposal.Details) []string {
 	case d.State != proposal.IsOpen || len(d.Commits) == 0:
 		return nil
 	case d.Conflicts > 0:
-		return []string{fmt.Sprintf("%s brings %s into it and decides them: aergo pull, aergo resolve, aergo propose", d.Author, d.Into)}
+		return []string{fmt.Sprintf("%s must resolve the conflicts with %s first: aergo pull, aergo resolve, aergo propose", d.Author, d.Into)}
 	case d.Mergeable():
 		return []string{
 			fmt.Sprintf("aergo proposals diff %d shows the cells; aergo proposals merge %[1]d --head %s merges it", d.Number, d.Head.Short()),
@@ -154,7 +154,7 @@ func nextLines(d *proposal.Details) []string {
 		fmt.Sprintf("aergo proposals diff %d shows the cells; aergo proposals approve %[1]d --head %s approves it", d.Number, d.Head.Short()),
 	}
 	if d.Strangers {
-		lines = append(lines, "Some of it is signed by keys that the Directory does not know, so one more person has to approve, of each team, too")
+		lines = append(lines, "Some changes are signed by unknown keys, so one extra approval is needed, also from each required team")
 	}
 	return lines
 }

@@ -20,31 +20,33 @@ import (
 // executed in the time that somebody waits for a clone anyway.
 const copyFromBytes = 8 << 20
 
-const aboutClone = `Make a repository of your own with the branches and tags of another, which it remembers as
-the remote origin. You own the clone and may write there; what you make comes back by a
-push, or by a pull on the other side.
+const aboutClone = `Copy a repository with its branches and tags, and remember it as the remote
+origin. You own the clone and may commit to it. Your commits go back by a push,
+or by a pull on the other side.
 
-REPOSITORY is a path, which may be that of a bundle or a backup, an address, or
-IDENTITY/NAME@NETWORK: a name in the Directory of a network. NETWORK is that network's address,
-or its name here (aergo network known). The clone remembers where the repository is, and does not
-ask the network again.
+REPOSITORY is an address, or the path of a repository, bundle or backup. It can
+also be IDENTITY/NAME@NETWORK, a name registered in a network; NETWORK is that
+network's address or its local name (see aergo network known). The name is
+looked up only once.
 
-A history of more than a few megabytes is copied first: hashes, signatures and rights are
-checked, and the blocks are executed by the first aergo verify, by a daemon, or before the clone
-passes anything on. Until then the status says so. --verify executes them at once.
+If the history is larger than a few megabytes, clone checks only its hashes,
+signatures and permissions. The commits are replayed later: by the first aergo
+verify, by a daemon, or before the clone passes anything on. Until then, status
+says so. --verify replays them at once.
 
-A clone of your own repository in the same file system shares its files, which takes neither time
-nor room. It is not a second copy of your data, unless you clone with --verify.
+A clone of your own repository on the same file system shares its files, so it
+takes no time or space. It is not a second copy of your data unless you clone
+with --verify.
 
-Three flags fetch less, and can be combined. With --depth the last blocks of each branch are
-whole and verified by execution; older blocks have only their headers, until aergo fetch
---depth or --unshallow brings more. With --at the clone has one branch, which ends at a revision
-of the other repository. With --filter it has the rows of some tables: it can be read, is
-verified by proof and executes nothing, so it takes no changes.
+Three options download less, and can be combined. --depth fetches and verifies
+the last commits of each branch, and only the headers of older ones; aergo fetch
+--depth or --unshallow fetches more. --at fetches one branch, up to a revision.
+--filter fetches only some tables; such a clone is verified by proofs and is
+read-only.
 
-With --files none the clone has the names of stored files, and fetches their contents when aergo
-file get asks for it. With --files '*.png' it has those that the pattern names. Later pulls do
-the same.`
+With --files none, the contents of stored files are fetched only when aergo file
+get needs them. With --files '*.png', the matching contents are fetched at once.
+Later pulls do the same.`
 
 // Clone returns the command aergo clone.
 func (a Commands) Clone() *cobra.Command {
@@ -53,7 +55,7 @@ func (a Commands) Clone() *cobra.Command {
 	var noFiles, verify bool
 	c := &cobra.Command{
 		Use:   "clone REPOSITORY [DIR]",
-		Short: "Make a repository of your own from another",
+		Short: "Copy a repository into a new folder",
 		Long:  aboutClone,
 		Example: `  aergo clone ../ledger
   aergo clone ben/stock@shop.example:7846/registry
@@ -65,7 +67,7 @@ func (a Commands) Clone() *cobra.Command {
 		ValidArgsFunction: network.New(a.App).CompleteNetworkName,
 		RunE: func(c *cobra.Command, args []string) error {
 			if c.Flags().Changed("depth") && req.Depth == 0 {
-				return cli.Usagef("aergo clone --depth 1 takes the newest block", "clone: --depth is 1 or more")
+				return cli.Usagef("aergo clone --depth 1 fetches only the newest commit", "clone: --depth must be at least 1")
 			}
 			if c.Flags().Changed("at") && req.At == "" {
 				return cli.Usagef("aergo clone --at v1 ends the clone at the tag v1", "clone: --at takes a revision")
@@ -84,14 +86,14 @@ func (a Commands) Clone() *cobra.Command {
 			return a.clone(c.Context(), args[0], cmp.Or(cli.Arg(args, 1), a.defaultCloneName(args[0])), req, noFiles)
 		},
 	}
-	c.Flags().StringVarP(&branch, "branch", "b", "", "check out `BRANCH` (default: what is checked out there)")
-	c.Flags().StringVarP(&origin, "origin", "o", "", "call the remote `NAME` (default: origin)")
-	c.Flags().Uint64Var(&req.Depth, "depth", 0, "fetch the last `N` blocks of each branch in full, and only the headers of older ones")
-	c.Flags().StringVar(&req.At, "at", "", "end at a `REV` of the other repository: fetch nothing later")
+	c.Flags().StringVarP(&branch, "branch", "b", "", "check out `BRANCH` (default: the remote's current branch)")
+	c.Flags().StringVarP(&origin, "origin", "o", "", "name the remote `NAME` (default: origin)")
+	c.Flags().Uint64Var(&req.Depth, "depth", 0, "fetch only the last `N` commits of each branch in full")
+	c.Flags().StringVar(&req.At, "at", "", "fetch the history only up to `REV`")
 	c.Flags().StringVar(&req.Files, "files", "all", "fetch the contents of `all` stored files, of none, or of those that match a pattern")
-	c.Flags().BoolVar(&noFiles, "no-files", false, "write no working files, now or later")
-	c.Flags().BoolVar(&verify, "verify", false, "execute every block now, however large the history is")
-	c.Flags().StringVar(&filter, "filter", "", "fetch the rows of some tables: `table=NAME[,NAME...]`")
+	c.Flags().BoolVar(&noFiles, "no-files", false, "never write working files in this clone")
+	c.Flags().BoolVar(&verify, "verify", false, "replay every commit now, however large the history is")
+	c.Flags().StringVar(&filter, "filter", "", "fetch only some tables: `table=NAME[,NAME...]`")
 	return c
 }
 
@@ -141,7 +143,7 @@ func (a Commands) clone(ctx context.Context, from, dir string, req repo.CloneReq
 	path, err := a.InNewRepository(ctx, dir, func(path string, opts repo.Options) error {
 		r, cloned, err := repo.Clone(ctx, cli.OpenFolder(path), opts, req)
 		if errors.Is(err, repo.ErrNoRepository) {
-			return cli.WithDefaultHint("name the folder that has the repository, or its address; aergo init DIR makes a new one", err)
+			return cli.WithDefaultHint("give the repository's folder or address; aergo init DIR creates a new repository", err)
 		}
 		if err != nil {
 			return err
@@ -159,7 +161,7 @@ func (a Commands) clone(ctx context.Context, from, dir string, req repo.CloneReq
 		return a.UI.PrintJSON(cli.ClonedShape(path, made))
 	}
 	branches := max(1, uint64(len(made.Branches))) // one that ends at a block is none of the remote's
-	a.UI.Printf("Cloned %s and %s into %s, on branch %s at block %s\n", cli.Count(branches, "branch", "branches"),
+	a.UI.Printf("Cloned %s and %s into %s, on branch %s at %s\n", cli.Count(branches, "branch", "branches"),
 		cli.Count(len(made.Tags), "tag", ""), path, made.Branch, made.Head.Short())
 	a.PrintUnexecuted(made.Unexecuted)
 	a.PrintLacking(made.Lacking)

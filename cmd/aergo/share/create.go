@@ -21,13 +21,13 @@ type CreatedJSON struct {
 	Remote  string `json:"remote,omitempty"` // what it is called here; none if it is empty
 }
 
-const aboutCreate = `Make a repository on a host with the branches, tags and stored files of this one, and remember
-it as the remote origin. What is pending stays here. With --empty it starts empty, and you clone
-it.
+const aboutCreate = `Create a repository on a host with the branches, tags and stored files of this
+one, and remember it as the remote origin. Uncommitted changes stay here. With
+--empty, create an empty repository that you then clone.
 
-The host's daemon owns the new repository and seals its blocks. You administer it, and nobody else
-is let in yet: aergo directory --of ADDRESS does that. The host's operator says who may make
-repositories.`
+The host's daemon owns the new repository and signs its commits. You are its
+administrator, and nobody else has access until you grant it with aergo
+directory --of ADDRESS. The host's operator decides who may create repositories.`
 
 // Create returns the command aergo create.
 func (a Commands) Create() *cobra.Command {
@@ -35,7 +35,7 @@ func (a Commands) Create() *cobra.Command {
 	var empty bool
 	c := &cobra.Command{
 		Use:     "create ADDRESS",
-		Short:   "Make a repository on a host, from this one",
+		Short:   "Publish this repository on a host",
 		Long:    aboutCreate,
 		Example: "  aergo create https://tables.example.org/prices\n  aergo create aergo://shop.example:7846/team/stock --empty",
 		Args:    cli.ExpectArgs(1, 1),
@@ -43,8 +43,8 @@ func (a Commands) Create() *cobra.Command {
 			address := args[0]
 			switch scheme, _, _ := strings.Cut(address, "://"); {
 			case scheme != "aergo" && scheme != "https" && scheme != "http":
-				return cli.Usagef("write https://HOST/NAME or aergo://HOST:PORT/NAME; aergo init makes a repository here",
-					"create: %q is not an address at a host", address)
+				return cli.Usagef("write https://HOST/NAME or aergo://HOST:PORT/NAME; aergo init creates a local repository",
+					"create: %q is not the address of a repository on a host", address)
 			case empty && c.Flags().Changed("origin"):
 				return cli.Usagef("aergo clone --origin names the remote of a clone",
 					"create: an empty repository does not become a remote of this one")
@@ -54,8 +54,8 @@ func (a Commands) Create() *cobra.Command {
 			return a.createFromHere(c.Context(), address, ref.Name(origin))
 		},
 	}
-	c.Flags().StringVarP(&origin, "origin", "o", "origin", "call the remote `NAME`")
-	c.Flags().BoolVar(&empty, "empty", false, "make an empty one; this needs no repository here")
+	c.Flags().StringVarP(&origin, "origin", "o", "origin", "name the remote `NAME`")
+	c.Flags().BoolVar(&empty, "empty", false, "create an empty repository; no local repository is needed")
 	return c
 }
 
@@ -75,12 +75,12 @@ func (a Commands) createEmpty(ctx context.Context, address string) error {
 	if err := a.createAt(ctx, address, nil); err != nil {
 		return err
 	}
-	return a.UI.Result(CreatedJSON{Address: address}, "Created %s, which is empty; aergo clone brings it here\n", ui.Clean(address))
+	return a.UI.Result(CreatedJSON{Address: address}, "Created the empty repository %s; run aergo clone to work in it\n", ui.Clean(address))
 }
 
 func (a Commands) createFromHere(ctx context.Context, address string, origin ref.Name) error {
 	if _, err := a.Find(); errors.Is(err, repo.ErrNoRepository) {
-		return cli.WithDefaultHint("run this in the repository that the host should get, or make an empty one: aergo create --empty "+address,
+		return cli.WithDefaultHint("run this in the repository that you want to publish, or create an empty one: aergo create --empty "+address,
 			err)
 	}
 
@@ -88,7 +88,7 @@ func (a Commands) createFromHere(ctx context.Context, address string, origin ref
 		// The name is taken first, so that nothing is made on the host if it cannot be had.
 		err := r.AddRemote(ctx, origin, address)
 		if errors.Is(err, repo.ErrRemoteExists) {
-			return cli.WithDefaultHint("give the new one another name: aergo create --origin NAME "+address, err)
+			return cli.WithDefaultHint("give the new remote another name: aergo create --origin NAME "+address, err)
 		}
 		if err != nil {
 			return err
@@ -99,7 +99,7 @@ func (a Commands) createFromHere(ctx context.Context, address string, origin ref
 			return errors.Join(err, undoErr)
 		}
 		if _, err := r.Fetch(ctx, string(origin), ""); err != nil {
-			a.UI.Note("the repository is made, but its branches are not noted here yet; aergo fetch does that: %v", err)
+			a.UI.Note("created the repository, but could not fetch its branches (%v); run aergo fetch", err)
 		}
 		return nil
 	})

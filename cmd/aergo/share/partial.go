@@ -16,7 +16,7 @@ func (a Commands) PrintLacking(p *repo.Partial) {
 		return
 	}
 	if len(p.Boundary) > 0 {
-		a.UI.Printf("Shallow clone: history up to %s is not here; aergo fetch --unshallow brings it\n", formatBlocks(p.Boundary))
+		a.UI.Printf("Shallow clone: the history up to %s is missing; run aergo fetch --unshallow\n", formatBlocks(p.Boundary))
 	}
 	if len(p.Tables) > 0 {
 		a.UI.Printf("Filtered clone: it has %s and is read-only: %s\n",
@@ -29,24 +29,24 @@ func (a Commands) PrintUnexecuted(u *repo.UnexecutedBlocks) {
 	if u == nil {
 		return
 	}
-	word := "the word of " + string(u.Remote)
+	word := "trust in " + string(u.Remote)
 	if u.Certified {
 		word = "the certificate of its delegates"
 	}
-	a.UI.Printf("Not executed yet: the history of this clone relies on %s; aergo verify executes it\n", word)
+	a.UI.Printf("Not verified yet: the history of this clone relies on %s; run aergo verify\n", word)
 }
 
 // formatBlocks names some blocks, and as many as a line has room for.
 func formatBlocks(all []object.Hash) string {
 	const most = 3
 	if len(all) == 1 {
-		return "block " + all[0].Short()
+		return "commit " + all[0].Short()
 	}
 	var names []string
 	for _, id := range all[:min(len(all), most)] {
 		names = append(names, id.Short())
 	}
-	text := "blocks " + strings.Join(names, ", ")
+	text := "commits " + strings.Join(names, ", ")
 	if more := len(all) - most; more > 0 {
 		text += fmt.Sprintf(" and %d more", more)
 	}
@@ -72,6 +72,6 @@ func (a Commands) NoteBoundary(b Boundary, limit int) {
 	if b.listed == 0 || len(b.last.Parents) == 0 || limit > 0 && b.listed >= limit {
 		return
 	}
-	a.UI.Note("the %s before height %s are not in this clone: aergo fetch --unshallow brings them",
-		cli.Count(b.last.Height, "block", ""), cli.Number(b.last.Height))
+	a.UI.Note("the %s before height %s are not in this clone; aergo fetch --unshallow fetches them",
+		cli.Count(b.last.Height, "commit", ""), cli.Number(b.last.Height))
 }

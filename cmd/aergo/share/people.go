@@ -25,10 +25,13 @@ func (a Commands) addPerson(remote *string) *cobra.Command {
 	var grant string
 	c := &cobra.Command{
 		Use:   "add NAME [KEY]",
-		Short: "Give somebody access to the shared folder",
-		Long: `Let somebody in. KEY is what aergo directory key prints for that person; it may be left out for
-somebody who is known there. With write their pushes are merged at once. With propose they push
-to branches of their own, NAME and NAME+..., where the push waits for somebody who may write.`,
+		Short: "Give a person access to the shared folder",
+		Long: `Give a person access to the shared folder. KEY is the output of aergo directory
+key on their machine; omit it if the repository already knows them.
+
+With write access, their pushes are merged at once. With propose access, they
+push to their own branches (NAME and NAME+...), which someone with write access
+can merge.`,
 		Example: "  aergo share add ben 4f0c...\n  aergo share add cyd 90ab... --grant propose",
 		Args:    cli.ExpectArgs(1, 2),
 		RunE: func(c *cobra.Command, args []string) error {
@@ -45,13 +48,13 @@ to branches of their own, NAME and NAME+..., where the push waits for somebody w
 				}
 			}
 
-			done := "Let " + args[0] + " in, who may " + may.String()
+			done := "Gave " + args[0] + " " + may.String() + " access"
 			return a.changePeople(c.Context(), *remote, done, func(p *sharedfolder.People) (repo.DirectoryChangeResult, error) {
 				return p.Add(c.Context(), args[0], k, may)
 			})
 		},
 	}
-	c.Flags().StringVar(&grant, "grant", directory.Write.String(), "`PERMISSION` on all branches: read, propose, write or admin")
+	c.Flags().StringVar(&grant, "grant", directory.Write.String(), "grant `PERMISSION` on all branches: read, propose, write or admin")
 	return c
 }
 
@@ -59,9 +62,10 @@ func (a Commands) removePerson(remote *string) *cobra.Command {
 	return &cobra.Command{
 		Use:     "remove NAME",
 		Aliases: []string{"rm"},
-		Short:   "Revoke somebody's key: nothing more that it signs comes in",
-		Long: `Revoke somebody's key. What they have pushed stays; nothing else that the key signs or seals comes
-in. They can read the folder, and damage it, as long as they are in its Unix group.`,
+		Short:   "Revoke a person's key",
+		Long: `Revoke a person's key. Their earlier pushes stay, but nothing new that the key
+signs is accepted. They can still read or damage the folder as long as they are
+in its Unix group.`,
 		Args: cli.ExpectArgs(1, 1),
 		RunE: func(c *cobra.Command, args []string) error {
 			done := "Revoked the key of " + args[0] + ", who can read the folder until they leave its Unix group"
@@ -134,5 +138,5 @@ func grantsOf(who directory.Identity, grants []directory.Grant) string {
 		}
 		all = append(all, text)
 	}
-	return cmp.Or(strings.Join(all, ", "), "may do nothing")
+	return cmp.Or(strings.Join(all, ", "), "has no access")
 }

@@ -96,12 +96,12 @@ func (a Commands) Remote() *cobra.Command {
 	rm := &cobra.Command{
 		Use:               "rm NAME",
 		Aliases:           []string{"remove"},
-		Short:             "Forget a remote",
+		Short:             "Remove a remote",
 		Args:              cli.ExpectArgs(1, 1),
 		ValidArgsFunction: a.Complete(RemoteNames),
 		RunE:              func(c *cobra.Command, args []string) error { return a.removeRemote(c.Context(), args[0]) },
 	}
-	c := cli.NewGroup("remote", "List, add or forget remotes", "Without a subcommand it lists them.", list, add, rm)
+	c := cli.NewGroup("remote", "List, add or remove remotes", "List, add or remove remotes. Without a subcommand, list them.", list, add, rm)
 	c.Example = "  aergo remote\n  aergo remote add ada ../ada\n  aergo remote rm ada"
 	c.RunE = list.RunE
 	return c
@@ -167,6 +167,6 @@ func (a Commands) removeRemote(ctx context.Context, name string) error {
 		}
 		out := remoteShape(gone)
 		out.Removed = true
-		return a.UI.Result(out, "Forgot remote %s at %s\n", parsed, ui.Clean(gone.URL))
+		return a.UI.Result(out, "Removed remote %s at %s\n", parsed, ui.Clean(gone.URL))
 	})
 }

@@ -25,18 +25,19 @@ import (
 	"aergo/repo/store/bucket"
 )
 
-const aboutShare = `Share the repository through a folder that all of you can reach, on a shared disk. Anyone you
-let in clones it, and merges by pushing, with a key of their own: nobody waits for you, no daemon
-runs, and no private key is stored there.
+const aboutShare = `Share the repository through a folder on a shared disk. The people that you add
+clone it, and merge by pushing with their own keys. No daemon is needed, and no
+private key is stored there.
 
-FOLDER gets all that is committed, and the Directory, which says who may do what. This
-repository becomes a clone of it, and calls it origin. If FOLDER is this repository's own,
-it is shared where it is. s3://BUCKET/PATH is a folder in an object store.
+FOLDER receives all commits and the Directory, which holds the permissions. This
+repository then becomes a clone of FOLDER, with the remote name origin. If
+FOLDER is this repository's own folder, it is shared in place. FOLDER can also
+be s3://BUCKET/PATH.
 
-The files there belong to a Unix group, which may read and write them whatever the umask
-is. Without --group it is the one that a new folder gets there.
+The files there belong to a Unix group, which can read and write them regardless
+of the umask. Without --group, it is the default group of a new folder there.
 
-Without FOLDER it shows who may use the place.`
+Without FOLDER, list the people who have access.`
 
 // LocationJSON describes the shared location that aergo share has created.
 type LocationJSON struct {
@@ -50,7 +51,7 @@ func (a Commands) Share() *cobra.Command {
 	var name, group string
 	c := &cobra.Command{
 		Use:   "share [FOLDER]",
-		Short: "Share the repository through a folder, and let people in",
+		Short: "Share the repository through a folder",
 		Long:  aboutShare,
 		Example: `  aergo share /mnt/team/prices --group staff
   aergo share add ben 4f0c...
@@ -60,14 +61,14 @@ func (a Commands) Share() *cobra.Command {
 		RunE: func(c *cobra.Command, args []string) error {
 			switch {
 			case len(args) == 0 && group != "":
-				return cli.Usagef("aergo share FOLDER --group "+cli.ShellWord(group), "share: --group is for a folder, and none is named")
+				return cli.Usagef("aergo share FOLDER --group "+cli.ShellWord(group), "share: --group needs a folder")
 			case len(args) == 0:
 				return a.showPeople(c.Context(), ref.Name(name))
 			}
 			return a.share(c.Context(), args[0], ref.Name(cmp.Or(name, string(repo.DefaultRemote))), group)
 		},
 	}
-	c.PersistentFlags().StringVar(&name, "remote", "", "the place is the remote `NAME` (default: origin)")
+	c.PersistentFlags().StringVar(&name, "remote", "", "use the remote `NAME` for the shared folder (default: origin)")
 	c.Flags().StringVar(&group, "group", "", "give the files to the Unix `GROUP`")
 	c.AddCommand(a.addPerson(&name), a.removePerson(&name))
 	return c
@@ -110,7 +111,7 @@ func (a Commands) share(ctx context.Context, typed string, name ref.Name, groupN
 
 	made.Group = nameOfGroup(durable.GroupOf(info))
 	if groupName == "" && durable.GroupOf(info) == os.Getgid() {
-		defer a.UI.Note("if the others are not in the group %s, name one that they are in: aergo -C %s share . --group GROUP",
+		defer a.UI.Note("if the others are not in the group %s, choose another: aergo -C %s share . --group GROUP",
 			made.Group, cli.ShellWord(made.Place))
 	}
 	return a.printDestination(made)
@@ -125,7 +126,7 @@ func (a Commands) checkDestination(typed, groupName string) error {
 	case !isStore && strings.Contains(typed, "://"):
 		return cli.Usagef("name a folder, or s3://BUCKET/PATH; to serve this repository: aergo daemon", "share: %q is not a folder", typed)
 	case typed == "" || missing != nil && !strings.ContainsAny(typed, `/\`): // such as list, or somebody's name
-		hint := "aergo share lists the people, and aergo share add NAME KEY lets one in; a new folder here is " + cli.ShellWord("./"+typed)
+		hint := "aergo share lists the people, and aergo share add NAME KEY adds one; to share through a new folder, write " + cli.ShellWord("./"+typed)
 		return cli.Usagef(hint, "share: %q is neither a command nor a folder", typed)
 	}
 	return nil
@@ -178,7 +179,7 @@ func (a Commands) move(ctx context.Context, r *repo.Repo, to sharedfolder.Destin
 	}
 
 	if err == nil && len(before.Grants) > 0 {
-		a.UI.Note("what was granted here now holds there; if people still push here, or reach it through a daemon: aergo directory adopt")
+		a.UI.Note("the permissions have moved to the shared folder; if people still push here or use a daemon here, run aergo directory adopt")
 	}
 	return err
 }
@@ -225,7 +226,7 @@ func restrictToGroup(files string, isNew bool, group int) error {
 func giveToGroup(folder string, group int) error {
 	err := durable.GiveToGroup(folder, group)
 	if errors.Is(err, fs.ErrPermission) {
-		return cli.WithHint("the files have to be yours, and the group one of yours: id lists those", err)
+		return cli.WithHint("you must own the files and belong to the group; id lists your groups", err)
 	}
 	return err
 }
@@ -251,7 +252,7 @@ func groupNumber(typed string) (int, error) {
 	}
 	n, err := strconv.ParseUint(number, 10, 31)
 	if err != nil {
-		return 0, cli.Usagef("id lists your groups; one of a directory service is given by its number", "share: no group is called %q", typed)
+		return 0, cli.Usagef("id lists your groups; give a group from a directory service by its number", "share: unknown group %q", typed)
 	}
 	return int(n), nil
 }
@@ -275,7 +276,7 @@ func (a Commands) printDestination(made LocationJSON) error {
 		text += " with the group " + ui.Clean(made.Group)
 	}
 	if made.Remote != "" {
-		text += fmt.Sprintf("; this repository is now a clone of it, and calls it %s", made.Remote)
+		text += fmt.Sprintf("; this repository is now a clone of it, with the remote %s", made.Remote)
 	}
 	if made.Remote != "" && made.Remote != string(repo.DefaultRemote) {
 		flag = " --remote " + made.Remote
@@ -283,10 +284,10 @@ func (a Commands) printDestination(made LocationJSON) error {
 
 	a.UI.Printf(`%s
 
-Each of the others types, and sends you the key that it prints:
+Each of the others runs these commands, and sends you the printed key:
   aergo clone %s
   aergo directory key
-You let them in:
+You then give them access:
   aergo share add NAME KEY%s
 `, text, ui.Clean(cli.ShellWord(made.Place)), flag)
 	return nil

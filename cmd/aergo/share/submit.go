@@ -42,13 +42,13 @@ const (
 func (f *submitFlags) add(c *cobra.Command) {
 	flags := c.Flags()
 	flags.StringVar(&f.Remote, "to", "", "submit to a branch of `REMOTE`, a remote's name or its address")
-	flags.StringVar(&f.branch, "branch", "", "submit to `BRANCH` (default: the name of what is checked out)")
-	flags.StringVarP(&f.Message, "message", "m", "", "`MESSAGE` that says why")
+	flags.StringVar(&f.branch, "branch", "", "submit to `BRANCH` (default: the current branch's name)")
+	flags.StringVarP(&f.Message, "message", "m", "", "describe the batch with `MESSAGE`")
 	flags.StringVar(&f.until, "wait", untilReceipt, "wait for the `receipt`, the block, or until the block is final")
-	flags.DurationVar(&f.Patience, "retry", 30*time.Second, "try again for this `TIME` while the network is busy; 0 for not at all")
-	flags.BoolVar(&f.strict, "strict", false, "exit with 1 if anything is left out")
-	flags.StringVar(&f.status, "status", "", "say what became of `BATCH`")
-	flags.BoolVar(&f.each, "each", false, "submit and answer each line as it comes, not all of them as one")
+	flags.DurationVar(&f.Patience, "retry", 30*time.Second, "retry for `TIME` while the network is busy; 0 disables retries")
+	flags.BoolVar(&f.strict, "strict", false, "exit with 1 if any transaction is excluded")
+	flags.StringVar(&f.status, "status", "", "show the outcome of `BATCH`")
+	flags.BoolVar(&f.each, "each", false, "submit each line as it arrives, and answer it separately")
 	c.MarkFlagsMutuallyExclusive("each", "status")
 }
 
@@ -62,10 +62,10 @@ func (f *submitFlags) complete() (err error) {
 		f.Wait = repo.UntilFinal
 	default:
 		return cli.Usagef("--wait=receipt, --wait=block or --wait=final",
-			"submit waits for a receipt, for a block or until that is final, not for %q", f.until)
+			"submit: --wait takes receipt, block or final, not %q", f.until)
 	}
 	if f.Patience < 0 {
-		return cli.Usagef("--retry 1m, or --retry 0", "--retry takes no negative time")
+		return cli.Usagef("--retry 1m, or --retry 0", "--retry must not be negative")
 	}
 	if f.branch != "" {
 		f.Branch, err = ref.ParseName(f.branch)
@@ -73,30 +73,32 @@ func (f *submitFlags) complete() (err error) {
 	return err
 }
 
-const aboutSubmit = `Sign operations, one transaction on each line as aergo apply reads them, and send them as one batch
-to a branch of a remote or, without --to, of this repository. They start from the branch as it was
-last fetched. Nothing changes in this repository otherwise.
+const aboutSubmit = `Sign transactions, one on each line as for aergo apply, and send them as one
+batch to a branch of a remote. Without --to, send them to a branch of this
+repository. They are based on the branch as last fetched. Nothing else in this
+repository changes.
 
-The owner of the branch runs them after everything that was accepted before, and answers within
-milliseconds with a signed receipt, which says what becomes of each. A block follows. If the
-branch has moved in between and the block differs from the receipt, --wait=block and --status say
-so and exit with 1. Where delegates run the repository, a block can still be lost until it is
-final; --wait=final waits for that.
+The branch's owner runs them after all earlier submissions, and replies within
+milliseconds with a signed receipt that states each outcome. A block follows
+later. If the branch moved in between and the block differs from the receipt,
+--wait=block and --status report that and exit with 1. In a network, a block can
+be lost until it is final; --wait=final waits for that.
 
-A network accepts work only as fast as it becomes final. While it is busy, submit waits as long
-as it is told to and tries again; when the time of --retry is over, it exits with 7.
+A network accepts work only as fast as it becomes final. While it is busy,
+submit waits and retries. Once the --retry time is over, it exits with 7.
 
-With --each, every line is submitted as soon as it is read, and gets an answer of its own. Lines
-that come within a few milliseconds are signed together, in their order. One that cannot be
-applied is refused alone, and the exit code is 1 in the end. With --to, submit waits until each
-batch is final, and fetches, before it signs the next.`
+With --each, every line is submitted as soon as it is read, and is answered
+separately. Lines that arrive within a few milliseconds are signed together, in
+order. A line that cannot be applied is refused by itself, and the final exit
+code is 1. With --to, submit waits until each batch is final and fetches before
+it signs the next.`
 
 // Submit returns aergo submit.
 func (a Commands) Submit() *cobra.Command {
 	var f submitFlags
 	c := &cobra.Command{
 		Use:   "submit FILE.jsonl|- | submit --status BATCH",
-		Short: "Send operations to a branch, and get a signed receipt at once",
+		Short: "Send changes to a branch and get a signed receipt",
 		Long:  aboutSubmit,
 		Example: `  aergo submit changes.jsonl --to origin -m "Counted"
   generate | aergo submit - --to origin --branch stock --wait=block
@@ -145,7 +147,7 @@ func (a Commands) submitAll(ctx context.Context, r repo.API, in io.Reader, file 
 	out, err := r.SubmitLines(ctx, in, f.SubmitRequest)
 	done()
 	if errors.Is(err, context.Canceled) && !out.Batch.IsZero() {
-		return cli.WithHint("the batch is accepted, and this shows what becomes of it: "+f.followCommand(out.Batch), err)
+		return cli.WithHint("the batch was accepted; to see its outcome, run "+f.followCommand(out.Batch), err)
 	}
 	if err != nil {
 		return withFetchHint(f, cli.InFile(file, err))
@@ -157,7 +159,7 @@ func (a Commands) submitAll(ctx context.Context, r repo.API, in io.Reader, file 
 	cli.NoteGrown(a.UI, out.Grown)
 	cli.NoteExceptions(a.UI, out.Exceptions)
 	if out.Unchanged > 0 {
-		a.UI.Note("left out %s that would change nothing", cli.Transactions(out.Unchanged))
+		a.UI.Note("skipped %s that would change nothing", cli.Transactions(out.Unchanged))
 	}
 	a.printSubmitted(out.Submitted)
 	a.UI.Printf("%s", cli.CounterLines(out.Counters))
@@ -241,7 +243,7 @@ func (a Commands) printSubmitted(s repo.SubmitResult) {
 		case s.Changed:
 			a.UI.Note("its receipt promised a different outcome: %s applied", applied)
 		case r.IsTimed() && !s.Settled():
-			a.UI.Note("a call asks for the time, so the block may differ from the receipt: --wait block waits for it")
+			a.UI.Note("a call reads the time, so the block may differ from the receipt; use --wait block to wait for it")
 		}
 	}
 	cli.PrintExclusions(a.UI, excluded, cli.ExclusionRowsMax)

@@ -63,7 +63,7 @@ func (a Commands) submitEach(ctx context.Context, r repo.API, in io.Reader, f su
 
 		all, err := line.ticket.Wait(ctx, f.Wait)
 		if err != nil && len(all) > 0 {
-			return cli.WithHint("its batch is accepted, as later ones may be; this shows what becomes of it: "+f.followCommand(all[0].Batch.Batch),
+			return cli.WithHint("its batch was accepted, and later ones may have been too; to see its outcome, run "+f.followCommand(all[0].Batch.Batch),
 				atLine(line.number, err))
 		}
 		if err != nil {

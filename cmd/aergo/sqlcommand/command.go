@@ -18,20 +18,23 @@ func Command(a *cli.App) *cobra.Command {
 	var serves bool
 	c := &cobra.Command{
 		Use:   "sql [STATEMENT]",
-		Short: "Query any revision, and change rows and tables, with SQL",
-		Long: `Run SQL statements, with semicolons between them. Without STATEMENT they are read from
-standard input; a terminal gets a prompt. Numbers are exact. A table AS OF a revision is as it
-was then, and aergo_log, aergo_diff, aergo_history, aergo_blame and others have what has happened.
+		Short: "Query or change tables with SQL",
+		Long: `Run SQL statements, separated by semicolons. Without STATEMENT, read them from
+standard input, or show a prompt on a terminal. Arithmetic is exact. TABLE AS OF
+'REV' reads an earlier revision, and aergo_log, aergo_diff, aergo_history and
+aergo_blame hold the history.
 
-INSERT, UPDATE and DELETE make pending changes, a transaction for each row, or one between BEGIN
-and COMMIT; aergo commit signs them. EXPLAIN shows them and changes nothing. If a statement
-fails, nothing of the script is kept.
+INSERT, UPDATE and DELETE make uncommitted changes, which aergo commit records.
+Each row is one transaction, unless BEGIN and COMMIT group them. EXPLAIN shows
+the changes without making them. If a statement fails, the whole script is
+rolled back.
 
---param id=5 gives :id a value, and --param 1=5 gives $1 or the first ? one. It has the type of
-what it is compared with or stored in; id:=JSON states a type.
+--param id=5 sets :id, and --param 1=5 sets $1 or the first ?. A parameter takes
+the type of the value that it is compared with or stored in; id:=JSON gives it
+an explicit type.
 
---serve [ADDRESS] lets psql, JDBC and other clients of Postgres on this machine do the same. It
-prints the address that they connect to, with a password, and runs until Ctrl-C.`,
+--serve [ADDRESS] accepts psql, JDBC and other Postgres clients on this machine.
+It prints their connection URL, with a password, and runs until Ctrl-C.`,
 		Example: `  aergo sql "SELECT owner, sum(balance) FROM accounts GROUP BY owner"
   aergo sql "SELECT id, a.balance - b.balance FROM accounts a JOIN accounts AS OF 'v1' b USING (id)"
   aergo sql "UPDATE accounts SET balance = balance + 5 WHERE owner = 'Ada'"
@@ -42,7 +45,7 @@ prints the address that they connect to, with a password, and runs until Ctrl-C.
 		RunE: func(c *cobra.Command, args []string) error {
 			if serves {
 				if req.At != "" || req.DryRun || format != "" || params != nil {
-					return cli.Usagef("a client connects to NAME@REV for a revision", "--serve goes with no other option of aergo sql")
+					return cli.Usagef("a client connects to NAME@REV for a revision", "--serve cannot be combined with other options of aergo sql")
 				}
 				return serve(c.Context(), a, cli.Arg(args, 0))
 			}
@@ -70,11 +73,11 @@ prints the address that they connect to, with a password, and runs until Ctrl-C.
 		},
 	}
 	f := c.Flags()
-	a.RevisionFlag(c, &req.At, "query the tables as they were at `REV` (default: with what is pending)")
+	a.RevisionFlag(c, &req.At, "query the tables at `REV` (default: with uncommitted changes)")
 	f.StringVar(&format, "format", "", "print as `FORMAT`: table, csv or jsonl (default: table)")
-	f.StringArrayVar(&params, "param", nil, "give a parameter a value: `NAME=VALUE` or NAME:=JSON")
+	f.StringArrayVar(&params, "param", nil, "set a parameter: `NAME=VALUE` or NAME:=JSON")
 	f.BoolVar(&serves, "serve", false, "serve Postgres clients at the PORT or IP:PORT that follows (default: any port)")
-	f.BoolVar(&req.DryRun, "dry-run", false, "say what would change, and keep nothing")
+	f.BoolVar(&req.DryRun, "dry-run", false, "show what would change, and change nothing")
 	return c
 }
 

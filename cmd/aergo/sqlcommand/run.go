@@ -94,13 +94,16 @@ func (c *cell) AppendJSON(dst []byte) []byte { return value.AppendJSON(dst, *c) 
 
 // printEffects says what has changed, a line for each statement, and how much is pending after the last.
 func printEffects(to *ui.Streams, done repo.ExecuteResult, dryRun bool) {
+	if to.Quiet {
+		return
+	}
 	cli.NoteGrown(to, done.Grown)
 	end := ""
 	if !dryRun && done.Branch != "" {
-		end = fmt.Sprintf(" on %s, %s pending", done.Branch, cli.Number(done.Pending))
+		end = fmt.Sprintf(" on %s (%s)", done.Branch, cli.Uncommitted(done.Pending))
 	}
 	if len(done.Effects) == 0 && done.Transactions > 0 {
-		to.Printf("Prepared %s%s\n", cli.Count(done.Transactions, "transaction", ""), end)
+		to.Printf("Made %s%s\n", cli.Changes(done.Transactions), end)
 		return
 	}
 	effects := mergeEffects(done.Effects)

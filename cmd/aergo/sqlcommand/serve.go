@@ -81,7 +81,7 @@ func parseLoopback(typed string) (netip.AddrPort, error) {
 func listen(ctx context.Context, a *cli.App, own postgres.LocalRepository, at netip.AddrPort, folder string) error {
 	l, err := net.Listen("tcp", at.String())
 	if err != nil {
-		return cli.Usagef("aergo sql --serve takes any port that is free", "%v", err)
+		return cli.Usagef("without an address, aergo sql --serve picks a free port", "%v", err)
 	}
 	defer func() { _ = l.Close() }() // serving closes it, too
 
@@ -93,7 +93,7 @@ func listen(ctx context.Context, a *cli.App, own postgres.LocalRepository, at ne
 	if err := cmp.Or(a.UI.Result(ServeJSON{URL: address, Repository: folder}, "%s\n", address), a.UI.Flush()); err != nil {
 		return err
 	}
-	a.UI.Note("changes become pending, and aergo commit signs them; Ctrl-C ends this")
+	a.UI.Note("changes stay uncommitted until you run aergo commit; Ctrl-C stops the server")
 
 	server.Serve(ctx, l)
 	return nil

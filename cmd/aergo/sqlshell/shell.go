@@ -48,13 +48,14 @@ type Table struct {
 	Columns []string
 }
 
-const help = `Statements end with a semicolon, and may have several lines.
-BEGIN, COMMIT and ROLLBACK enclose changes that happen together.
+const help = `Statements end with a semicolon, and can span several lines.
+BEGIN, COMMIT and ROLLBACK group changes into one transaction.
 
-.tables   the tables and their columns
-.help     this
-.quit     leave, as Ctrl-D does
-Tab completes a word, Ctrl-C ends a statement
+.tables   list the tables and their columns
+.help     show this help
+.quit     exit, as Ctrl-D does
+
+Tab completes a word, and Ctrl-C cancels a statement.
 `
 
 // shell is a prompt at work.
@@ -85,7 +86,7 @@ func Run(ctx context.Context, o Options) error {
 		line, err := s.readLine()
 		if err != nil || s.handleLine(line) {
 			if len(s.open) > 0 {
-				s.printf("The open transaction is taken back\n")
+				s.printf("Rolled back the open transaction\n")
 			}
 			if errors.Is(err, io.EOF) {
 				s.printf("\n")
@@ -192,7 +193,7 @@ func (s *shell) run(statement string) bool {
 func (s *shell) printTables() {
 	for _, t := range s.cachedTables() {
 		if len(t.Columns) == 0 {
-			s.printf("%s, which states no columns\n", t.Name)
+			s.printf("%s, without declared columns\n", t.Name)
 			continue
 		}
 		s.printf("%s (%s)\n", t.Name, strings.Join(t.Columns, ", "))

@@ -53,10 +53,10 @@ func OfOption(command, option string) string {
 // Hints that several habits share.
 const (
 	// OldFile does what git checkout REV -- FILE does.
-	OldFile = "aergo export TABLE --at REV -o FILE writes a file as it was, and aergo add --as-is FILE takes it in"
+	OldFile = "aergo export TABLE --at REV -o FILE writes an earlier version, and aergo add --as-is FILE adds it"
 
-	decide   = "aergo resolve TABLE KEY --ours or --theirs decides a row; aergo conflicts lists what is open"
-	noRebase = "merging replays transactions, so that there is nothing to rebase: "
+	decide   = "aergo resolve TABLE KEY --ours or --theirs resolves a row; aergo conflicts lists the conflicts"
+	noRebase = "a merge replays changes, so no rebase is needed: "
 	partly   = "aergo diff shows the changes; aergo restore TABLE KEY leaves a row out before you commit"
-	squash   = "aergo commit --amend adds what is pending to the last commit; aergo reset HEAD~2, then aergo commit, makes one of two"
+	squash   = "aergo commit --amend adds your changes to the last commit; aergo reset HEAD~2, then aergo commit, squashes two"
 )

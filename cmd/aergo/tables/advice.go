@@ -34,9 +34,9 @@ func ownerAdvice(refusal *worktree.OwnerError) string {
 	file := ui.Clean(cli.ShellWord(refusal.Path))
 	switch {
 	case refusal.IsNew:
-		return "to use it in this clone from now on, and in no other: aergo add --take-over " + file
+		return "to use it in this clone only, run aergo add --take-over " + file
 	case refusal.Problem == worktree.Unconfirmed:
-		return "if another clone uses the file, run aergo sync there; if none does, count the edits here: aergo add " + file
+		return "if another clone uses the file, run aergo sync there; otherwise run aergo add " + file
 	case refusal.Problem == worktree.UnknownBase:
 		return "push from the clone that used it, pull here and try again; " +
 			"or give the table the file's values: aergo add --take-over --as-is " + file
@@ -47,7 +47,7 @@ func ownerAdvice(refusal *worktree.OwnerError) string {
 
 func takeOverAdvice(path string) string {
 	file := ui.Clean(cli.ShellWord(path))
-	return "to use it in this clone from now on: aergo add --take-over " + file + "; to stop using it here: aergo add --untrack " + file
+	return "to use it in this clone, run aergo add --take-over " + file + "; to stop using it here, run aergo add --untrack " + file
 }
 
 func dropAdvice(conflict *worktree.DroppedError) string {
@@ -56,9 +56,4 @@ func dropAdvice(conflict *worktree.DroppedError) string {
 		return "to create the table again from the file: aergo add " + file + "; to accept the drop, delete or move the file"
 	}
 	return "to undo the drop and keep the edits: aergo add " + file + "; to accept it, delete the column in the file"
-}
-
-// describeDrop returns a conflict and its advice as status shows them.
-func describeDrop(conflict *worktree.DroppedError) string {
-	return ui.Clean(conflict.Error()) + "\n    " + dropAdvice(conflict)
 }

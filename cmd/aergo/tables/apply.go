@@ -14,18 +14,18 @@ import (
 func (a Commands) Apply() *cobra.Command {
 	return &cobra.Command{
 		Use:   "apply FILE.jsonl|-",
-		Short: "Add operations, one transaction on each line",
-		Long: `Add operations from JSON lines. One line is one transaction:
+		Short: "Apply changes from a file of JSON lines",
+		Long: `Apply changes from JSON lines. Each line is one transaction:
 
   {"op":"put","table":"accounts","key":"ada","fields":{"balance":10}}
   {"tx":[{"op":"incr",...},{"op":"incr",...}]}
 
-op is put, insert, replace, del, incr, append or remove; key is a text, or an array of
-texts for a key of several columns; tx holds operations that apply together or not at all.
-All lines are added or none.
+op is put, insert, replace, del, incr, append or remove. key is a text, or an
+array of texts for a key of several columns. tx groups operations that apply
+together or not at all. If any line fails, nothing changes.
 
-A put of a counter adds the difference to the present number, or to that in "saw":{FIELD:NUMBER};
-with "exact":true it writes the number itself.`,
+A put to a counter adds the difference from the current number, or from the
+number in "saw":{FIELD:NUMBER}. With "exact":true it sets the number instead.`,
 		Example: "  aergo apply changes.jsonl\n  generate | aergo apply -",
 		Args:    cli.ExpectArgs(1, 1),
 		RunE:    func(c *cobra.Command, args []string) error { return a.apply(c.Context(), args[0]) },
@@ -54,8 +54,8 @@ func (a Commands) apply(ctx context.Context, file string) error {
 		if p.Unchanged > 0 {
 			unchanged = ", " + cli.Number(p.Unchanged) + " would change nothing"
 		}
-		a.UI.Printf("Added %s to %s%s; %s pending\n%s",
-			cli.Transactions(p.Transactions), p.Branch, unchanged, cli.Number(p.Pending), cli.CounterLines(p.Counters))
+		a.UI.Printf("Applied %s to %s%s (%s)\n%s",
+			cli.Changes(p.Transactions), p.Branch, unchanged, cli.Uncommitted(p.Pending), cli.CounterLines(p.Counters))
 		return nil
 	})
 }

@@ -17,13 +17,13 @@ func (a Commands) Blame() *cobra.Command {
 	var at string
 	c := &cobra.Command{
 		Use:               "blame TABLE KEY",
-		Short:             "Show who gave each field of a row its value",
+		Short:             "Show who last changed each field of a row",
 		Example:           "  aergo blame accounts ada",
 		Args:              cli.ExpectArgs(2, 2),
 		ValidArgsFunction: a.CompleteRow(0, ""),
 		RunE:              func(c *cobra.Command, args []string) error { return a.blame(c.Context(), args[0], args[1], at) },
 	}
-	a.RevisionFlag(c, &at, "as it was at `REV` (default: the head)")
+	a.RevisionFlag(c, &at, "read the row at `REV` (default: HEAD)")
 	return c
 }
 

@@ -61,7 +61,7 @@ func describeColumnChange(f repo.FieldDifference) string {
 		changes = append(changes, now.typed+" instead of "+was.typed)
 	}
 	if now.counter && !was.counter {
-		changes = append(changes, "a counter now")
+		changes = append(changes, "now a counter")
 	} else if was.counter && !now.counter {
 		changes = append(changes, "no longer a counter")
 	}
@@ -69,7 +69,7 @@ func describeColumnChange(f repo.FieldDifference) string {
 		changes = append(changes, fmt.Sprintf("column %d instead of %d", now.position+1, was.position+1))
 	}
 	if len(changes) == 0 {
-		changes = append(changes, "stated, where it was found in the data")
+		changes = append(changes, "type now declared instead of inferred")
 	}
 	return was.name + ": " + strings.Join(changes, ", ")
 }

@@ -21,7 +21,7 @@ func (a Commands) updateDatabase(
 	update := func(path string) ([]formats.UpdateResult, error) {
 		var tables []format.Output
 		for _, o.table = range names {
-			_, t := outputOf(ctx, r, o)
+			_, t := a.outputOf(ctx, r, o)
 			// What is wrong with a table is found before the database is locked.
 			columns, err := t.Columns()
 			if err != nil {

@@ -14,7 +14,6 @@ import (
 	"aergo/cmd/aergo/ui"
 	"aergo/repo"
 	"aergo/repo/shape"
-	"aergo/table/keytext"
 )
 
 type diffOptions struct {
@@ -29,10 +28,11 @@ func (a Commands) Diff() *cobra.Command {
 	var o diffOptions
 	c := &cobra.Command{
 		Use:   "diff [REV [REV]|REV..REV] [TABLE]",
-		Short: "Show which fields of which rows differ",
-		Long: `Show which fields of which rows differ: between the head and what is pending, between a
-revision and what is pending, or between two revisions. It costs as much as there are
-differences, however large the tables.`,
+		Short: "Show changes, cell by cell",
+		Long: `Show changed cells. Without a revision, show your uncommitted changes and your
+edits to working files. With one revision, compare it with the current data;
+with two, compare them with each other. The time depends on the number of
+differences, not on the size of the tables.`,
 		Example: `  aergo diff
   aergo diff master feature accounts
   aergo diff v1 v2 --stat`,
@@ -44,9 +44,9 @@ differences, however large the tables.`,
 		}),
 	}
 	f := c.Flags()
-	f.StringVarP(&o.table, "table", "t", "", "only rows of `TABLE`")
+	f.StringVarP(&o.table, "table", "t", "", "show only the rows of `TABLE`")
 	f.BoolVar(&o.stat, "stat", false, "count the rows that differ, by table")
-	f.BoolVar(&o.exitCode, "exit-code", false, "exit with 1 if anything differs")
+	f.BoolVar(&o.exitCode, "exit-code", false, "exit with 1 if anything differs; with -q, print nothing")
 	return c
 }
 
@@ -61,9 +61,10 @@ func (a Commands) diff(ctx context.Context, r repo.API, o diffOptions) error {
 			differ, err = a.DiffStat(ctx, r, from, to, o.table)
 			return err
 		}
+		show := a.DiffPrinter(ctx, r, to)
 		err := r.Diff(ctx, from, to, o.table, repo.WholeDifferences(ctx, r, func(d repo.Difference) error {
 			differ = true
-			return a.PrintDifference(d)
+			return show(d)
 		}))
 		if err != nil || from+to != "" {
 			return err
@@ -121,75 +122,50 @@ func isTable(ctx context.Context, r repo.API, name string) bool {
 	return checkTableExists(ctx, r, name, "") == nil || checkTableExists(ctx, r, name, "HEAD") == nil
 }
 
-// PrintDifferencesOf returns a function that prints differences of the row with a key alone, of all rows if
-// that is empty.
-func (a Commands) PrintDifferencesOf(row string) func(repo.Difference) error {
-	if comps, err := keytext.Parse(row, nil); err == nil && row != "" {
-		row = keytext.Format(comps)
-	}
-	return func(d repo.Difference) error {
-		if row != "" && (d.Schema || keytext.Format(d.Key) != row) {
-			return nil
-		}
-		return a.PrintDifference(d)
-	}
-}
-
-// PrintDifference prints a changed row or schema. It fails if the output can no longer be written.
-func (a Commands) PrintDifference(d repo.Difference) error {
-	if a.UI.JSON {
-		return a.UI.PrintJSON(shape.OfDifference(d))
-	}
-	if d.Schema {
-		a.printColumns(d)
-		return a.UI.Failed()
-	}
-	row := ui.RowDiff{Table: d.Table, Key: keytext.Format(d.Key), Kind: ui.ChangeKind(d.Kind)}
-	for _, f := range d.Fields {
-		out := ui.FieldDiff{Name: f.Name}
-		before, after := ui.Excerpts(cli.Plain(f.Old), cli.Plain(f.New))
-		if f.Old != nil {
-			out.Old = &before
-		}
-		if f.New != nil {
-			out.New = &after
-		}
-		row.Fields = append(row.Fields, out)
-	}
-	a.UI.PrintRowDiff(row)
-	return a.UI.Failed()
-}
-
 // CountChanges counts the rows that differ between two revisions, by table.
 func CountChanges(ctx context.Context, r repo.API, from, to, tableName string) ([]shape.DiffStat, error) {
-	counts := map[string]*shape.DiffStat{}
+	var counter changeCounter
 	err := r.Diff(ctx, from, to, tableName, func(d repo.Difference) error {
-		c := counts[d.Table]
-		if c == nil {
-			c = &shape.DiffStat{Table: d.Table}
-			counts[d.Table] = c
-		}
-		switch {
-		case d.Schema:
-		case d.Kind == repo.Added:
-			c.Added++
-		case d.Kind == repo.Removed:
-			c.Removed++
-		default:
-			c.Changed++
-		}
+		counter.add(d)
 		return nil
 	})
-	var out []shape.DiffStat
-	for _, name := range slices.Sorted(maps.Keys(counts)) {
-		out = append(out, *counts[name])
+	return counter.sorted(), err
+}
+
+// changeCounter counts differences by table.
+type changeCounter struct{ tables map[string]*shape.DiffStat }
+
+func (c *changeCounter) add(d repo.Difference) {
+	if c.tables == nil {
+		c.tables = map[string]*shape.DiffStat{}
 	}
-	return out, err
+	stat := c.tables[d.Table]
+	if stat == nil {
+		stat = &shape.DiffStat{Table: d.Table}
+		c.tables[d.Table] = stat
+	}
+
+	switch {
+	case d.Schema:
+	case d.Kind == repo.Added:
+		stat.Added++
+	case d.Kind == repo.Removed:
+		stat.Removed++
+	default:
+		stat.Changed++
+	}
+}
+
+func (c *changeCounter) sorted() (out []shape.DiffStat) {
+	for _, name := range slices.Sorted(maps.Keys(c.tables)) {
+		out = append(out, *c.tables[name])
+	}
+	return out
 }
 
 // RowsChanged says how many rows of a table were added, changed and removed.
 func RowsChanged(c shape.DiffStat) string {
-	return cmp.Or(formatCounts(c.Added, c.Changed, c.Removed, cli.Number), "other columns")
+	return cmp.Or(formatCounts(c.Added, c.Changed, c.Removed, cli.Number), "columns changed")
 }
 
 // formatCounts lists those of three counts that are not 0, each as count writes it.
@@ -212,8 +188,10 @@ func (a Commands) DiffStat(ctx context.Context, r repo.API, from, to, tableName 
 	if err != nil {
 		return false, err
 	}
-	right := func(title string) ui.Column { return ui.Column{Title: title, Right: true} }
-	t := a.UI.Table(ui.Column{Title: "TABLE"}, right("ADDED"), right("REMOVED"), right("CHANGED"))
+	right := func(title string, style ui.Style) ui.Column {
+		return ui.Column{Title: title, Right: true, Style: style}
+	}
+	t := a.UI.Table(ui.Column{Title: "TABLE"}, right("ADDED", ui.Green), right("REMOVED", ui.Red), right("CHANGED", ui.Yellow))
 	for _, c := range counts {
 		t.Item(c, c.Table, cli.Number(c.Added), cli.Number(c.Removed), cli.Number(c.Changed))
 	}

@@ -49,14 +49,19 @@ func (a Commands) Export() *cobra.Command {
 	var null string
 	c := &cobra.Command{
 		Use:   "export TABLE...",
-		Short: "Write a table to a file, or several to a database",
-		Long: `Write a table, by key, with what is pending or as it was at a revision. CSV has the key's columns
-first. json is one array of plain rows, jsonl has a line {"key":K,"fields":{...}} for each row,
-which import reads. Unlike CSV, JSON tells a missing field, null and an empty text apart. xlsx
-and sqlite write one sheet or table of a file, and keep the others; sqlite takes several tables
-at once, and all if none is named. The file is written whole or not at all. In an existing
-database, the rows that differ are changed by key, in one transaction, even while another program
-has it open.`,
+		Short: "Write tables to a file or a database",
+		Long: `Write a table, sorted by key, including uncommitted changes or as it was at a
+revision.
+
+CSV has the key columns first. json is one array of rows. jsonl has one line
+{"key":K,"fields":{...}} for each row, which import can read. Unlike CSV, JSON
+distinguishes a missing field, null and an empty text. xlsx and sqlite replace
+one sheet or table of a file and keep the others. sqlite accepts several tables,
+and writes all if you name none.
+
+The file is written completely or not at all. In an existing database, only the
+rows that differ are updated, in one transaction, even while another program has
+it open.`,
 		Example: `  aergo export accounts -o accounts.csv
   aergo export accounts -o books.xlsx
   aergo export accounts --at v1 --format jsonl | grep vip
@@ -76,10 +81,10 @@ has it open.`,
 	}
 	a.RevisionFlag(c, &o.at, cli.AtUsage)
 	f := c.Flags()
-	f.StringVar(&o.format, "format", "", "write as `FORMAT`: "+formatNames()+" (default: what the file's name says, else csv)")
-	f.StringVarP(&o.output, "output", "o", "", "write to `FILE`, not to standard output")
+	f.StringVar(&o.format, "format", "", "write as `FORMAT`: "+formatNames()+" (default: by file extension, else csv)")
+	f.StringVarP(&o.output, "output", "o", "", "write to `FILE` instead of standard output")
 	f.StringVar(&null, "null", "", "write null in CSV as `WORD`")
-	f.BoolVar(&o.forSpreadsheet, "for-spreadsheet", false, "put an apostrophe before texts in CSV that a spreadsheet would run as formulas")
+	f.BoolVar(&o.forSpreadsheet, "for-spreadsheet", false, "in CSV, escape texts that a spreadsheet would run as formulas")
 	f.StringVar(&o.sheet, "sheet", "", "write the sheet or table `NAME` of the file (default: the table's name)")
 	return c
 }
@@ -98,7 +103,7 @@ func fileFormat(asked, file, otherwise string) (string, error) {
 		return otherwise, nil
 	}
 	if _, err := formats.ByName(asked); err != nil {
-		return "", cli.Usagef("use "+formatNames(), "no format is called %q", asked)
+		return "", cli.Usagef("use "+formatNames(), "unknown format %q", asked)
 	}
 	return asked, nil
 }
@@ -187,7 +192,7 @@ func (a Commands) exportTo(ctx context.Context, r repo.API, out io.Writer, befor
 	if err != nil {
 		return 0, err
 	}
-	rows, target := outputOf(ctx, r, o)
+	rows, target := a.outputOf(ctx, r, o)
 	if before != nil {
 		if target.Before, err = format.OpenRandomAccess(before); err != nil {
 			return 0, err
@@ -250,8 +255,8 @@ func hasFormula(row repo.Row) bool {
 const namedCells = 3
 
 // outputOf returns the rows of a table, and what a format asks of it.
-func outputOf(ctx context.Context, r repo.API, o exportOptions) (eachRow, format.Output) {
-	rows := rowsOf(ctx, r, o.table, o.at, 0)
+func (a Commands) outputOf(ctx context.Context, r repo.API, o exportOptions) (eachRow, format.Output) {
+	rows := a.withProgress(ctx, r, o, rowsOf(ctx, r, o.table, o.at, 0))
 	return rows, format.Output{
 		Table: o.table, Null: o.null, Sheet: o.sheet, Guarded: o.forSpreadsheet,
 		Columns: func() ([]format.Column, error) {
@@ -269,5 +274,36 @@ func outputOf(ctx context.Context, r repo.API, o exportOptions) (eachRow, format
 		Rows: func(fn func(tuple, row []byte) error) error {
 			return rows(repo.WholeRows(ctx, r, func(row repo.Row) error { return fn(row.Tuple, row.Data) }))
 		},
+	}
+}
+
+// progressRows is the number of exported rows between two reports of progress.
+const progressRows = 1 << 10
+
+// withProgress makes each pass over the rows of an export show a progress bar, unless the rows themselves go
+// to the terminal.
+func (a Commands) withProgress(ctx context.Context, r repo.API, o exportOptions, rows eachRow) eachRow {
+	if !a.UI.ErrIsTerminal || a.UI.IsTerminal && (o.output == "" || o.output == "-") {
+		return rows
+	}
+
+	var total uint64
+	all, _ := r.Tables(ctx, o.at) // the export reports the error
+	for _, t := range all {
+		if t.Name == o.table {
+			total = t.Rows
+		}
+	}
+	return func(fn func(repo.Row) error) error {
+		bar := a.UI.Progress("exporting", "rows", int64(total))
+		defer bar.Done()
+		n := 0
+		return rows(func(row repo.Row) error {
+			n++
+			if n%progressRows == 0 {
+				bar.Add(progressRows)
+			}
+			return fn(row)
+		})
 	}
 }

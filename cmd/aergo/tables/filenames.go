@@ -109,7 +109,7 @@ func (a Commands) RestoreName(ctx context.Context, r repo.API, typed string) (re
 		return err
 	})
 	if restored && err == nil {
-		a.UI.Note("wrote %s again; the file that was renamed from it stays as it is", typed)
+		a.UI.Note("restored %s; the renamed copy is unchanged", typed)
 	}
 	return restored, err
 }

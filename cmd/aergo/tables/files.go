@@ -25,23 +25,24 @@ func (a Commands) Add() *cobra.Command {
 	var untrack bool
 	c := &cobra.Command{
 		Use:   "add FILE|FOLDER...",
-		Short: "Take in what you have edited in working files",
-		Long: `Take in what you have edited in a file; aergo commit signs it. The first time, the file becomes a
-working file: its table is made, and from then on commit, pull, merge and checkout keep it up to
-date, without touching edits that you have not taken in yet. It can be CSV, JSON, JSON lines, or
-a workbook with the table on one sheet.
+		Short: "Track a CSV file or workbook, or add its edits",
+		Long: `Add your edits to a file to the next commit. The first time, aergo creates a
+table from the file and tracks it as a working file: commit, pull, merge and
+checkout keep it up to date, and preserve edits that you have not added yet. The
+file can be CSV, JSON, JSON lines, or a workbook with the table on one sheet.
 
-Given a folder, it takes in your edits to the working files there, and turns all other CSV, TSV
-and XLSX files into working files.
+Given a folder, add reads your edits to the working files in it, and starts
+tracking all other CSV, TSV and XLSX files.
 
-Only cells that you have edited since the file was written become transactions. Clones get the
-file as well, in its form: separators and titles, and a workbook's formulas and other sheets. A
-file outside the repository's folder is a working file of this clone only, until you remove it or
-use --untrack.
+Only the cells that you edited become changes. Clones get the file too, with its
+layout: separators, titles, and a workbook's formulas and other sheets. A file
+outside the repository's folder is tracked by this clone only, until you remove
+it or use --untrack.
 
-A file belongs to one clone, since two would count each edit twice. For a file outside the
-folder, a hidden file beside it (.NAME.aergo) says which. --take-over moves a file to this clone,
-for example after the other one was deleted; the other clone then stops using it.`,
+A file belongs to one clone, because two would count each edit twice. For a file
+outside the folder, a hidden file beside it (.NAME.aergo) names the owner.
+--take-over moves a file to this clone, for example after the other clone was
+deleted.`,
 		Example: `  aergo add people.csv
   aergo add .
   aergo add prices.csv --table price_list --key region,sku
@@ -66,22 +67,22 @@ for example after the other one was deleted; the other clone then stops using it
 		},
 	}
 	f := c.Flags()
-	f.StringVarP(&req.Table, "table", "t", "", "`NAME` of the table (default: the file's name)")
+	f.StringVarP(&req.Table, "table", "t", "", "name the table `NAME` (default: the file's name)")
 	f.StringSliceVarP(&req.Key, "key", "k", nil,
-		"`COLUMN,...` of the key of a new table (default: one whose name suggests a key, or the first with no value twice)")
-	f.BoolVar(&req.AsIs, "as-is", false, "take the file as it is, even where it undoes what others did, or has lost most rows")
-	f.BoolVar(&req.TakeOver, "take-over", false, "use the file in this clone from now on, in place of another clone")
-	f.BoolVar(&untrack, "untrack", false, "stop using a file that is outside the folder or belongs to another clone")
+		"use `COLUMN,...` as the key of a new table (default: a column named like a key, or the first unique one)")
+	f.BoolVar(&req.AsIs, "as-is", false, "accept the file even if it undoes others' changes or has lost most rows")
+	f.BoolVar(&req.TakeOver, "take-over", false, "move the file from another clone to this one")
+	f.BoolVar(&untrack, "untrack", false, "stop tracking a file that is outside the folder or belongs to another clone")
 	f.StringVar((*string)(&req.Form), "form", "",
-		"`WHOSE` titles, formulas and formatting win: mine or theirs (default: the side that changed them)")
-	f.StringVar(&reading.Delimiter, "delimiter", "", "`CHARACTER` separates cells (default: what the first lines show)")
+		"say `WHOSE` titles, formulas and formatting win: mine or theirs (default: the side that changed them)")
+	f.StringVar(&reading.Delimiter, "delimiter", "", "split cells at `CHARACTER` (default: detected)")
 	f.StringVar(&reading.Encoding, "encoding", "",
-		"the file is in `ENCODING`, such as windows-1252 (default: UTF-8, or UTF-16 where it shows)")
-	f.StringVar(&reading.Decimal, "decimal", "", "the decimal `MARK`: . or , (default: what the cells show)")
-	f.StringVar(&reading.Order, "dates", "", "dates like 01/02/2024 are in `ORDER` dmy or mdy (default: what the cells show)")
-	f.IntVar(&reading.HeaderRow, "header-row", 0, "the column names are on line `N` (default: where the key's are)")
-	f.IntVar(&reading.LastRow, "last-row", 0, "the table ends on line `N`; what is below is left out")
-	f.StringVar(&reading.Sheet, "sheet", "", "the table is the sheet or member `NAME` of a file that has several")
+		"read the file in `ENCODING`, such as windows-1252 (default: UTF-8, or UTF-16 if detected)")
+	f.StringVar(&reading.Decimal, "decimal", "", "use the decimal `MARK` . or , (default: detected)")
+	f.StringVar(&reading.Order, "dates", "", "read dates like 01/02/2024 in `ORDER` dmy or mdy (default: detected)")
+	f.IntVar(&reading.HeaderRow, "header-row", 0, "read the column names from line `N` (default: the line with the key columns)")
+	f.IntVar(&reading.LastRow, "last-row", 0, "ignore everything after line `N`")
+	f.StringVar(&reading.Sheet, "sheet", "", "read the sheet or JSON member `NAME`")
 	return c
 }
 
@@ -110,7 +111,7 @@ func explainRead(err error) error {
 
 // otherTypeHint is what to do about a value that does not fit a column.
 func otherTypeHint(tableName, column string, err error) string {
-	return "correct the input, or let the column have another type: aergo schema " +
+	return "correct the input, or change the column's type: aergo schema " +
 		tableName + " " + column + "=" + format.WiderType(err).String()
 }
 
@@ -176,10 +177,10 @@ func (a Commands) StageAll(ctx context.Context, r repo.API) error {
 // noteColumns says which columns of a table have followed its file to another type or another name.
 func (a Commands) noteColumns(done *worktree.StageResult) {
 	for _, g := range done.Grown {
-		a.UI.Note("column %s of %s is of type %s now, not %s", g.Column, g.Table, g.To, g.From)
+		a.UI.Note("column %s of %s is now of type %s instead of %s", g.Column, g.Table, g.To, g.From)
 	}
 	for _, r := range done.Renamed {
-		a.UI.Note("table %s: column %s is called %s now, as in %s", ui.Clean(done.Table), ui.Clean(r.From), ui.Clean(r.To), ui.Clean(done.Path))
+		a.UI.Note("table %s: renamed column %s to %s, as in %s", ui.Clean(done.Table), ui.Clean(r.From), ui.Clean(r.To), ui.Clean(done.Path))
 	}
 }
 
@@ -210,7 +211,7 @@ func (a Commands) WriteFiles(ctx context.Context, r repo.API) {
 		return withErasures(ctx, r, t, func() error { return a.write(ctx, t) })
 	})
 	if err != nil {
-		a.UI.Note("working files are not written: %v", err)
+		a.UI.Note("could not update the working files: %v", err)
 	}
 }
 
@@ -248,21 +249,21 @@ func (a Commands) write(ctx context.Context, t *worktree.Tree) error {
 // noteWritten says what has become of a file when its table had changed.
 func (a Commands) noteWritten(f *worktree.WriteResult) {
 	if f.Recoded != "" {
-		a.UI.Note("%s is in UTF-8 now: %s does not have all characters of the table", f.Path, f.Recoded)
+		a.UI.Note("converted %s to UTF-8, because %s lacks some characters of the table", f.Path, f.Recoded)
 	}
 	switch {
 	case errors.Is(f.Left, worktree.ErrOpen):
-		a.UI.Note("%s is left as it is: %v; the next commit, pull or sync writes it once it is closed", f.Path, f.Left)
+		a.UI.Note("%s was not updated: %v; close it, and the next commit, pull or sync updates it", f.Path, f.Left)
 	case fileAdvice(f.Left) != "":
-		a.UI.Note("%s is left as it is: %v; %s", f.Path, f.Left, fileAdvice(f.Left))
+		a.UI.Note("%s was not updated: %v; %s", f.Path, f.Left, fileAdvice(f.Left))
 	case f.Left != nil:
-		a.UI.Note("%s is left as it is: %v", f.Path, f.Left)
+		a.UI.Note("%s was not updated: %v", f.Path, f.Left)
 	case f.Created:
 		a.UI.Note("wrote %s of %s into %s", cli.Count(f.Rows, "row", ""), f.Table, f.Path)
 	case f.Rows > 0:
 		a.UI.Note("wrote %s of %s into %s", cli.Count(f.Rows, "changed row", ""), f.Table, f.Path)
 	case f.Rearranged:
-		a.UI.Note("wrote the shared order and spelling into %s", f.Path)
+		a.UI.Note("updated the row order and spelling in %s", f.Path)
 	}
 	for _, n := range f.Notes {
 		a.UI.Note("%s: %s", f.Path, n)
@@ -281,7 +282,7 @@ func (a Commands) noteWritten(f *worktree.WriteResult) {
 
 // moreDisputed stands for the cells in dispute that are not named.
 func moreDisputed(n int) string {
-	return "and " + cli.Number(n) + " more; aergo status --json has all"
+	return "and " + cli.Number(n) + " more; aergo status --json lists them all"
 }
 
 // EditedFiles returns the working files that somebody has edited.
@@ -295,19 +296,22 @@ func (a Commands) EditedFiles(ctx context.Context, r repo.API) (edited []worktre
 	return slices.DeleteFunc(edited, func(e worktree.FileStatus) bool { return e.Respelled }), behind, err
 }
 
-// PrintBehind says which files do not show yet what others have changed on a branch.
+// PrintBehind lists the files that do not yet show what others have changed on a branch.
 func (a Commands) PrintBehind(behind []worktree.StaleFile, branch string) {
 	if len(behind) == 0 {
 		return
 	}
-	a.UI.Printf("Files that do not show yet what others have changed: aergo checkout %s\n", ui.Clean(branch))
+
+	a.UI.Advise(ui.Plain, "Files that lack changes by others", "run aergo checkout "+branch)
+	var items []ui.Item
 	for _, b := range behind {
-		said := "other columns"
+		item := ui.Item{Name: b.Path, Text: "columns changed"}
 		if b.Rows > 0 {
-			said = cli.Count(b.Rows, "row", "")
+			item.Text = cli.Count(b.Rows, "row", "")
 		}
-		a.UI.Printf("  %s: %s\n", ui.Clean(b.Path), said)
+		items = append(items, item)
 	}
+	a.UI.PrintItems(ui.Yellow, items)
 }
 
 // PrintFiles says what has been edited in working files.
@@ -315,49 +319,66 @@ func (a Commands) PrintFiles(edited []worktree.FileStatus) {
 	if len(edited) == 0 {
 		return
 	}
-	a.UI.Printf("Edited files: aergo diff, aergo commit -a\n")
+
+	a.UI.Advise(ui.Plain, "Edited files", "run aergo diff or aergo commit -a")
+	items := make([]ui.Item, len(edited))
 	for i := range edited {
-		e := &edited[i]
-		said := rowsChanged(e.Added, e.Changed, e.Removed)
-		switch {
-		case e.Missing:
-			said = "is not there; aergo restore " + e.Path + " writes it again"
-		case e.NotOwned != "":
-			said = "not used: " + ui.Clean(e.NotOwned) + "\n    " + takeOverAdvice(e.Path)
-		case e.TableDropped:
-			said = describeDrop(&worktree.DroppedError{Path: e.Path, Table: e.Table})
-		case e.Unread != "":
-			said = e.Unread
-		case len(e.Columns) > 0:
-			said += ", " + cli.Count(len(e.Columns), "new column", "") + ": " + ui.Clean(strings.Join(e.Columns, ", "))
-		}
-		if e.RenamedFrom != "" {
-			said += ", renamed from " + ui.Clean(e.RenamedFrom)
-		}
-		if e.Order {
-			said += ", another order"
-		}
-		if e.Form {
-			said += ", another form"
-		}
-		for _, r := range e.Renamed {
-			said += ", " + ui.Clean(r.From) + " is called " + ui.Clean(r.To)
-		}
-		a.UI.Printf("  %s: %s\n", e.Path, said)
-		if len(e.DroppedColumns) > 0 {
-			a.UI.Printf("    %s\n", describeDrop(&worktree.DroppedError{Path: e.Path, Table: e.Table, Columns: e.DroppedColumns}))
-		}
-		if e.Back > 0 {
-			a.UI.Printf("    was saved over %s, which aergo add brings back: %s\n", cli.Count(e.Back, "newer value", ""), e.Example)
-		}
-		some, more := e.Disputed.FirstFew()
-		for _, c := range some {
-			a.UI.Printf("    changed in both: %s; aergo add takes the file's\n", c)
-		}
-		if more > 0 {
-			a.UI.Printf("    %s\n", moreDisputed(more))
-		}
+		items[i] = describeEdits(&edited[i])
 	}
+	a.UI.PrintItems(ui.Red, items)
+}
+
+// describeEdits returns the entry of status for an edited file.
+func describeEdits(e *worktree.FileStatus) ui.Item {
+	item := ui.Item{Name: e.Path, Text: rowsChanged(e.Added, e.Changed, e.Removed)}
+	switch {
+	case e.Missing:
+		item.Text = "is missing; to write it again, run aergo restore " + e.Path
+	case e.NotOwned != "":
+		item.Text, item.Details = "not used: "+e.NotOwned, []string{takeOverAdvice(e.Path)}
+	case e.TableDropped:
+		drop := &worktree.DroppedError{Path: e.Path, Table: e.Table}
+		item.Text, item.Details = drop.Error(), []string{dropAdvice(drop)}
+	case e.Unread != "":
+		item.Text = e.Unread
+	case len(e.Columns) > 0:
+		item.Text += ", " + cli.Count(len(e.Columns), "new column", "") + ": " + strings.Join(e.Columns, ", ")
+	}
+
+	item.Text += describeFileChanges(e.RenamedFrom, e.Order, e.Form)
+	for _, r := range e.Renamed {
+		item.Text += ", column " + r.From + " renamed to " + r.To
+	}
+	if len(e.DroppedColumns) > 0 {
+		drop := &worktree.DroppedError{Path: e.Path, Table: e.Table, Columns: e.DroppedColumns}
+		item.Details = append(item.Details, drop.Error(), dropAdvice(drop))
+	}
+	if e.Back > 0 {
+		item.Details = append(item.Details, "was saved over "+cli.Count(e.Back, "newer value", "")+", which aergo add restores: "+e.Example.String())
+	}
+
+	some, more := e.Disputed.FirstFew()
+	for _, c := range some {
+		item.Details = append(item.Details, "changed in both: "+c.String()+"; aergo add keeps the file's value")
+	}
+	if more > 0 {
+		item.Details = append(item.Details, moreDisputed(more))
+	}
+	return item
+}
+
+// describeFileChanges lists the changes of a file besides its rows, each after a comma.
+func describeFileChanges(renamedFrom string, isReordered, hasNewForm bool) (text string) {
+	if renamedFrom != "" {
+		text += ", renamed from " + ui.Clean(renamedFrom)
+	}
+	if isReordered {
+		text += ", order changed"
+	}
+	if hasNewForm {
+		text += ", layout changed"
+	}
+	return text
 }
 
 // diffFiles shows what somebody has edited in the working files, and returns whether there is anything.
@@ -367,13 +388,14 @@ func (a Commands) diffFiles(ctx context.Context, r repo.API, tableName string) (
 		if err != nil {
 			return err
 		}
+		show := a.DiffPrinter(ctx, r, "")
 		for _, e := range edited {
 			if !e.IsUsable() || tableName != "" && e.Table != tableName {
 				continue
 			}
 			err := t.Changes(ctx, e.Path, func(c format.Change) error {
 				differ = true
-				return a.PrintDifference(differenceOf(e.Table, &c))
+				return show(differenceOf(e.Table, &c))
 			})
 			if err != nil {
 				return err

@@ -20,9 +20,9 @@ func (a Commands) Get() *cobra.Command {
 	var at string
 	c := &cobra.Command{
 		Use:   "get TABLE KEY [FIELD]",
-		Short: "Print one row, or one field of it",
-		Long: `Print one row, with what is pending on it, or as it was at a revision. With FIELD, print
-that field's value alone.`,
+		Short: "Print a row, or one of its fields",
+		Long: `Print a row, including uncommitted changes or as it was at a revision. With
+FIELD, print only that field's value.`,
 		Example:           "  aergo get accounts ada\n  aergo get accounts ada balance --at master~3",
 		Args:              cli.ExpectArgs(2, 3),
 		ValidArgsFunction: a.CompleteRow(1, ""),

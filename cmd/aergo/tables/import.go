@@ -51,15 +51,17 @@ func (a Commands) Import() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "import FILE...|- --table TABLE [--key COLUMN,...]",
 		Short: "Import a file into a table",
-		Long: `Import a file into a table: new rows are added, rows that differ get the fields that differ, and
-the others stay, unless --delete-missing is given. Each row is a transaction. Several files are
-read as one. The import is all or nothing.
+		Long: `Import a file into a table. New rows are added and changed fields are updated.
+Rows that the file lacks stay, unless you give --delete-missing. Several files
+are read as one. If any row fails, nothing changes.
 
-In CSV, the header is found by looking for the key's columns. The separator, line endings,
-UTF-16, decimal commas and titles above the header are detected too. Anything ambiguous is
-refused, with the option that settles it. JSON is an array of objects, in an envelope or not, or
-one object after the other. The first import of a table states its columns, their types and its
-key, which is found as by aergo add unless --key names it.`,
+In CSV, aergo detects the header, separator, line endings, UTF-16, decimal
+commas and titles above the header. If anything is ambiguous, the error names
+the option that settles it. JSON is an array of objects, optionally inside
+another object, or a sequence of objects.
+
+The first import of a table sets its columns, types and key. The key is detected
+as by aergo add, unless you give --key.`,
 		Example: `  aergo import accounts.csv --table accounts --key id
   aergo import january.csv february.xlsx --table sales --key id
   aergo import prices.csv --table prices --key region,sku --delete-missing
@@ -80,26 +82,26 @@ key, which is found as by aergo add unless --key names it.`,
 		},
 	}
 	f := c.Flags()
-	f.StringVarP(&o.Table, "table", "t", "", "`NAME` of the table")
-	f.StringSliceVarP(&o.Key, "key", "k", nil, "`COLUMN,...` of the key, in order (default: the table's, or the one that is found)")
+	f.StringVarP(&o.Table, "table", "t", "", "import into the table `NAME`")
+	f.StringSliceVarP(&o.Key, "key", "k", nil, "use `COLUMN,...` as the key (default: the table's key, or detected)")
 	f.StringVar(&o.Format, "format", "",
-		"read as `FORMAT`: "+formatNames()+" (default: what the file's name says, else what its content shows)")
-	f.StringVar(&null, "null", "", "in CSV, unquoted `WORD` is null (default: nothing is; an empty cell is an empty text)")
-	f.BoolVar(&o.Trim, "trim", false, "in CSV, leave out spaces around names and unquoted cells")
-	f.StringVar(&o.Delimiter, "delimiter", "", "in CSV, `CHARACTER` separates cells; tab is one (default: what the first lines show)")
-	f.StringVar(&o.Encoding, "encoding", "", "the file is in `ENCODING`, such as windows-1252 (default: UTF-8, or UTF-16 where it shows)")
-	f.StringVar(&o.Decimal, "decimal", "", "the decimal `MARK`: . or , (default: what the cells show)")
-	f.StringVar(&o.Dates, "dates", "", "dates like 01/02/2024 are in `ORDER` dmy or mdy (default: what the cells show)")
-	f.IntVar(&o.HeaderRow, "header-row", 0, "the column names are on line `N` (default: where the key's are)")
-	f.IntVar(&o.LastRow, "last-row", 0, "the table ends on line `N`; what is below is left out")
-	f.StringVar(&o.Sheet, "sheet", "", "read the sheet, table or member `NAME` of a file that has several")
-	f.StringSliceVar(&types, "type", nil, "`COLUMN=TYPE,...` to use instead of the inferred types")
+		"read as `FORMAT`: "+formatNames()+" (default: by file extension or content)")
+	f.StringVar(&null, "null", "", "in CSV, read an unquoted `WORD` as null (an empty cell is an empty text)")
+	f.BoolVar(&o.Trim, "trim", false, "in CSV, trim spaces around names and unquoted cells")
+	f.StringVar(&o.Delimiter, "delimiter", "", "in CSV, split cells at `CHARACTER`, or at tabs with \"tab\" (default: detected)")
+	f.StringVar(&o.Encoding, "encoding", "", "read the file in `ENCODING`, such as windows-1252 (default: UTF-8, or UTF-16 if detected)")
+	f.StringVar(&o.Decimal, "decimal", "", "use the decimal `MARK` . or , (default: detected)")
+	f.StringVar(&o.Dates, "dates", "", "read dates like 01/02/2024 in `ORDER` dmy or mdy (default: detected)")
+	f.IntVar(&o.HeaderRow, "header-row", 0, "read the column names from line `N` (default: the line with the key columns)")
+	f.IntVar(&o.LastRow, "last-row", 0, "ignore everything after line `N`")
+	f.StringVar(&o.Sheet, "sheet", "", "read the sheet, table or JSON member `NAME`")
+	f.StringSliceVar(&types, "type", nil, "override inferred types with `COLUMN=TYPE,...`")
 	f.BoolVar(&o.AddColumns, "add-columns", false, "add the file's new columns to the table")
 	f.StringVar(&o.base, "base", "",
-		"the file was written from `REV`: take in only what differs from that (default: remembered for files that export wrote)")
+		"import only the edits made since the file was exported at `REV` (default: remembered by export)")
 	f.BoolVar(&o.DeleteMissing, "delete-missing", false, "delete rows that the file does not have")
 	f.BoolVar(&o.IfChanged, "if-changed", false, "exit with 1 if nothing would change")
-	f.BoolVar(&o.DryRun, "dry-run", false, "change nothing, and show how the file is read and what would change")
+	f.BoolVar(&o.DryRun, "dry-run", false, "show how the file is read and what would change, and change nothing")
 	_ = c.RegisterFlagCompletionFunc("table", a.Complete(cli.TableNames))
 	return c
 }
@@ -109,7 +111,7 @@ func noTableError(c *cobra.Command, files []string) error {
 	hint := "usage: " + c.UseLine()
 	// a shell reads it as it is
 	if plain := regexp.MustCompile(`^[\w./-]+$`); len(files) == 1 && files[0] != "-" && plain.MatchString(files[0]) {
-		hint = "aergo add " + files[0] + " makes a table of its name, and keeps both alike; or name one with --table"
+		hint = "aergo add " + files[0] + " tracks the file as a table of the same name; or name a table with --table"
 	}
 	return cli.Usagef(hint, "%s: --table is missing", c.CommandPath())
 }
@@ -252,15 +254,15 @@ func (a Commands) showImported(o importOptions, done repo.ImportResult) error {
 		cli.Number(done.Added), cli.Number(done.Changed), cli.Number(done.Removed), cli.Number(done.Unchanged))
 	if !o.DryRun {
 		key := detectedKeyLine(done.FoundKey, "aergo undo, then import with")
-		a.UI.Printf("Imported %s into %s on %s: %s; %s pending%s\n%s",
-			cli.Count(done.Rows, "row", ""), o.Table, done.Branch, changes, cli.Number(done.Pending), key, cli.CounterLines(done.Counters))
+		a.UI.Printf("Imported %s into %s on %s: %s (%s)%s\n%s",
+			cli.Count(done.Rows, "row", ""), o.Table, done.Branch, changes, cli.Uncommitted(done.Pending), key, cli.CounterLines(done.Counters))
 		return nil
 	}
 	columns := make([]string, len(done.Columns))
 	for i, col := range done.Columns {
 		columns[i] = ui.Clean(col.Name) + " " + col.Type.String()
 	}
-	a.UI.Printf("Nothing is changed. %s would be: %s\nColumns: %s%s\n",
+	a.UI.Printf("Would import %s: %s\nColumns: %s%s\n",
 		cli.Count(done.Rows, "row", ""), changes, strings.Join(columns, ", "), detectedKeyLine(done.FoundKey, "import with"))
 	return nil
 }
@@ -270,15 +272,15 @@ func explainImport(o importOptions, err error) error {
 	var unknown *repo.UnknownColumnsError
 	switch {
 	case errors.As(err, &unknown):
-		return cli.WithHint("add them with --add-columns, or state them: aergo schema "+o.Table+" COLUMN=TYPE", err)
+		return cli.WithHint("add them with --add-columns, or declare them: aergo schema "+o.Table+" COLUMN=TYPE", err)
 	case errors.Is(err, repo.ErrColumns) && len(o.Types) > 0:
 		var words []string
 		for _, name := range slices.Sorted(maps.Keys(o.Types)) {
 			words = append(words, name+"="+o.Types[name].String())
 		}
-		return cli.WithHint("state the type of what is there, too: aergo schema "+o.Table+" "+strings.Join(words, " "), err)
+		return cli.WithHint("change the type of the existing column first: aergo schema "+o.Table+" "+strings.Join(words, " "), err)
 	case errors.Is(err, worktree.ErrDisputed):
-		return cli.WithHint("put the table's value into the file, or the file's into the table with aergo put, and import again; --base HEAD takes the file as it is, and undoes what others have changed since", err)
+		return cli.WithHint("make the file and the table agree, by editing the file or with aergo put, and import again; --base HEAD imports the file as it is, and undoes others' changes", err)
 	case errors.Is(err, worktree.ErrZeros) && len(o.files) == 1:
 		return cli.WithHint("--base HEAD matches the keys to the old ones, and imports only the edits; --type COLUMN=text makes new rows of them", cli.InFile(o.files[0], err))
 	case errors.Is(err, repo.ErrColumns) && len(o.Key) == 0:
@@ -300,7 +302,7 @@ func explainImport(o importOptions, err error) error {
 // tell.
 func inputFormat(asked, file string) (string, error) {
 	if err := formats.CheckFileName(file); err != nil && asked == "" {
-		hint := "convert it to CSV or JSON; if its name misleads: --format " + formatNames()
+		hint := "convert it to CSV or JSON; if its extension is wrong, give --format " + formatNames()
 		return "", cli.WithHint(hint, fmt.Errorf("%s: %w", file, err))
 	}
 	return fileFormat(asked, file, "")

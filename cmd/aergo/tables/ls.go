@@ -46,7 +46,7 @@ func (a Commands) listTables(ctx context.Context, r repo.API, at string) error {
 		return err
 	}
 	if len(tables) == 0 && !a.UI.JSON {
-		a.UI.Note("no tables yet: aergo put TABLE KEY FIELD=VALUE, or aergo import FILE")
+		a.UI.Note("no tables yet; create one with aergo add FILE or aergo put TABLE KEY FIELD=VALUE")
 	}
 	out := a.UI.Table(ui.Column{Title: "TABLE"}, ui.Column{Title: "ROWS", Right: true})
 	for _, t := range tables {

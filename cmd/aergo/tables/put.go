@@ -36,17 +36,19 @@ func (a Commands) Put() *cobra.Command {
 	var o putOptions
 	c := &cobra.Command{
 		Use:   "put TABLE KEY FIELD=VALUE... | @FILE.json",
-		Short: "Set fields of a row, and make the row if there is none",
-		Long: `Set fields of a row, and make the row if there is none. The other fields stay.
+		Short: "Set fields of a row, creating it if needed",
+		Long: `Set fields of a row, creating the row if needed. Its other fields are unchanged.
+KEY is a text or a number, or a JSON array if the key has several columns.
 
-FIELD=VALUE takes a number, true, false, null or a JSON array if VALUE is exactly that, and a
-text otherwise; a type that the table's schema states comes first. FIELD:=JSON takes any JSON,
-FIELD:=@FILE a file's content, as text or else as bytes; in a column of type file it may be of
-any size. @FILE takes a JSON object of fields from a file, @- from standard input. KEY is a text
-or a number; for a table with several key columns it is a JSON array.
+  FIELD=VALUE    a value of the column's type; without one, a number, true,
+                 false, null or JSON array if VALUE is exactly that, else text
+  FIELD:=JSON    any JSON value
+  FIELD:=@FILE   a file's content, as text or bytes; any size in a file column
+  @FILE, @-      the fields of a JSON object in a file, or on standard input
 
-In a column that counts (aergo schema TABLE --counter COLUMN), a new number adds its difference
-to the old one, so that two such edits both hold after a merge. --exact writes the number itself.`,
+In a counter column (aergo schema TABLE --counter COLUMN), put records the
+difference from the old number, so that a merge sums concurrent edits. --exact
+sets the number instead.`,
 		Example: `  aergo put accounts ada balance=10 name="Ada Lovelace"
   aergo put accounts ada 'tags:=["vip"]' --unset note
   aergo put prices '["eu","42"]' amount=9.90
@@ -57,17 +59,17 @@ to the old one, so that two such edits both hold after a merge. --exact writes t
 		RunE: func(c *cobra.Command, args []string) error {
 			o.table, o.key, o.fields = args[0], args[1], args[2:]
 			if len(o.fields) == 0 && len(o.unset) == 0 && !o.replace && !o.insert {
-				return cli.Usagef("usage: "+c.UseLine(), "put: no fields")
+				return cli.Usagef("usage: "+c.UseLine(), "put: name at least one FIELD=VALUE")
 			}
 			return a.put(c.Context(), o)
 		},
 	}
 	f := c.Flags()
-	f.StringArrayVar(&o.unset, "unset", nil, "take `FIELD` away (may be repeated)")
-	f.BoolVar(&o.insert, "insert", false, "the row must not be there yet")
-	f.BoolVar(&o.replace, "replace", false, "the row becomes these fields and no others")
-	f.BoolVar(&o.exact, "exact", false, "write a counter's number itself; in a merge, never take another's equal change for this one")
-	f.BoolVar(&o.force, "force", false, "in a merge, overwrite whatever is there")
+	f.StringArrayVar(&o.unset, "unset", nil, "remove `FIELD` (repeatable)")
+	f.BoolVar(&o.insert, "insert", false, "fail if the row exists")
+	f.BoolVar(&o.replace, "replace", false, "remove all other fields of the row")
+	f.BoolVar(&o.exact, "exact", false, "set a counter instead of adding to it; in a merge, never treat another's equal change as this one")
+	f.BoolVar(&o.force, "force", false, "in a merge, overwrite the other side's values without a conflict")
 	c.MarkFlagsMutuallyExclusive("insert", "replace")
 	c.MarkFlagsMutuallyExclusive("exact", "force")
 	return c
@@ -120,8 +122,8 @@ func (a Commands) changeRow(ctx context.Context, tableName, key string, fields [
 			a.UI.Printf("%s is unchanged\n", cleanRow(tableName, spec.Key))
 			return nil
 		}
-		a.UI.Printf("%s %s on %s, %s pending\n%s",
-			titleOf(spec.Code), cleanRow(tableName, spec.Key), p.Branch, cli.Number(p.Pending), cli.CounterLines(p.Counters))
+		a.UI.Printf("%s %s on %s (%s)\n%s",
+			titleOf(spec.Code), cleanRow(tableName, spec.Key), p.Branch, cli.Uncommitted(p.Pending), cli.CounterLines(p.Counters))
 		return nil
 	})
 }
@@ -209,7 +211,7 @@ func (a Commands) noteNew(ctx context.Context, r repo.API, spec table.Spec, key 
 		})
 	}
 	if meant, ok := ui.Suggest(word, near); ok && len(word) > 2 && strings.ContainsFunc(word, unicode.IsLetter) {
-		what += "; if you meant " + ui.Clean(meant) + ": aergo undo"
+		what += "; if you meant " + ui.Clean(meant) + ", run aergo undo"
 	}
 	a.UI.Note("%s", what)
 }

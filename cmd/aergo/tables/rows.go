@@ -23,7 +23,7 @@ func titleOf(c table.Code) string {
 	case table.Del:
 		return "Deleted"
 	case table.Incr:
-		return "Added to"
+		return "Incremented"
 	}
 	return "Put"
 }
@@ -46,8 +46,8 @@ func (a Commands) Incr() *cobra.Command {
 	return &cobra.Command{
 		Use:   "incr TABLE KEY FIELD=N...",
 		Short: "Add a number to fields of a row",
-		Long: `Add N, which may be negative or a decimal, to each field. A field that is not there
-counts as 0. Additions on different branches add up when the branches are merged.`,
+		Long: `Add N to each field. N may be negative or a decimal, and a missing field counts
+as 0. A merge sums the increments of both branches.`,
 		Example:           "  aergo incr accounts ada balance=5\n  aergo incr stock '[\"eu\",\"42\"]' count=-3 reserved=3",
 		Args:              cli.ExpectArgs(3, -1),
 		ValidArgsFunction: a.CompleteRow(-1, "="),
@@ -75,6 +75,6 @@ func (a Commands) Del() *cobra.Command {
 			return a.changeRow(c.Context(), args[0], args[1], nil, spec)
 		},
 	}
-	c.Flags().BoolVar(&force, "force", false, "in a merge, delete whatever is there")
+	c.Flags().BoolVar(&force, "force", false, "in a merge, delete the row even if the other side changed it")
 	return c
 }

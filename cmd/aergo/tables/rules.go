@@ -17,13 +17,13 @@ type ruleOptions struct {
 }
 
 func (o *ruleOptions) flags(c *cobra.Command) {
-	c.Flags().StringArrayVar(&o.check, "check", nil, "require every row to meet a `CONDITION`, such as 'balance >= 0' (may be repeated)")
-	c.Flags().StringArrayVar(&o.unique, "unique", nil, "require `COLUMN,...` to be unique (may be repeated)")
+	c.Flags().StringArrayVar(&o.check, "check", nil, "require every row to meet a `CONDITION`, such as 'balance >= 0' (repeatable)")
+	c.Flags().StringArrayVar(&o.unique, "unique", nil, "require `COLUMN,...` to be unique (repeatable)")
 	c.Flags().StringArrayVar(&o.required, "required", nil, "require a value in each `COLUMN,...`")
 	c.Flags().StringArrayVar(&o.references, "references", nil,
-		"require the key of a row of another table: `COLUMN,...=TABLE` (may be repeated)")
-	c.Flags().StringArrayVar(&o.defaults, "default", nil, "the value for new rows that give none: `COLUMN=VALUE` (may be repeated)")
-	c.Flags().StringArrayVar(&o.drop, "drop-rule", nil, "remove a `RULE`, given as it is shown")
+		"add the foreign key `COLUMN,...=TABLE` (repeatable)")
+	c.Flags().StringArrayVar(&o.defaults, "default", nil, "set a default for new rows: `COLUMN=VALUE` (repeatable)")
+	c.Flags().StringArrayVar(&o.drop, "drop-rule", nil, "remove a `RULE`, written as aergo schema prints it")
 }
 
 func (o *ruleOptions) isEmpty() bool {

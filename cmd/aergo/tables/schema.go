@@ -38,17 +38,22 @@ func (a Commands) Schema() *cobra.Command {
 	var o schemaOptions
 	c := &cobra.Command{
 		Use:   "schema TABLE [COLUMN=TYPE...]",
-		Short: "Show or state a table's columns and key",
-		Long: `Show a table's columns and key, or change them. A table without a schema takes rows with
-any fields. Types are any, bool, integer, decimal, text, date, time, timestamp, timestamptz, bytes,
-list and file; what the rows have is converted, or the rows that do not fit are named. Schemas are
-part of the data: a change is a transaction, and merges column by column.
+		Short: "Show or change a table's columns, key and rules",
+		Long: `Show or change a table's columns, key and rules. A table without a schema
+accepts rows with any fields. Schemas are versioned like rows, and merge column
+by column.
 
-A column whose type was found in the data keeps texts that do not fit, as n/a among prices. These
-exceptions are listed. In a counter, an edit adds its difference: two who change 100 to 95 leave 90.
+The types are any, bool, integer, decimal, text, date, time, timestamp,
+timestamptz, bytes, list and file. Changing a type converts the existing values,
+or names the rows that cannot be converted. A column with an inferred type
+accepts texts that do not fit, such as n/a among prices, and lists them as
+exceptions.
 
-Rules hold for every row, however it comes in, and after every merge: a condition (--check), and
-columns that are required, unique, or the key of a row in another table.`,
+In a counter, a merge sums concurrent edits: if two people each change 100 to
+95, the result is 90.
+
+Rules are enforced for every change and every merge: conditions (--check),
+required and unique columns, and references to other tables.`,
 		Example: `  aergo schema accounts
   aergo schema accounts id=text balance=decimal --key id
   aergo schema accounts --check 'balance >= 0' --unique mail --required owner
@@ -63,27 +68,28 @@ columns that are required, unique, or the key of a row in another table.`,
 			o.table, o.columns = args[0], args[1:]
 			if o.dates != "" && (len(o.columns) == 0 || o.dates != "dmy" && o.dates != "mdy") {
 				return cli.Usagef("aergo schema "+o.table+" COLUMN=date --dates dmy",
-					"schema: --dates takes dmy or mdy, and goes with a column that is converted to dates")
+					"schema: --dates takes dmy or mdy, and needs a COLUMN=date to convert")
 			}
 			changes := len(o.columns) + len(o.key) + len(o.drop) + len(o.rename) + len(o.order) + len(o.counter) + len(o.plain)
 			if changes == 0 && !c.Flags().Changed("rename-to") && !o.merge && o.rules.isEmpty() {
 				return a.showSchema(c.Context(), o.table, o.at)
 			}
 			if o.at != "" {
-				return cli.Usagef("leave out --at to state columns", "schema: --at shows a schema of the past, which cannot be changed")
+				return cli.Usagef("leave out --at to change columns", "schema: the schema of an earlier revision cannot be changed")
 			}
+			a.UI.MuteIfQuiet()
 			return a.setSchema(c.Context(), o)
 		},
 	}
-	c.Flags().StringSliceVarP(&o.key, "key", "k", nil, "`COLUMN,...` of the key, in order")
-	c.Flags().StringSliceVar(&o.drop, "drop", nil, "take `COLUMN,...` out of the schema")
-	c.Flags().StringArrayVar(&o.rename, "rename", nil, "rename a column: `OLD=NEW` (may be repeated)")
-	c.Flags().StringVar(&o.name, "rename-to", "", "give the table another `NAME`")
+	c.Flags().StringSliceVarP(&o.key, "key", "k", nil, "use `COLUMN,...` as the key")
+	c.Flags().StringSliceVar(&o.drop, "drop", nil, "drop `COLUMN,...`")
+	c.Flags().StringArrayVar(&o.rename, "rename", nil, "rename a column: `OLD=NEW` (repeatable)")
+	c.Flags().StringVar(&o.name, "rename-to", "", "rename the table to `NAME`")
 	c.Flags().StringSliceVar(&o.order, "order", nil, "put `COLUMN,...` first, in this order")
-	c.Flags().BoolVar(&o.merge, "merge-keys", false, "make one row of those whose keys are written differently, as 1 and 1.0")
-	c.Flags().StringVar(&o.dates, "dates", "", "`ORDER` of texts that become dates: dmy has the day first, mdy the month")
-	c.Flags().StringSliceVar(&o.counter, "counter", nil, "make edits of `COLUMN,...` add up")
-	c.Flags().StringSliceVar(&o.plain, "no-counter", nil, "make edits of `COLUMN,...` set the number again")
+	c.Flags().BoolVar(&o.merge, "merge-keys", false, "combine rows whose keys differ only in spelling, such as 1 and 1.0")
+	c.Flags().StringVar(&o.dates, "dates", "", "convert texts to dates in `ORDER` dmy (day first) or mdy")
+	c.Flags().StringSliceVar(&o.counter, "counter", nil, "sum concurrent edits of `COLUMN,...`")
+	c.Flags().StringSliceVar(&o.plain, "no-counter", nil, "stop treating `COLUMN,...` as a counter")
 	o.rules.flags(c)
 	a.RevisionFlag(c, &o.at, cli.AtUsage)
 	return c
@@ -93,7 +99,7 @@ func columnType(word string) (value.Type, error) {
 	t, err := value.ParseType(word)
 	if err != nil {
 		return 0, cli.Usagef("types are any, bool, integer, decimal, text, date, time, timestamp, timestamptz, bytes, list and file",
-			"no type is called %q", word)
+			"unknown type %q", word)
 	}
 	return t, nil
 }
@@ -122,7 +128,7 @@ func (a Commands) showSchema(ctx context.Context, tableName, at string) error {
 			return a.UI.PrintJSON(shown)
 		}
 		if len(s.Columns)+len(s.Key) == 0 {
-			a.UI.Note("table %s states no columns: its rows may have any fields", tableName)
+			a.UI.Note("table %s has no declared columns, so its rows may have any fields", tableName)
 		}
 		t := a.UI.Table(ui.Column{Title: "COLUMN"}, ui.Column{Title: "TYPE"}, ui.Column{Title: "KEY"})
 		for _, c := range shown.Columns {
@@ -214,8 +220,8 @@ func (a Commands) setSchema(ctx context.Context, o schemaOptions) error {
 			return a.UI.Result(out, "The schema of %s is unchanged\n", ui.Clean(o.table))
 		}
 		if o.name != "" {
-			return a.UI.Result(out, "Renamed %s to %s on %s, %s pending\n", ui.Clean(o.table), ui.Clean(o.name), p.Branch, cli.Number(p.Pending))
+			return a.UI.Result(out, "Renamed %s to %s on %s (%s)\n", ui.Clean(o.table), ui.Clean(o.name), p.Branch, cli.Uncommitted(p.Pending))
 		}
-		return a.UI.Result(out, "Stated the schema of %s on %s, %s pending\n", ui.Clean(o.table), p.Branch, cli.Number(p.Pending))
+		return a.UI.Result(out, "Updated the schema of %s on %s (%s)\n", ui.Clean(o.table), p.Branch, cli.Uncommitted(p.Pending))
 	})
 }

@@ -28,10 +28,10 @@ func (a Commands) Search() *cobra.Command {
 	var at string
 	c := &cobra.Command{
 		Use:   "search TEXT [TABLE...]",
-		Short: "Find a text in the cells of all tables, or of some",
-		Long: `List the cells and keys that have TEXT anywhere in them, ignoring case and accents. It exits with
-1 if there are none. Every row is read: in large tables MATCH of aergo sql finds whole words
-faster.`,
+		Short: "Search tables for a text",
+		Long: `List the cells and keys that contain TEXT, ignoring case and accents. Exit with
+1 if there are none. search reads every row; in large tables, MATCH in aergo sql
+finds whole words faster.`,
 		Example: "  aergo search glue\n  aergo search 9.35 prices --at v1",
 		Args:    cli.ExpectArgs(1, -1),
 		RunE: func(c *cobra.Command, args []string) error {
@@ -76,7 +76,7 @@ func (a Commands) search(ctx context.Context, r repo.API, text string, names []s
 	}
 
 	if none {
-		a.UI.Note("no cell has %q", text)
+		a.UI.Note("no cell contains %q", text)
 		return cli.ErrNo
 	}
 	out.Close()

@@ -25,24 +25,15 @@ func (a Commands) printTaken(done *worktree.StageResult, later []worktree.StageR
 		a.UI.Note("%s", n)
 	}
 	a.noteColumns(done)
-	what := rowsChanged(done.Added, done.Changed, done.Removed)
-	if done.RenamedFrom != "" {
-		what += ", renamed from " + ui.Clean(done.RenamedFrom)
-	}
-	if done.Order {
-		what += ", another order"
-	}
-	if done.Form {
-		what += ", another form"
-	}
+	what := rowsChanged(done.Added, done.Changed, done.Removed) + describeFileChanges(done.RenamedFrom, done.Order, done.Form)
 	if done.Made {
-		what = "new table " + done.Table + " of " + cli.Count(done.Added, "row", "")
+		what = "new table " + done.Table + " with " + cli.Count(done.Added, "row", "")
 	}
 	if done.KeyFound {
 		what += detectedKeyLine(done.Key[0], undoCommand(later)+", then aergo add FILE")
 	}
 	for _, name := range done.MayCount {
-		what += "\n  if what several people add to or take from " + ui.Clean(name) + " is to add up: " +
+		what += "\n  to sum concurrent edits of \"" + ui.Clean(name) + "\", run " +
 			ui.Clean("aergo schema "+cli.ShellWord(done.Table)+" --counter "+cli.ShellWord(name))
 	}
 	a.UI.Printf("%s: %s\n%s", done.Path, what, cli.CounterLines(done.Counters))
@@ -56,9 +47,9 @@ func detectedKeyLine(column, again string) string {
 	case "":
 		return ""
 	case keyless.Column:
-		return "\n  no column names its rows, so they get keys that files do not show; for a key of columns: " + again + " --key COLUMN,..."
+		return "\n  no column is unique, so the rows get hidden keys; to choose key columns, run " + again + " --key COLUMN,..."
 	}
-	return "\n  its key is " + ui.Clean(column) + "; for another one: " + again + " --key COLUMN"
+	return "\n  its key is " + ui.Clean(column) + "; to choose another, run " + again + " --key COLUMN"
 }
 
 // undoCommand returns the command that takes back a new working file, and those that came after it: each is

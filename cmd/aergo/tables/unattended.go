@@ -80,7 +80,7 @@ func (a Commands) WriteEach(ctx context.Context, r repo.API) (written []string, 
 		done, err := t.Write(ctx)
 		for i := range done {
 			if f := &done[i]; f.Left != nil {
-				troubles = append(troubles, explainFile(fmt.Errorf("%s is left as it is: %w", f.Path, f.Left)))
+				troubles = append(troubles, explainFile(fmt.Errorf("%s was not updated: %w", f.Path, f.Left)))
 			} else {
 				written = append(written, f.Path)
 				a.noteWritten(f)

@@ -45,7 +45,7 @@ func DescribeUntracked(files []worktree.UntrackedFile) (paragraphs []string) {
 	if more := len(names) - newNamed; more > 0 {
 		names = append(names[:newNamed], "and "+cli.Number(more)+" more")
 	}
-	return append(paragraphs, "Files that are not added yet: "+command+"\n  "+strings.Join(names, "\n  "))
+	return append(paragraphs, "Untracked files; run "+command+"\n  "+strings.Join(names, "\n  "))
 }
 
 func describeCopy(f worktree.UntrackedFile) string {
@@ -53,7 +53,7 @@ func describeCopy(f worktree.UntrackedFile) string {
 	if f.Unread == "" && len(f.Differences) == 0 {
 		return text + ", with the same rows: you can delete it"
 	}
-	text += ": copy into that what you want to keep, then delete it"
+	text += "; move the edits that you want into the original, then delete the copy"
 	if f.Unread != "" {
 		return text + "\n  " + ui.Clean(f.Unread)
 	}

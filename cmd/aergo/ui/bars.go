@@ -7,6 +7,7 @@ type Bars struct {
 	streams *Streams
 	mu      sync.Mutex
 	phase   string
+	total   uint64
 	count   uint64
 	bar     *Progress
 }
@@ -18,11 +19,11 @@ func (s *Streams) Bars() *Bars { return &Bars{streams: s} }
 func (b *Bars) Show(phase string, done, total uint64) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	if b.bar == nil || phase != b.phase || done < b.count {
+	if b.bar == nil || phase != b.phase || total != b.total || done < b.count {
 		if b.bar != nil {
 			b.bar.Done()
 		}
-		b.phase, b.count = phase, 0
+		b.phase, b.total, b.count = phase, total, 0
 		b.bar = b.streams.Progress(phase, unitOf(phase), int64(total))
 	}
 	b.bar.Add(int64(done - b.count))
@@ -31,12 +32,16 @@ func (b *Bars) Show(phase string, done, total uint64) {
 
 func unitOf(phase string) Unit {
 	switch phase {
-	case "reading", "importing":
+	case "reading", "importing", "exporting", "inserting", "updating", "changing rows":
 		return "rows"
-	case "verifying":
-		return "blocks"
-	case "merging":
-		return "transactions"
+	case "verifying", "importing commits":
+		return "commits"
+	case "merging", "committing", "replaying":
+		return "changes"
+	case "packing", "copying", "checking":
+		return UnitBytes
+	case "fetching files", "storing files":
+		return "MiB"
 	}
 	return "objects"
 }

@@ -1,5 +1,7 @@
 package ui
 
+import "strings"
+
 // ChangeKind says what became of a row.
 type ChangeKind string
 
@@ -13,6 +15,7 @@ const (
 // RowDiff is one changed row.
 type RowDiff struct {
 	Table, Key string
+	Name       string // a label of the row for people, such as the value of its column "name"; may be empty
 	Kind       ChangeKind
 	Fields     []FieldDiff
 }
@@ -24,30 +27,85 @@ type FieldDiff struct {
 	Old, New *string
 }
 
-// PrintRowDiff writes a row for people: one line that says which row, then a line for each
-// field that is gone and each that is new, as in
+// PrintRowDiff writes a line that names the row, then a line for each old and each new value:
 //
 //	~ people/42
 //	  - city: Bern
 //	  + city: Basel
+//
+// A terminal gets the row's name too, and one aligned line for each field:
+//
+//	~ people/42 (Ada)
+//	    city  Bern → Basel
 func (s *Streams) PrintRowDiff(d RowDiff) {
-	st := s.outStyles()
-	row := Clean(d.Table) + "/" + Clean(d.Key)
+	mark, style := "~ ", Yellow
 	switch d.Kind {
 	case Added:
-		row = st.green("+ " + row)
+		mark, style = "+ ", Green
 	case Removed:
-		row = st.red("- " + row)
-	default:
-		row = st.yellow("~ " + row)
+		mark, style = "- ", Red
 	}
-	s.Printf("%s\n", row)
+
+	title := d.Table + "/" + d.Key
+	if s.IsTerminal {
+		if d.Name != "" {
+			title += " (" + Truncate(d.Name, rowNameMax) + ")"
+		}
+		s.PrintWrapped(s.Paint(style, mark), style, title)
+		s.printAligned(d)
+		return
+	}
+
+	s.Printf("%s\n", s.Paint(style, mark+title))
 	for _, f := range d.Fields {
 		if f.Old != nil {
-			s.Printf("  %s\n", st.red("- "+Clean(f.Name)+": "+Clean(*f.Old)))
+			s.Printf("  %s\n", s.Paint(Red, "- "+f.Name+": "+*f.Old))
 		}
 		if f.New != nil {
-			s.Printf("  %s\n", st.green("+ "+Clean(f.Name)+": "+Clean(*f.New)))
+			s.Printf("  %s\n", s.Paint(Green, "+ "+f.Name+": "+*f.New))
 		}
 	}
+}
+
+// The widths up to which a row's name is shown, and up to which the names of fields are aligned.
+const (
+	rowNameMax   = 40
+	fieldNameMax = 30
+)
+
+// printAligned prints the fields of a changed row. Values are wrapped, never cut: the difference may be at
+// their end.
+func (s *Streams) printAligned(d RowDiff) {
+	const indent, arrow = "    ", " → "
+	width := 0
+	for _, f := range d.Fields {
+		width = max(width, min(Width(f.Name), fieldNameMax))
+	}
+
+	for _, f := range d.Fields {
+		prefix := Styled(indent + Pad(Clean(f.Name), width) + columnGap)
+		before, after := displayValue(f.Old), displayValue(f.New)
+		switch {
+		case d.Kind == Added:
+			s.PrintWrapped(prefix, Green, after)
+		case d.Kind == Removed:
+			s.PrintWrapped(prefix, Red, before)
+		case s.Width == 0 || Width(string(prefix)+before+arrow+after) <= s.Width:
+			s.Printf("%s%s%s%s\n", prefix, s.Paint(Red, before), s.Paint(Faint, arrow), s.Paint(Green, after))
+		default:
+			s.PrintWrapped(prefix+s.Paint(Red, "- "), Red, before)
+			s.PrintWrapped(Styled(Pad("", Width(string(prefix))))+s.Paint(Green, "+ "), Green, after)
+		}
+	}
+}
+
+// displayValue makes a missing value, an empty text and spaces at its ends visible.
+func displayValue(text *string) string {
+	switch {
+	case text == nil:
+		return "(none)"
+	case *text == "" || *text != strings.TrimSpace(*text) || *text == "(none)":
+		return `"` + *text + `"`
+	}
+	return *text
 }

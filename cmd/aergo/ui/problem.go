@@ -29,10 +29,9 @@ func (s *Streams) Error(p Problem) {
 	if len(p.Done) > 0 {
 		p.Message = strings.TrimRight(p.Message, "\n") + "\nalready done: " + strings.Join(p.Done, "; ")
 	}
-	st := s.errStyles()
-	s.errLine(st.red("error:") + " " + paragraph(p.Message))
+	s.errLine(paint(s.ErrColor, Red, "error:") + " " + paragraph(p.Message))
 	if p.Hint != "" {
-		s.errLine(st.cyan("hint:") + " " + paragraph(p.Hint))
+		s.errLine(paint(s.ErrColor, Cyan, "hint:") + " " + paragraph(p.Hint))
 	}
 }
 

@@ -3,6 +3,7 @@ package ui
 import (
 	"fmt"
 	"io"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -32,6 +33,9 @@ type Progress struct {
 
 // Unit says what a Progress counts, in the plural: "rows".
 type Unit string
+
+// UnitBytes counts bytes, which are shown as kB, MB and so on.
+const UnitBytes Unit = "bytes"
 
 // unitTime counts nothing but the seconds that go by.
 const unitTime Unit = "s"
@@ -104,27 +108,50 @@ func (p *Progress) Done() {
 	p.ended = true
 }
 
-// line says how far it is: "importing  412,000 / 1,000,000 rows  41%  233,000 rows/s".
+// barCells is the width of the bar.
+const barCells = 20
+
+// line describes the progress. With a total it has a bar and the time left:
+//
+//	importing  ━━━━━━━━────────────  41%  3s left  412,000 / 1,000,000 rows
+//
+// Without a total it has the count and the rate.
 func (p *Progress) line(done int64, elapsed time.Duration) string {
 	if p.unit == unitTime {
 		return fmt.Sprintf("%s%s%d s", p.label, columnGap, int(elapsed.Seconds()))
 	}
-	unit := " " + Clean(string(p.unit))
-	line := p.label + columnGap + words.Number(done)
-	if p.total > 0 {
-		line += " / " + words.Number(p.total)
+	if p.total <= 0 {
+		rate := int64(float64(done) / elapsed.Seconds())
+		return strings.Join([]string{p.label, p.amount(done), p.amount(rate) + "/s"}, columnGap)
 	}
-	line += unit
-	if p.total > 0 {
-		// Not above 99% before the end, whatever was announced.
-		percent := min(float64(done)/float64(p.total)*100, 99)
-		if done == p.total {
-			percent = 100
-		}
-		line += fmt.Sprintf("%s%d%%", columnGap, int(percent))
+
+	share := min(float64(done)/float64(p.total), 0.99) // the total may have been too low
+	if done == p.total {
+		share = 1
 	}
-	if seconds := elapsed.Seconds(); seconds > 0 {
-		line += columnGap + words.Number(int64(float64(done)/seconds)) + unit + "/s"
+	filled := int(share * barCells)
+	color := p.streams.ErrColor
+	parts := []string{
+		p.label,
+		paint(color, Green, strings.Repeat("━", filled)) + paint(color, Faint, strings.Repeat("─", barCells-filled)),
+		fmt.Sprintf("%d%%", int(share*100)),
 	}
-	return line
+	if done > 0 && done < p.total {
+		left := time.Duration(float64(elapsed) * float64(p.total-done) / float64(done))
+		parts = append(parts, max(left.Round(time.Second), time.Second).String()+" left")
+	}
+
+	count := words.Number(done)
+	if p.unit == UnitBytes {
+		count = Bytes(done)
+	}
+	return strings.Join(append(parts, paint(color, Faint, count+" / "+p.amount(p.total))), columnGap)
+}
+
+// amount returns a number with its unit.
+func (p *Progress) amount(n int64) string {
+	if p.unit == UnitBytes {
+		return Bytes(n)
+	}
+	return words.Number(n) + " " + Clean(string(p.unit))
 }

@@ -22,9 +22,7 @@ import (
 	"os"
 	"time"
 
-	"github.com/charmbracelet/lipgloss"
 	"github.com/charmbracelet/x/term"
-	"github.com/muesli/termenv"
 )
 
 // Streams is where a command reads and writes, and how. Commands get it from their
@@ -43,7 +41,7 @@ type Streams struct {
 	ErrColor      bool   // Err may have colours
 	Pager         string // command and arguments of the pager; empty for none
 
-	Quiet   bool // no notes, no progress
+	Quiet   bool // no notes and no progress; see also MuteIfQuiet
 	Verbose bool // notes in detail
 	JSON    bool // results and errors as JSON
 
@@ -52,6 +50,7 @@ type Streams struct {
 
 	stdout *os.File  // what Out buffers, if it came from System: a pager needs the terminal itself
 	bar    *Progress // the last one that was begun
+	muted  bool      // text results are discarded
 	failed error     // the first error in writing a result
 }
 
@@ -113,10 +112,20 @@ func (s *Streams) recordError(err error) {
 
 // Printf writes a part of the result as it is. The caller adds line feeds, and calls Clean on untrusted text.
 func (s *Streams) Printf(format string, args ...any) {
+	if s.muted {
+		return
+	}
 	s.bar.hide()
 	_, err := fmt.Fprintf(s.Out, format, args...)
 	s.recordError(err)
 }
+
+// MuteIfQuiet discards all further text results if Quiet is set. It is for commands whose results only report
+// their own work. JSON is still written.
+func (s *Streams) MuteIfQuiet() { s.muted = s.Quiet && !s.JSON }
+
+// IsMuted reports whether text results are discarded.
+func (s *Streams) IsMuted() bool { return s.muted }
 
 // PrintJSON writes v as one line of JSON, and returns Failed.
 func (s *Streams) PrintJSON(v any) error {
@@ -146,16 +155,22 @@ func (s *Streams) Note(format string, args ...any) {
 	}
 }
 
+// Warn writes a line to Err, even if Quiet.
+func (s *Streams) Warn(format string, args ...any) {
+	s.errLine(paint(s.ErrColor, Yellow, "warning:") + " " + paragraph(fmt.Sprintf(format, args...)))
+}
+
 // Detail writes a line for people to Err if Verbose.
 func (s *Streams) Detail(format string, args ...any) {
 	if s.Verbose && !s.Quiet {
-		s.errLine(s.errStyles().faint(Clean(fmt.Sprintf(format, args...))))
+		s.errLine(paint(s.ErrColor, Faint, Clean(fmt.Sprintf(format, args...))))
 	}
 }
 
 // errLine writes to Err, after what was written to Out before. An error stream that is
 // gone is nothing to fail for.
 func (s *Streams) errLine(line string) {
+	s.bar.hide()
 	_ = s.Flush()
 	_, _ = io.WriteString(s.Err, line+"\n")
 }
@@ -165,46 +180,4 @@ func (s *Streams) now() time.Time {
 		return s.Now()
 	}
 	return time.Now()
-}
-
-// styles paints text. The six colours are the terminal's own, so that they fit its theme.
-type styles struct {
-	renderer *lipgloss.Renderer // nil for no colours
-}
-
-// Strong returns text as Out shows what the eye should find first.
-func (s *Streams) Strong(text string) string { return s.outStyles().bold(text) }
-
-func (s *Streams) outStyles() styles { return newStyles(s.Color) }
-func (s *Streams) errStyles() styles { return newStyles(s.ErrColor) }
-
-func newStyles(color bool) styles {
-	if !color {
-		return styles{}
-	}
-	r := lipgloss.NewRenderer(io.Discard)
-	// Both are fixed here, because the library would ask the terminal and wait.
-	r.SetColorProfile(termenv.ANSI)
-	r.SetHasDarkBackground(true)
-	return styles{renderer: r}
-}
-
-func (st styles) paint(text, color string) string {
-	if st.renderer == nil || text == "" {
-		return text
-	}
-	return st.renderer.NewStyle().Inline(true).Foreground(lipgloss.Color(color)).Render(text)
-}
-
-func (st styles) red(text string) string    { return st.paint(text, "1") }
-func (st styles) green(text string) string  { return st.paint(text, "2") }
-func (st styles) yellow(text string) string { return st.paint(text, "3") }
-func (st styles) cyan(text string) string   { return st.paint(text, "6") }
-func (st styles) faint(text string) string  { return st.paint(text, "8") }
-
-func (st styles) bold(text string) string {
-	if st.renderer == nil || text == "" {
-		return text
-	}
-	return st.renderer.NewStyle().Inline(true).Bold(true).Render(text)
 }

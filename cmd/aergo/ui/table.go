@@ -22,7 +22,9 @@ type Table struct {
 // Column is one column of a Table.
 type Column struct {
 	Title string
-	Right bool // aligned to the right, for numbers
+	Right bool  // aligned to the right, for numbers
+	Style Style // of its cells
+	Whole bool  // never cut, as a hash that users copy
 }
 
 const (
@@ -41,10 +43,23 @@ func (s *Streams) Table(columns ...Column) *Table {
 func (t *Table) Row(cells ...string) {
 	row := make([]string, len(t.columns))
 	for i := range min(len(row), len(cells)) {
-		row[i] = Clean(cells[i])
+		row[i] = string(t.streams.Paint(t.columns[i].Style, cells[i]))
 	}
+	t.add(row)
+}
+
+// StyledRow is Row for cells that have their own styles.
+func (t *Table) StyledRow(cells ...Styled) {
+	row := make([]string, len(t.columns))
+	for i := range min(len(row), len(cells)) {
+		row[i] = string(cells[i])
+	}
+	t.add(row)
+}
+
+func (t *Table) add(row []string) {
 	if t.widths != nil {
-		t.write(row, nil)
+		t.write(row, Plain)
 		return
 	}
 	t.sample = append(t.sample, row)
@@ -84,16 +99,36 @@ func (t *Table) fixWidths() {
 			t.widths[i] = max(t.widths[i], displayWidth(cell))
 		}
 	}
-	if t.streams.IsTerminal && t.streams.Width > 0 {
-		shrink(t.widths, t.streams.Width-len(columnGap)*(len(t.widths)-1))
+	if width := t.streams.Columns(); width > 0 {
+		t.fit(width)
 	}
 	if titled {
-		t.write(header, t.streams.outStyles().bold)
+		t.write(header, Bold)
 	}
 	for _, row := range t.sample {
-		t.write(row, nil)
+		t.write(row, Plain)
 	}
 	t.sample = nil
+}
+
+// fit narrows the columns that may be cut, until a row has at most a width.
+func (t *Table) fit(width int) {
+	room := width - len(columnGap)*(len(t.widths)-1)
+	var flexible []int
+	for i, c := range t.columns {
+		if c.Whole {
+			room -= t.widths[i]
+		} else {
+			flexible = append(flexible, t.widths[i])
+		}
+	}
+
+	shrink(flexible, room)
+	for i, c := range t.columns {
+		if !c.Whole {
+			t.widths[i], flexible = flexible[0], flexible[1:]
+		}
+	}
 }
 
 // shrink takes columns off the widest until the sum is at most total, or all are as
@@ -121,16 +156,16 @@ func shrink(widths []int, total int) {
 	}
 }
 
-// write writes one line, without spaces at its end. paint, if given, colours each cell.
-func (t *Table) write(row []string, paint func(string) string) {
-	if t.streams.failed != nil {
+// write writes one line, without spaces at its end. Each cell gets the style.
+func (t *Table) write(row []string, style Style) {
+	if t.streams.failed != nil || t.streams.muted {
 		return
 	}
 	var line strings.Builder
 	pending := 0 // spaces that are due before the next visible cell
 	for i, cell := range row {
 		width := displayWidth(cell)
-		if t.streams.IsTerminal && t.streams.Width > 0 && width > t.widths[i] {
+		if t.streams.Columns() > 0 && !t.columns[i].Whole && width > t.widths[i] {
 			cell = ansi.Truncate(cell, t.widths[i], "…")
 			width = displayWidth(cell)
 		}
@@ -145,10 +180,7 @@ func (t *Table) write(row []string, paint func(string) string) {
 		if cell != "" {
 			line.WriteString(strings.Repeat(" ", pending))
 			pending = 0
-			if paint != nil {
-				cell = paint(cell)
-			}
-			line.WriteString(cell)
+			line.WriteString(paint(t.streams.Color, style, cell))
 		}
 		pending += pad
 	}
@@ -160,7 +192,7 @@ func (t *Table) write(row []string, paint func(string) string) {
 // displayWidth returns the columns that a cleaned cell takes on a terminal.
 func displayWidth(s string) int {
 	for i := range len(s) {
-		if s[i] >= 0x80 {
+		if s[i] >= 0x80 || s[i] == ansi.ESC {
 			return ansi.StringWidth(s)
 		}
 	}

@@ -248,9 +248,9 @@ func TestResultsAreTextOrJSON(t *testing.T) {
 func TestRowDiff(t *testing.T) {
 	text := func(s string) *string { return &s }
 	diffs := []RowDiff{
-		{"people", "42", Changed, []FieldDiff{{"city", text("Bern"), text("Basel")}, {"note", nil, text("")}, {"x\n", text("1"), nil}}},
-		{"people", "7\x1b", Added, []FieldDiff{{"city", nil, text("Chur")}}},
-		{"people", "8", Removed, nil},
+		{"people", "42", "", Changed, []FieldDiff{{"city", text("Bern"), text("Basel")}, {"note", nil, text("")}, {"x\n", text("1"), nil}}},
+		{"people", "7\x1b", "", Added, []FieldDiff{{"city", nil, text("Chur")}}},
+		{"people", "8", "", Removed, nil},
 	}
 	want := "~ people/42\n  - city: Bern\n  + city: Basel\n  + note: \n  - x\\n: 1\n+ people/7\\x1b\n  + city: Chur\n- people/8\n"
 	for _, color := range []bool{false, true} {

@@ -61,7 +61,7 @@ func (s *Service) Settings() []setting.Setting {
 		{Name: "smtp_from", Help: "send mail from `ADDRESS`", Into: &s.From},
 		{Name: "smtp_user", Help: "log in to the mail server as `NAME`", Into: &s.SMTP.User},
 		{Name: "smtp_password", Help: "log in to the mail server with the password in `FILE`", Into: &s.PasswordFile, IsPath: true},
-		{Name: "smtp_clear", Help: "do without STARTTLS, for a mail server on this machine or in a trusted network", Into: &s.SMTP.Clear},
+		{Name: "smtp_clear", Help: "skip STARTTLS, for a mail server on this machine or in a trusted network", Into: &s.SMTP.Clear},
 	}
 }
 

@@ -43,28 +43,28 @@ func defaults() Config {
 func (c *Config) Settings() []setting.Setting {
 	return []setting.Setting{
 		{
-			Name: "signin_url", Help: "browsers reach the gateway at `URL`, as in https://ledger.example.org (default: people sign in from this machine alone)", Into: &c.URL,
+			Name: "signin_url", Help: "the gateway's public `URL`, such as https://ledger.example.org (default: sign-in only from this machine)", Into: &c.URL,
 		},
-		{Name: "signin_lasts", Help: "a session ends `DURATION` after its sign-in", Into: &c.Lasts},
+		{Name: "signin_lasts", Help: "end a session `DURATION` after its sign-in", Into: &c.Lasts},
 		{
-			Name: "signin_groups", Help: "make teams of the groups that match `PATTERN`, or of one by GROUP=TEAM; may be repeated (default: of all)", Into: &c.Groups,
+			Name: "signin_groups", Help: "turn the groups that match `PATTERN` into teams, or map one as GROUP=TEAM; may be repeated (default: all groups)", Into: &c.Groups,
 		},
 		{Name: "signin_require", Help: "let only members of `GROUP` sign in", Into: &c.Require},
 		{Name: "signin_ca", Help: "trust the certificates in `FILE`, not the system's, for OpenID Connect and LDAP", Into: &c.CA, IsPath: true},
 
 		{Name: "oidc_issuer", Help: "let people sign in at the OpenID provider with `URL`", Into: &c.OIDC.Issuer},
-		{Name: "oidc_client", Help: "the client `ID` of this host at that provider", Into: &c.OIDC.Client},
+		{Name: "oidc_client", Help: "use this client `ID` at the OpenID provider", Into: &c.OIDC.Client},
 		{Name: "oidc_secret", Help: "read the client secret from `FILE`", Into: &c.OIDCSecretFile, IsPath: true},
 		{Name: "oidc_name", Help: "take the name of a new person from `CLAIM`", Into: &c.OIDC.NameClaim},
-		{Name: "oidc_groups", Help: "the groups of a person are in `CLAIM`", Into: &c.OIDC.GroupsClaim},
+		{Name: "oidc_groups", Help: "read a person's groups from `CLAIM`", Into: &c.OIDC.GroupsClaim},
 
 		{
 			Name: "ldap_url", Help: "let people sign in at the LDAP server with `URL`: ldaps://HOST, or ldap://HOST for StartTLS", Into: &c.LDAP.URL,
 		},
-		{Name: "ldap_base", Help: "people and groups are below `DN`", Into: &c.LDAP.Base},
+		{Name: "ldap_base", Help: "search for people and groups below `DN`", Into: &c.LDAP.Base},
 		{Name: "ldap_bind", Help: "search as `DN` (default: anonymously)", Into: &c.LDAP.Bind},
 		{Name: "ldap_password", Help: "read the password for searching from `FILE`", Into: &c.LDAPPasswordFile, IsPath: true},
-		{Name: "ldap_filter", Help: "find a person by `FILTER`, in which {name} is what was typed", Into: &c.LDAP.Filter},
+		{Name: "ldap_filter", Help: "find a person with `FILTER`, in which {name} is the login name", Into: &c.LDAP.Filter},
 		{Name: "ldap_name", Help: "take the name of a new person from `ATTRIBUTE`", Into: &c.LDAP.NameAttribute},
 		{Name: "ldap_groups", Help: "find the groups of a person by `FILTER`, with {dn} and {name}; empty for none", Into: &c.LDAP.GroupFilter},
 	}

@@ -1,0 +1,124 @@
+package tables
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"strings"
+
+	"aergo/cmd/aergo/cli"
+	"aergo/cmd/aergo/ui"
+	"aergo/repo"
+	"aergo/repo/shape"
+	"aergo/table/keytext"
+)
+
+// DiffPrinter returns a function that prints differences which lead to a revision. On a terminal it labels
+// rows with their names at that revision, and lists fields in the order of the table's columns.
+func (a Commands) DiffPrinter(ctx context.Context, r repo.API, rev string) func(repo.Difference) error {
+	if !a.UI.IsTerminal || a.UI.JSON {
+		return a.PrintDifference
+	}
+
+	order := NewColumnOrder(r, rev)
+	return func(d repo.Difference) error {
+		if d.Schema {
+			return a.PrintDifference(d)
+		}
+		row := rowDiffOf(d)
+		slices.SortStableFunc(row.Fields, func(x, y ui.FieldDiff) int { return order.Compare(ctx, d.Table, x.Name, y.Name) })
+		row.Name = rowName(ctx, r, rev, row)
+		a.UI.PrintRowDiff(row)
+		return a.UI.Failed()
+	}
+}
+
+// rowName returns the value of a row's field "name" or "title", or "" if it has none besides its key.
+func rowName(ctx context.Context, r repo.API, rev string, d ui.RowDiff) string {
+	values := map[string]string{}
+	if d.Kind == ui.Changed {
+		row, _ := r.Get(ctx, d.Table, d.Key, rev) // the difference is complete without a name
+		for _, f := range row.Fields {
+			values[strings.ToLower(f.Name)] = cli.Plain(f.Enc)
+		}
+	}
+	for _, f := range d.Fields {
+		if text := cmp.Or(f.New, f.Old); text != nil {
+			values[strings.ToLower(f.Name)] = *text
+		}
+	}
+
+	if name := cmp.Or(values["name"], values["title"]); name != d.Key {
+		return name
+	}
+	return ""
+}
+
+// ColumnOrder sorts fields like the columns of their tables at a revision.
+type ColumnOrder struct {
+	repo      repo.API
+	rev       string
+	positions map[string]map[string]int // by table and column; negative, so that unknown fields come last
+}
+
+// NewColumnOrder returns the order of columns at a revision.
+func NewColumnOrder(r repo.API, rev string) *ColumnOrder {
+	return &ColumnOrder{repo: r, rev: rev, positions: map[string]map[string]int{}}
+}
+
+// Compare compares two fields of a table. Fields that its schema does not list come last, and are equal.
+func (o *ColumnOrder) Compare(ctx context.Context, tableName, x, y string) int {
+	positions, ok := o.positions[tableName]
+	if !ok {
+		positions = map[string]int{}
+		if schema, err := o.repo.Schema(ctx, tableName, o.rev); err == nil && schema != nil {
+			for i, c := range schema.Columns {
+				positions[c.Name] = i - len(schema.Columns)
+			}
+		}
+		o.positions[tableName] = positions
+	}
+	return cmp.Compare(positions[x], positions[y])
+}
+
+// OnlyRow restricts a printer of differences to the row with a key. An empty key means all rows.
+func OnlyRow(key string, show func(repo.Difference) error) func(repo.Difference) error {
+	if comps, err := keytext.Parse(key, nil); err == nil && key != "" {
+		key = keytext.Format(comps)
+	}
+	return func(d repo.Difference) error {
+		if key != "" && (d.Schema || keytext.Format(d.Key) != key) {
+			return nil
+		}
+		return show(d)
+	}
+}
+
+// PrintDifference prints a changed row or schema. It fails if the output can no longer be written.
+func (a Commands) PrintDifference(d repo.Difference) error {
+	switch {
+	case a.UI.JSON:
+		return a.UI.PrintJSON(shape.OfDifference(d))
+	case d.Schema:
+		a.printColumns(d)
+	default:
+		a.UI.PrintRowDiff(rowDiffOf(d))
+	}
+	return a.UI.Failed()
+}
+
+func rowDiffOf(d repo.Difference) ui.RowDiff {
+	row := ui.RowDiff{Table: d.Table, Key: keytext.Format(d.Key), Kind: ui.ChangeKind(d.Kind)}
+	for _, f := range d.Fields {
+		out := ui.FieldDiff{Name: f.Name}
+		before, after := ui.Excerpts(cli.Plain(f.Old), cli.Plain(f.New))
+		if f.Old != nil {
+			out.Old = &before
+		}
+		if f.New != nil {
+			out.New = &after
+		}
+		row.Fields = append(row.Fields, out)
+	}
+	return row
+}

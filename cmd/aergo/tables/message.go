@@ -1,0 +1,111 @@
+package tables
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"strings"
+
+	"aergo/cmd/aergo/cli"
+	"aergo/cmd/aergo/ui"
+	"aergo/repo"
+	"aergo/worktree"
+)
+
+// The limits of a generated commit message.
+const (
+	subjectColumns     = 72
+	messageRows        = 10     // rows that the body lists
+	messageFields      = 3      // fields that it lists of a row
+	messageKeyWidth    = 40     // columns of a key
+	messageCountedRows = 10_000 // a larger change is not read a second time, only to count it
+)
+
+// DescribeUncommitted returns a commit message for the uncommitted changes, which include the files that were
+// just added. A single changed row is its subject:
+//
+//	Update price of stock/pen
+//
+// Otherwise the subject counts the rows by table, and the body lists the first of them. The message has no
+// values besides keys: it is signed, so aergo erase could not remove them from it.
+func DescribeUncommitted(ctx context.Context, r repo.API, files []worktree.StageResult) string {
+	var lines []string
+	var counter changeCounter
+	order := NewColumnOrder(r, "")
+	rows := 0
+	err := r.Diff(ctx, "", "", "", func(d repo.Difference) error {
+		if d.Table == repo.TrackedFilesTable {
+			return nil
+		}
+		if rows == messageCountedRows {
+			return errEnough
+		}
+		rows++
+		counter.add(d)
+		if len(lines) < messageRows {
+			lines = append(lines, describeDifference(ctx, order, d))
+		}
+		return nil
+	})
+
+	var parts []string
+	switch {
+	case err != nil && !errors.Is(err, errEnough), rows == 0: // the commit reports the error, if it has any
+		return "Update " + describeFiles(files)
+	case rows == 1:
+		return lines[0]
+	case err != nil:
+		return "Update more than " + cli.Number(messageCountedRows) + " rows in " + describeFiles(files)
+	}
+	for _, c := range counter.sorted() {
+		parts = append(parts, c.Table+": "+RowsChanged(c))
+	}
+
+	subject := "Update " + strings.Join(parts, "; ")
+	if len(parts) > 1 && ui.Width(subject) > subjectColumns {
+		subject = "Update " + cli.Count(rows, "row", "") + " in " + cli.Count(len(parts), "table", "")
+	}
+	if more := rows - len(lines); more > 0 {
+		lines = append(lines, "and "+cli.Number(more)+" more")
+	}
+	return ui.Clean(subject) + "\n\n" + strings.Join(lines, "\n")
+}
+
+// describeFiles names files with their changes besides rows, or says "tables" if there are no files.
+func describeFiles(files []worktree.StageResult) string {
+	if len(files) == 0 {
+		return "tables"
+	}
+	names := make([]string, len(files))
+	for i := range files {
+		f := &files[i]
+		names[i] = ui.Clean(f.Path) + strings.Replace(describeFileChanges(f.RenamedFrom, f.Order, f.Form), ",", ":", 1)
+	}
+	return strings.Join(names, "; ")
+}
+
+// describeDifference returns the line of a commit message for a row or a schema.
+func describeDifference(ctx context.Context, order *ColumnOrder, d repo.Difference) string {
+	if d.Schema {
+		return "Change the columns of " + ui.Clean(d.Table)
+	}
+
+	row := rowDiffOf(d)
+	title := row.Table + "/" + ui.Truncate(row.Key, messageKeyWidth)
+	switch d.Kind {
+	case repo.Added:
+		return "Add " + ui.Clean(title)
+	case repo.Removed:
+		return "Remove " + ui.Clean(title)
+	}
+
+	slices.SortStableFunc(row.Fields, func(x, y ui.FieldDiff) int { return order.Compare(ctx, d.Table, x.Name, y.Name) })
+	var fields []string
+	for _, f := range row.Fields[:min(len(row.Fields), messageFields)] {
+		fields = append(fields, f.Name)
+	}
+	if more := len(row.Fields) - messageFields; more > 0 {
+		fields = append(fields, "and "+cli.Number(more)+" more")
+	}
+	return ui.Clean("Update " + strings.Join(fields, ", ") + " of " + title)
+}
