@@ -47,10 +47,12 @@ type touchedRow struct {
 	was []byte // value on the target
 	now []byte // value after the operations so far, while the row is plain
 	ops int    // number of operations still to be examined
-	// isOlder is set if one of the transactions was made before the source had the merge base.
-	isOlder bool
+	// needsBase is set if one of the transactions was made before the source had the merge base, or deletes
+	// the row. Such a row is plain only if the target has not changed it.
+	needsBase bool
 	// isWritten is set if one of the operations is not an addition.
 	isWritten bool
+	isDeleted bool     // by a plain deletion
 	added     []string // fields that the operations increment
 }
 

@@ -53,7 +53,8 @@ func (p *planner) findContested() {
 		p.ledger.Runtime.Operations(t.tx, t.dict, func(ops []operation.Op) {
 			for j := range ops {
 				row := t.rows[j]
-				if row.isOlder = row.isOlder || !sawBase[t.span.Batch.Mark.Block]; !p.contested[row.key] && !(isPlain && row.applyIfPlain(&ops[j])) {
+				row.needsBase = row.needsBase || !sawBase[t.span.Batch.Mark.Block]
+				if !p.contested[row.key] && !(isPlain && (row.applyIfPlain(&ops[j]) || p.deleteIfPlain(row, &ops[j]))) {
 					p.contested[row.key] = true
 				}
 			}
@@ -158,10 +159,10 @@ func (p *planner) rowsAt(b *blockView, rows []*touchedRow) [][]byte {
 	return values
 }
 
-// contestOutdated marks the rows with transactions older than the merge base, if the target has changed the
-// row or the transactions do not lead to the source's row.
+// contestOutdated marks the rows with a deletion or with transactions older than the merge base, if the
+// target has changed the row or the transactions do not lead to the source's row.
 func (p *planner) contestOutdated() {
-	older := slices.DeleteFunc(slices.Clone(p.sortedRows), func(row *touchedRow) bool { return !row.isOlder || p.contested[row.key] })
+	older := slices.DeleteFunc(slices.Clone(p.sortedRows), func(row *touchedRow) bool { return !row.needsBase || p.contested[row.key] })
 	if len(older) == 0 {
 		return
 	}
@@ -196,8 +197,8 @@ func (p *planner) descendantsOfBase() map[object.Hash]bool {
 	return out
 }
 
-// applyIfPlain reports whether op finds the values that its author saw, and if so applies it to row.now. A
-// deletion is never plain: the target may have made additions that cancel out.
+// applyIfPlain reports whether op finds the values that its author saw, and if so applies it to row.now. It
+// leaves deletions to deleteIfPlain.
 func (row *touchedRow) applyIfPlain(op *operation.Op) bool {
 	if op.Flags != 0 || op.Code == operation.Del || op.Code == operation.Replace || changesRules(op) {
 		return false
@@ -218,7 +219,7 @@ func (row *touchedRow) applyIfPlain(op *operation.Op) bool {
 			return false
 		}
 	}
-	if row.ops--; row.ops == 0 && !row.isOlder {
+	if row.ops--; row.ops == 0 && !row.needsBase {
 		return true
 	}
 	e := execution.Effect{Ensure: true}
@@ -228,6 +229,26 @@ func (row *touchedRow) applyIfPlain(op *operation.Op) bool {
 	var err error
 	row.now, _, err = roweffect.Apply(nil, row.now, row.now != nil, &e)
 	return err == nil
+}
+
+// deleteIfPlain is applyIfPlain for a deletion. That conflicts with any edit of the target, so it is plain
+// only as the last operation on a row that the target has left alone. Two later checks prove this:
+// contestOutdated compares the values, and contestHiddenChanges finds additions that cancel out.
+func (p *planner) deleteIfPlain(row *touchedRow, op *operation.Op) bool {
+	if !p.rules.PlainDeletions || op.Code != operation.Del || op.Flags != 0 || row.ops > 1 || p.hasCalls || !p.mayHaveRivals(row.key) {
+		return false
+	}
+	if row.now == nil || !bytes.Equal(op.RowSeen, rowcodec.VersionOf(row.now)) {
+		return false
+	}
+	// The deletions of a dropped table are decided together with its schema.
+	if !bytes.Equal(p.schemaRow(p.ours, op.Table), p.schemaRow(p.theirs, op.Table)) {
+		return false
+	}
+
+	row.now = nil
+	row.needsBase, row.isWritten, row.isDeleted = true, true, true
+	return true
 }
 
 // changesRules reports whether op drops a column or sets rules of a table.
@@ -356,6 +377,9 @@ func (p *planner) mayBeRefused() bool {
 	}
 	last := ""
 	for _, row := range p.sortedRows {
+		if row.isDeleted { // the rules of any table may refer to it
+			return true
+		}
 		if last != "" && strings.HasPrefix(row.key, last) {
 			continue
 		}

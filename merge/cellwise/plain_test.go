@@ -8,6 +8,7 @@ import (
 	"aergo/internal/test/historycheck"
 	"aergo/repo/editions"
 	"aergo/repo/object"
+	"aergo/repo/state/key"
 )
 
 func put(n int) historycheck.Act {
@@ -111,4 +112,47 @@ func TestARowThatIsKeptAgainstAWaitingMoveIsOpen(t *testing.T) {
 	if ann = p.Merge(ann, bob); !slices.Equal(ann.Cell(0, historycheck.Existence), []int{historycheck.Gone, historycheck.There}) {
 		t.Errorf("ann has %v", ann)
 	}
+}
+
+// A deletion finds the row that its author saw in each case, but conflicts with any change that counts.
+func TestADeletionOfARowThatLooksUnchanged(t *testing.T) {
+	for _, test := range []struct {
+		ours []historycheck.Act
+		want []int
+	}{
+		{[]historycheck.Act{put(7), put(20)}, []int{historycheck.Gone}},
+		{[]historycheck.Act{add(1000), add(-1000)}, []int{historycheck.There, historycheck.Gone}},
+	} {
+		p := newProduct(t)
+		start := p.Start()
+		bob := p.commit(start, historycheck.Act{Kind: historycheck.Delete, Field: historycheck.Existence})
+		merged := p.Merge(p.commit(start, test.ours...), bob)
+		if got := merged.Cell(0, historycheck.Existence); !slices.Equal(got, test.want) || merged.Fault != nil {
+			t.Errorf("after %v the row's existence is %v, want %v (%v)", test.ours, got, test.want, merged.Fault)
+		}
+	}
+}
+
+func TestADeletionWaitsForARowThatRefersToIt(t *testing.T) {
+	p := newProduct(t)
+	p.commitOn("master", createParent, createChild, "INSERT INTO p VALUES (1, 'x')")
+	p.commitOn("theirs", "DELETE FROM p")
+	p.commitOn("master", "INSERT INTO c VALUES (1, 1)")
+	p.mergeInto("master", "theirs")
+	p.wantCell("x", "p", "v", key.Int(1))
+
+	p.commitOn("master", "DELETE FROM c")
+	p.mergeInto("master", "theirs")
+	p.wantCell("-", "p", "v", key.Int(1))
+}
+
+// An addition to a field that the target has set to 0 leads to the row that the deletion expects.
+func TestADeletionConflictsWithAnEditThatItsPreconditionMisses(t *testing.T) {
+	p := newProduct(t)
+	p.commitOn("master", `{"op":"put","table":"t","key":"a","fields":{"v":1}}`)
+	p.commitOn("theirs", `{"op":"incr","table":"t","key":"a","fields":{"n":5}}`)
+	p.commitOn("theirs", `{"op":"del","table":"t","key":"a"}`)
+	p.commitOn("master", `{"op":"put","table":"t","key":"a","fields":{"n":0}}`)
+	p.mergeInto("master", "theirs")
+	p.wantCell("true|-", "t", "", key.Text("a"))
 }

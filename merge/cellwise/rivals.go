@@ -27,7 +27,7 @@ func (p *planner) Options(row string) cellmerge.RowOptions {
 		TracksMoves:   p.rules.ListMoves && key.Kind(row[0]) == key.KindRow,
 
 		KeepsWritesAfterCalls: p.rules.WritesAfterCalls,
-		ReplaysUnseenWrites:   p.rules.WritesAfterCalls,
+		ReplaysUnseenWrites:   p.rules.KeepsUnseenWrites,
 	}
 }
 

@@ -92,6 +92,9 @@ type Rules struct {
 	// ListsOpaqueRows makes a block that adds, deletes or decides list its rows in its header, so that a
 	// merge of other rows can skip it.
 	ListsOpaqueRows bool
+	// PlainDeletions lets a merge delete a row that the target has not changed without reading the target's
+	// commits.
+	PlainDeletions bool
 	// RivalRows makes two different rows that were created under one key a conflict between whole rows.
 	RivalRows bool
 	// MarkedReverts lets a revert name the transaction whose additions it takes back, so that a merge of two
@@ -111,6 +114,9 @@ type Rules struct {
 	DerivedResults bool
 	// KeepsCalls keeps the effects of a call that the target has, when the source goes without that call.
 	KeepsCalls bool
+	// KeepsUnseenWrites keeps the target's writes to a row that it has deleted, when a source with calls has
+	// made that row anew.
+	KeepsUnseenWrites bool
 	// KeepsJoins keeps the choice of a value that a merge has joined, against a write that has not seen all
 	// the writes that it was joined from.
 	KeepsJoins bool
@@ -261,6 +267,7 @@ var table = [Latest + 1]Rules{
 		IndexesWaiting:   true,
 		Shortcuts:        true,
 		ListsOpaqueRows:  true,
+		PlainDeletions:   true,
 		RivalRows:        true,
 		MarkedReverts:    true,
 		ListMoves:        true,
@@ -268,6 +275,8 @@ var table = [Latest + 1]Rules{
 		LogicByName:      true,
 		SchemaCells:      true,
 		DerivedResults:   true,
+
+		KeepsUnseenWrites: true,
 	},
 }
 

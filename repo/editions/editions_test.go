@@ -23,7 +23,7 @@ var introduced = [Latest + 1][]string{
 	},
 	Edition3: {
 		"CountsConflicts", "KeepsCalls", "KeepsJoins", "ListMoves", "LogicByName", "MarkedReverts", "RivalRows", "SchemaCells",
-		"DerivedResults", "IndexesWaiting", "ListsOpaqueRows", "Shortcuts", "WritesAfterCalls",
+		"DerivedResults", "IndexesWaiting", "KeepsUnseenWrites", "ListsOpaqueRows", "PlainDeletions", "Shortcuts", "WritesAfterCalls",
 	},
 }
 

@@ -143,6 +143,16 @@ func mergeOneRow(name, source string) command {
 	}}
 }
 
+func mergeOneConflict(source string) command {
+	return command{"", func(ctx context.Context, r *repo.Repo) error {
+		m, err := r.Merge(ctx, repo.MergeRequest{Source: source})
+		if err == nil && m.Open != 1 {
+			return fmt.Errorf("the merge was %+v", m)
+		}
+		return err
+	}}
+}
+
 // besideOpenCells returns the commands that must not notice open cells.
 func besideOpenCells() []command {
 	put := func(ctx context.Context, r *repo.Repo) error {
@@ -172,19 +182,23 @@ func besideOpenCells() []command {
 }
 
 // withOldBranch makes a repository whose master is commits ahead of the branch old, and one ahead of fresh.
-// Each of the two sets one row, and its twin NAME-counter adds to a row that master changes, too. Every
-// commit on master is the result of change.
+// Each of the two sets one row. Their twins NAME-delete delete that row, and NAME-counter and NAME-conflict
+// add to and set a row that master changes, too. Every commit on master is the result of change.
 func (l *ledgers) withOldBranch(table string, commits int, change func(i int) []byte) (folder string) {
 	l.b.Helper()
 	folder = l.copyOf(table)
 	r := l.open(folder)
 	l.apply(r, "master", setRows(0, 1002, 0))
-	l.branchOff(r, "old", setRows(1000, 1001, 1))
-	l.branchOff(r, "old-counter", addToOneRow(0))
+	branchOff := func(name ref.Name, row int) {
+		l.branchOff(r, name, setRows(row, row+1, 1))
+		l.branchOff(r, name+"-delete", deleteRow(row))
+		l.branchOff(r, name+"-counter", addToOneRow(0))
+		l.branchOff(r, name+"-conflict", setRows((commits-1)%1000, (commits-1)%1000+1, -1))
+	}
+	branchOff("old", 1000)
 	for i := range commits {
 		if i == commits-1 {
-			l.branchOff(r, "fresh", setRows(1001, 1002, 1))
-			l.branchOff(r, "fresh-counter", addToOneRow(0))
+			branchOff("fresh", 1001)
 		}
 		l.apply(r, "master", change(i))
 	}
@@ -206,7 +220,11 @@ func mixChanges(i int) []byte {
 	case 1:
 		return setRows(-i, -i+1, 1)
 	}
-	return fmt.Appendf(nil, `{"op":"del","table":"c","key":"r%d"}`+"\n", 1-i)
+	return deleteRow(1 - i)
+}
+
+func deleteRow(i int) []byte {
+	return fmt.Appendf(nil, `{"op":"del","table":"c","key":"r%d"}`+"\n", i)
 }
 
 func TestOpenCellsCostOtherCommandsNothing(t *testing.T) {
@@ -234,7 +252,7 @@ func TestAMergeSkipsTheCommitsSinceAnOldBranch(t *testing.T) {
 	const commits = 280
 	l := newLedgers(t)
 	folder := l.withOldBranch(l.table(1), commits, mixChanges)
-	for _, suffix := range []string{"", "-counter"} {
+	for _, suffix := range []string{"", "-delete", "-counter"} {
 		fresh, _ := l.measure(folder, mergeOneRow("", "fresh"+suffix))
 		if old, _ := l.measure(folder, mergeOneRow("", "old"+suffix)); old >= fresh+commits {
 			t.Errorf("a merge reads %d objects for old%s, which is %d commits old, and %d for a fresh branch", old, suffix, commits, fresh)
@@ -275,6 +293,8 @@ func BenchmarkMergeCost(b *testing.B) {
 	mixed := l.withOldBranch(table, commits, mixChanges)
 	merges := [2]command{mergeOneRow("", "fresh"), mergeOneRow("", "old")}
 	counters := [2]command{mergeOneRow("", "fresh-counter"), mergeOneRow("", "old-counter")}
+	deletions := [2]command{mergeOneRow("", "fresh-delete"), mergeOneRow("", "old-delete")}
+	clashes := [2]command{mergeOneConflict("fresh-conflict"), mergeOneConflict("old-conflict")}
 
 	var beside, old []string
 	for b.Loop() {
@@ -290,6 +310,8 @@ func BenchmarkMergeCost(b *testing.B) {
 			l.compare("`incr`", [2]string{added, added}, merges),
 			l.compare("`incr`, `put` and `del`", [2]string{mixed, mixed}, merges),
 			l.compare("`incr`, also of the merged counter", [2]string{added, added}, counters),
+			l.compare("`incr`, `put` and `del`; the branch deletes its row", [2]string{mixed, mixed}, deletions),
+			l.compare("`put`, in conflict with the branch", [2]string{written, written}, clashes),
 		}
 	}
 	b.ReportMetric(0, "ns/op")
