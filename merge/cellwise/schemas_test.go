@@ -101,28 +101,79 @@ func TestTablesThatClaimOneName(t *testing.T) {
 	}
 }
 
-func TestReferenceToARowThatHasLostItsKey(t *testing.T) {
-	for _, test := range []struct {
-		decision repo.ResolveRequest
-		want     string
-	}{
-		{repo.ResolveRequest{Side: object.ModeOurs, Both: true}, "8|7"},
-		{repo.ResolveRequest{Side: object.ModeOurs}, "-|7"},
-		{repo.ResolveRequest{Side: object.ModeTheirs}, "7"},
-	} {
-		p := newProduct(t)
-		p.commitOn("master", createParent, createChild)
-		p.commitOn("theirs", "INSERT INTO p VALUES (7, 'Bo')")
-		p.commitOn("master", "INSERT INTO p VALUES (7, 'Cy')")
-		p.mergeInto("master", "theirs")
-		test.decision.Table, test.decision.Key = "p", "7"
-		_, err := p.r.Decide(t.Context(), test.decision)
-		p.must(err)
+// Deciding for one side's name of a table must not leave that name with another table too.
+func TestSwappedNamesAreDecidedTogether(t *testing.T) {
+	p := newProduct(t)
+	p.commitOn("master", createParent, "CREATE TABLE q (id INTEGER PRIMARY KEY)", "CREATE TABLE r (id INTEGER PRIMARY KEY)")
+	p.commitOn("master", "ALTER TABLE p RENAME TO y")
+	p.commitOn("theirs", "ALTER TABLE q RENAME TO x")
+	p.commitOn("master", "ALTER TABLE y RENAME TO x", "ALTER TABLE r RENAME TO y")
+	p.mergeInto("master", "theirs")
+	p.wantCell("x|y", "p", table.NameField)
+	p.wantCell("-|x", "q", table.NameField)
+	p.wantCell("y|-", "r", table.NameField)
+}
 
-		p.commitOn("theirs", "INSERT INTO c VALUES (1, 7)")
-		p.mergeInto("master", "theirs")
-		p.wantCell(test.want, "c", "pid", key.Int(1))
+// A table whose drop is open may come back, and its first name with it.
+func TestClaimOfTheNameOfADroppedTable(t *testing.T) {
+	p := newProduct(t)
+	p.commitOn("master", createParent, "CREATE TABLE q (id INTEGER PRIMARY KEY)")
+	p.commitOn("theirs", "INSERT INTO q VALUES (1)")
+	p.commitOn("master", "DROP TABLE q", "ALTER TABLE p RENAME TO q")
+	p.mergeInto("master", "theirs")
+	p.wantCell("true|-", "q", table.DroppedField)
+	p.wantCell("q|-", "p", table.NameField)
+}
+
+func TestReferenceToARowThatHasLostItsKey(t *testing.T) {
+	const (
+		textParent = "CREATE TABLE p (id TEXT PRIMARY KEY, v TEXT)"
+		textChild  = "CREATE TABLE c (id INTEGER PRIMARY KEY, pid TEXT REFERENCES p(id))"
+		keyedChild = "CREATE TABLE c (id INTEGER PRIMARY KEY REFERENCES p(id), pid INTEGER)"
+	)
+	both := repo.ResolveRequest{Side: object.ModeOurs, Both: true}
+	for name, test := range map[string]struct {
+		parent, child, key string
+		decision           repo.ResolveRequest
+		isReversed         bool // the decision is merged into the reference's branch
+		field, want        string
+	}{
+		"moved":          {createParent, createChild, "7", both, false, "pid", "8|7"},
+		"on the target":  {createParent, createChild, "7", both, true, "pid", "7|8"},
+		"to a text":      {textParent, textChild, "'k'", both, false, "pid", "k-2|k"},
+		"within its key": {createParent, keyedChild, "7", both, false, "", "-|true"},
+		"given up":       {createParent, createChild, "7", repo.ResolveRequest{Side: object.ModeOurs}, false, "pid", "-|7"},
+		"kept":           {createParent, createChild, "7", repo.ResolveRequest{Side: object.ModeTheirs}, false, "pid", "7"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			p := newProduct(t)
+			p.commitOn("master", test.parent, test.child)
+			p.commitOn("theirs", "INSERT INTO p VALUES ("+test.key+", 'Bo')")
+			p.commitOn("master", "INSERT INTO p VALUES ("+test.key+", 'Cy')")
+			p.mergeInto("master", "theirs")
+			test.decision.Table, test.decision.Key = "p", strings.Trim(test.key, "'")
+			_, err := p.r.Decide(t.Context(), test.decision)
+			p.must(err)
+
+			p.commitOn("theirs", "INSERT INTO c VALUES (7, "+test.key+")")
+			if test.isReversed {
+				p.mergeInto("theirs", "master")
+			} else {
+				p.mergeInto("master", "theirs")
+			}
+			p.wantCell(test.want, "c", test.field, key.Int(7))
+		})
 	}
+}
+
+// A row that is edited keeps its identity, and so do the references to it.
+func TestReferenceToAnEditedRowIsNotOpened(t *testing.T) {
+	p := newProduct(t)
+	p.commitOn("master", createParent, createChild, "INSERT INTO p VALUES (7, 'Bo')")
+	p.commitOn("theirs", "INSERT INTO c VALUES (1, 7)")
+	p.commitOn("master", `{"op":"replace","table":"p","key":7,"fields":{"v":"Cy"}}`)
+	p.mergeInto("master", "theirs")
+	p.wantCell("7", "c", "pid", key.Int(1))
 }
 
 func TestWorkOnATableKeepsItsParent(t *testing.T) {
@@ -134,23 +185,48 @@ func TestWorkOnATableKeepsItsParent(t *testing.T) {
 	p.wantCell("true|-", "p", table.DroppedField)
 }
 
-func TestEditOfARowThatACallHasCreatedWaits(t *testing.T) {
-	const contract = `CREATE TABLE people (id INTEGER PRIMARY KEY, name TEXT, phone TEXT);
+func TestEditOfARowThatACallHasCreated(t *testing.T) {
+	const (
+		contract = `CREATE TABLE people (id INTEGER PRIMARY KEY, name TEXT, phone INTEGER);
 CREATE FUNCTION enter(who TEXT) AS
   LET free = (SELECT count(*) FROM people) + 1;
   INSERT INTO people (id, name) VALUES (free, who);
 END;`
-	p := newProduct(t)
-	_, err := p.r.SetContract(t.Context(), "desk", []byte(contract))
-	p.must(err)
-	p.commitOn("master")
-	p.commitOn("theirs", `{"call":"desk.enter","args":["Bo"]}`, "UPDATE people SET phone = '5' WHERE id = 1")
-	p.commitOn("master", `{"call":"desk.enter","args":["Cy"]}`)
+		enterBo = `{"call":"desk.enter","args":["Bo"]}`
+		edit    = "UPDATE people SET phone = 5 WHERE id = 1"
+	)
+	for name, test := range map[string]struct {
+		base, theirs []string
+		mode         object.Mode
+		want         string
+	}{
+		"waits":          {nil, []string{enterBo, edit}, object.ModeExclude, "-"},
+		"with --theirs":  {nil, []string{enterBo, edit}, object.ModeTheirs, "-"},
+		"of a known row": {[]string{enterBo}, []string{enterBo, edit}, object.ModeExclude, "5"},
+		"of any row": {
+			nil, []string{enterBo, `{"op":"incr","table":"people","key":1,"create":true,"fields":{"phone":5}}`}, object.ModeExclude, "5",
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			p := newProduct(t)
+			_, err := p.r.SetContract(t.Context(), "desk", []byte(contract))
+			p.must(err)
+			p.commitOn("master", test.base...)
+			p.commitOn("theirs", test.theirs...)
+			p.commitOn("master", `{"call":"desk.enter","args":["Cy"]}`)
 
-	for range 2 { // at the second merge, the source's row is in the merge base
-		p.mergeInto("master", "theirs")
-		p.wantCell("-", "people", "phone", key.Int(1))
-		p.wantCell("Bo", "people", "name", key.Int(2))
+			for range 2 { // at the second merge, the source's row is in the merge base
+				_, err := p.r.Merge(t.Context(), repo.MergeRequest{Source: "theirs", Mode: test.mode})
+				p.must(err)
+				p.wantCell(test.want, "people", "phone", key.Int(1))
+				p.wantCell("Bo", "people", "name", key.Int(int64(2+len(test.base))))
+			}
+			if test.want == "-" {
+				_, err := p.r.Replay(t.Context(), repo.ReplayRequest{})
+				p.must(err)
+				p.wantCell("5", "people", "phone", key.Int(1))
+			}
+		})
 	}
 }
 
