@@ -69,10 +69,13 @@ func TestRareHistoriesOfRivals(t *testing.T) {
 		}
 	}
 
-	// Two rivals continue one row, and differ only in who has deleted them.
-	opts := historycheck.Options{Back: true, NoRivals: true}
-	if _, err := historycheck.PlayRivals(func() historycheck.Subject { return newWorld(false, true) }, 3887, opts); err != nil {
-		t.Error(err)
+	// In the first, two rivals continue one row, and differ only in who has deleted them. In the second, a
+	// row is left that two people have deleted, each without one of its edits.
+	for _, seed := range []uint64{3887, 508623} {
+		opts := historycheck.Options{Back: true, NoRivals: true}
+		if _, err := historycheck.PlayRivals(func() historycheck.Subject { return newWorld(false, true) }, seed, opts); err != nil {
+			t.Error(err)
+		}
 	}
 }
 

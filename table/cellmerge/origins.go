@@ -351,8 +351,9 @@ func (v *rivalry) originAt(b Block) Tx {
 	case len(had) == 1:
 		origin = had[0]
 	case len(had) > 1:
-		origin = v.findSurvivor(b, had)
-		if existence != nil {
+		var isAlive bool
+		origin, isAlive = v.findSurvivor(b, had)
+		if existence != nil || !isAlive && v.rowAt(b).Fields != nil {
 			origin = v.findDisputed(b, had, origin)
 		}
 	}
@@ -360,10 +361,11 @@ func (v *rivalry) originAt(b Block) Tx {
 	return origin
 }
 
-// findDisputed corrects guess, the result of findSurvivor, for a block in which a row's deletion is open. A
-// merge that was in doubt may have kept a row although each of its edits was deleted by some author. So the
-// row is the one whose operations have written most of the values that the block shows or lists. Rivals share
-// the values of a common predecessor, and may differ only in who has deleted them.
+// findDisputed corrects guess, the result of findSurvivor, for a block in which a row's deletion is open, or
+// which shows a row although none seems alive. A merge that was in doubt may have kept a row although each of
+// its edits was deleted by some author. So the row is the one whose operations have written most of the
+// values that the block shows or lists. Rivals share the values of a common predecessor, and may differ only
+// in who has deleted them.
 func (v *rivalry) findDisputed(b Block, had []Tx, guess Tx) Tx {
 	countWritten := func(origin Tx) (count int) {
 		lineage := v.lineage(origin)
@@ -395,8 +397,8 @@ func (v *rivalry) findDisputed(b Block, had []Tx, guess Tx) Tx {
 
 // findSurvivor is originAt for a block that has several origins and lists no rivals. It returns the row whose
 // creation or choice still stands. Failing that it returns a row that an edit has kept alive, and else the
-// row that was touched last.
-func (v *rivalry) findSurvivor(b Block, had []Tx) Tx {
+// row that was touched last, which is not alive.
+func (v *rivalry) findSurvivor(b Block, had []Tx) (origin Tx, isAlive bool) {
 	ops := slices.DeleteFunc(slices.Clone(v.ops), func(o *rowOp) bool { return !v.Has(b, o.Tx) })
 	var claimed, edited, last Tx
 	lastAt := -1
@@ -421,7 +423,7 @@ func (v *rivalry) findSurvivor(b Block, had []Tx) Tx {
 			}
 		}
 	}
-	return cmp.Or(claimed, edited, last)
+	return cmp.Or(claimed, edited, last), cmp.Or(claimed, edited) != Tx{}
 }
 
 // areListedApart reports whether a side of the merge lists two origins as rivals. That record outweighs the
