@@ -17,11 +17,14 @@ import (
 )
 
 // summarizeSchemaCell returns what the authors of an open cell of a schema have done, as in "ann renamed qty
-// to count, ben to amount". It returns "" if the cell has only one value.
+// to count, ben to amount". It returns "" if the cell has only one value, and no change of it waits.
 func (d *describer) summarizeSchemaCell(ctx context.Context, o *OpenRecord) (string, error) {
 	options := o.options()
-	if len(options) < 2 || o.Field == cellmerge.Existence {
+	if o.Field == cellmerge.Existence {
 		return "", nil
+	}
+	if len(options) < 2 {
+		return d.summarizeWaiting(ctx, o)
 	}
 
 	if o.Field == table.NameField { // the record names only one writer of the shown name
@@ -63,6 +66,35 @@ func (d *describer) summarizeSchemaCell(ctx context.Context, o *OpenRecord) (str
 			clauses = append(clauses, strings.TrimSpace(author+" "+did.action+" "+did.outcome))
 		}
 		previous = did
+	}
+	return strings.Join(clauses, ", "), nil
+}
+
+// summarizeWaiting describes the changes that wait at a cell of a schema, such as a rule that a row breaks.
+func (d *describer) summarizeWaiting(ctx context.Context, o *OpenRecord) (string, error) {
+	tableID, _ := splitStateKey(o.Row)
+	var clauses []string
+	for _, x := range o.Others {
+		by, err := d.findWriter(ctx, x.Tx)
+		if err != nil || by == nil {
+			return "", err
+		}
+		ops, _, err := d.read.Read(ctx, d.batches[x.Tx.Batch], x.Tx.Index)
+		at := slices.IndexFunc(ops, func(op table.Op) bool {
+			return op.Code == table.Define && op.Table == tableID && argOf(&op, o.Field) != nil
+		})
+		if err != nil || at < 0 {
+			return "", ignoreMissing(err)
+		}
+
+		if v := argOf(&ops[at], o.Field).Value; !value.Absent(v) {
+			x.Value = v
+		}
+		author, did, err := d.findPhrase(ctx, o, x)
+		if err != nil {
+			return "", err
+		}
+		clauses = append(clauses, strings.TrimSpace(author+" "+did.action+" "+did.outcome))
 	}
 	return strings.Join(clauses, ", "), nil
 }

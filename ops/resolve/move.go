@@ -19,6 +19,7 @@ import (
 	"aergo/ops/exchange"
 	"aergo/ops/explain"
 	"aergo/ops/plumbing"
+	"aergo/ops/query"
 	"aergo/repo/state"
 	rowkey "aergo/repo/state/key"
 	"aergo/table"
@@ -447,6 +448,10 @@ func (m *rowMover) findFreeKey(ctx context.Context, name string, key []rowkey.Co
 	if err != nil {
 		return nil, err
 	}
+	pending, err := query.StateAt(ctx, m.change.Repo, "")
+	if err != nil {
+		return nil, err
+	}
 	old := rowName(name, key)
 	for {
 		*last = format(n.Add(n, big.NewInt(1)))
@@ -460,7 +465,11 @@ func (m *rowMover) findFreeKey(ctx context.Context, name string, key []rowkey.Co
 		if err != nil {
 			return nil, err
 		}
-		if isTaken, err := m.isTaken(ctx, row); err != nil || !isTaken {
+		_, isPending, err := pending.Tree.Get(ctx, row)
+		if err != nil {
+			return nil, err
+		}
+		if isTaken, err := m.isTaken(ctx, row); err != nil || !isTaken && !isPending {
 			return key, err
 		}
 	}
