@@ -337,8 +337,8 @@ them all again.`, rows, costRuns, strings.Join(beside, "\n")))
 
 	writeSection(b, "An old branch", fmt.Sprintf(`A branch with one changed row is merged into master, which has gained one commit since, or %d. The method is as above. From
 edition 3 on, shortcuts in headers let the merge skip those commits. It reads those that add, delete or decide and touch the merged row, or
-more than 256 rows: such a change may concern the row although its value does not show it. A row that needs merging by cell, because both
-sides have changed it other than by adding to the same fields, still makes the merge read all commits.
+more than 256 rows: such a change may concern the row although its value does not show it. A row that needs merging by cell, such as
+one in conflict, makes the merge read all commits, because a header does not list the rows that its block only sets.
 
 | commits on master | objects, fresh | objects, old | time, fresh | time, old | ratio |
 |---|--:|--:|--:|--:|--:|
