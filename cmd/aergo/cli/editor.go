@@ -12,8 +12,8 @@ import (
 
 // messageHelp is what the editor shows below the message.
 const messageHelp = `
-# Say what this change does and why. Lines that begin with # are left out; an empty message
-# commits nothing.
+# Describe what this commit changes, and why. Lines starting with # are ignored,
+# and an empty message aborts the commit.
 `
 
 // AsksMessage reports whether an editor can ask for a message: on a terminal, or if AERGO_EDITOR is set.
@@ -38,6 +38,9 @@ func (a *App) AskMessage(ctx context.Context) (string, error) {
 		cmd = exec.CommandContext(ctx, "cmd", "/c", editor+" "+f.Name())
 	}
 	cmd.Stdin, cmd.Stdout, cmd.Stderr = a.UI.In, a.UI.Out, a.UI.Err
+	if _, terminal, ok := a.UI.Terminal(); ok {
+		cmd.Stdout = terminal // Out is buffered, so the editor would get a pipe
+	}
 	if err := cmd.Run(); err != nil {
 		return "", Usagef(`run aergo commit -m MESSAGE, or set EDITOR to your editor`, "editor %s: %v", editor, err)
 	}

@@ -3,6 +3,7 @@ package cli
 import (
 	"context"
 	"errors"
+	"regexp"
 	"strings"
 
 	"aergo/branch"
@@ -49,6 +50,8 @@ func Classify(ctx context.Context, err error) errorClass {
 	message := err.Error()
 	if k.Exit == problem.ExitInterrupted {
 		message = strings.ReplaceAll(message, context.Canceled.Error(), "interrupted") // as people call it
+		// Which object was being read at that moment is of no use to the user.
+		message = regexp.MustCompile(`\b[a-z ]+ [0-9a-f]{8}: `).ReplaceAllString(message, "")
 	}
 	p := ui.Problem{
 		Code: k.Code, Fault: string(branch.FaultOf(err)), Message: message,

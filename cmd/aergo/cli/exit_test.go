@@ -87,3 +87,12 @@ func TestExitCodes(t *testing.T) {
 		t.Errorf("a plain no: %+v", v)
 	}
 }
+
+func TestInterruptionNamesNoObject(t *testing.T) {
+	ctx, cancel := context.WithCancel(t.Context())
+	cancel()
+	v := Classify(ctx, fmt.Errorf("export: state node c522e889: %w", context.Canceled))
+	if v.Problem.Message != "export: interrupted" {
+		t.Errorf("the message is %q", v.Problem.Message)
+	}
+}

@@ -55,7 +55,7 @@ func contractsTerminal(t *testing.T, d repo.API) *terminal.Terminal {
 func TestUsageErrorsOfContractsNeedNoRepository(t *testing.T) {
 	contractsTerminal(t, nil).Refuses(map[string]string{
 		"call bank":                       "names no function",
-		"call bank.pay --quote --dry-run": "do not go together",
+		"call bank.pay --quote --dry-run": "cannot be used together",
 		"contract new x --template none":  `there is no template "none"`,
 	})
 }

@@ -31,7 +31,7 @@ func TestUsageErrorsOfHost(t *testing.T) {
 		"audit --csv --json":     "choose --csv or --json",
 		"audit --limit -1":       "a limit of 0 or more",
 		"audit --since whenever": "is not a time",
-		"backup b --keep -1":     "--keep is 0 or more",
+		"backup b --keep -1":     "--keep must not be negative",
 		"backup root/b":          "would be lost with it",
 	})
 }
@@ -48,7 +48,7 @@ func TestAFolderThatNoDaemonHasServedIsNotAHost(t *testing.T) {
 }
 
 func TestSearchAnswersNoWithoutAHit(t *testing.T) {
-	hostTerminal(t).Ends(problem.ExitNo, `nothing has "glue"`, "search glue")
+	hostTerminal(t).Ends(problem.ExitNo, `nothing contains "glue"`, "search glue")
 }
 
 func TestABackupComesBackIntoAnEmptyRoot(t *testing.T) {

@@ -44,13 +44,13 @@ func TestUsageErrorsOfPeople(t *testing.T) {
 	servedHostTerminal(t).Refuses(map[string]string{
 		"people join ben":                      "too few arguments",
 		"people sign-out ben cyd":              "too many arguments",
-		"people token ben --days 3 --remove a": "do not go together",
+		"people token ben --days 3 --remove a": "cannot be used together",
 	})
 }
 
 func TestTeamsAndTheLog(t *testing.T) {
 	m := servedHostTerminal(t)
-	m.Ends(problem.ExitDone, "nobody is known yet", "people")
+	m.Ends(problem.ExitDone, "there are no people yet", "people")
 	for _, line := range []string{"add ben --team finance", "add cyd", "join cyd finance jobs", "leave ben finance"} {
 		m.Ends(problem.ExitDone, "", "people "+line)
 	}

@@ -79,7 +79,7 @@ func TestUsageErrorsOfProposalsNeedNoRepository(t *testing.T) {
 		"proposals show 0":             "not the number of a proposal",
 		"proposals -n -1":              "0 or more",
 		"proposals comment 3":          "--message is missing",
-		"proposals --here --remote a":  "do not go together",
+		"proposals --here --remote a":  "cannot be used together",
 		"proposals rule --approvals 1": "name the branch",
 	})
 }

@@ -87,13 +87,13 @@ func tablesTerminal(t *testing.T, d repo.API) *terminal.Terminal {
 
 func TestUsageErrorsOfTablesNeedNoRepository(t *testing.T) {
 	tablesTerminal(t, nil).Refuses(map[string]string{
-		"put t a":                                "no fields",
-		"put t a n=1 --insert --replace":         "do not go together",
+		"put t a":                                "name at least one FIELD=VALUE",
+		"put t a n=1 --insert --replace":         "cannot be used together",
 		"add a.csv --form yours":                 "takes mine or theirs",
 		"import a.csv":                           "aergo add a.csv",
 		"import a.csv -t t --type n":             "COLUMN=TYPE",
 		"import a.csv -t t --type n=text,n=bool": "column n is given twice",
-		"export t --format doc":                  `no format is called "doc"`,
+		"export t --format doc":                  `unknown format "doc"`,
 		"export t u":                             "need an output file",
 		"export t u -o both.csv":                 "is not a database",
 		"schema t n=float":                       `unknown type "float"`,

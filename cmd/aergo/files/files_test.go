@@ -60,8 +60,8 @@ func TestUsageErrors(t *testing.T) {
 	m := open(t, "a", "b")
 	m.Write("one", "1")
 	m.Refuses(map[string]string{
-		"file put -":            "has no name",
-		"file put - --to dir/":  "has no name",
+		"file put -":            "needs a file name",
+		"file put - --to dir/":  "needs a file name",
 		"file put one --mirror": "--mirror needs exactly one folder",
 		"file get . --to -":     "only one file can go to standard output",
 		"file gte":              "did you mean aergo file get?",

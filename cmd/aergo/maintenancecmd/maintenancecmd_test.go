@@ -51,7 +51,7 @@ func TestUsageErrorsNeedNoRepository(t *testing.T) {
 		"verify v1 --all":           "--all takes no revision",
 		"fsck --from other":         "aergo fsck --repair --from other",
 		"erase t a":                 "--reason is missing",
-		"backup b/ --keep -1":       "--keep is 0 or more",
+		"backup b/ --keep -1":       "--keep must not be negative",
 		"backup file --keep 3":      "--keep needs a folder",
 		"backup .aergo/packs/saved": "would be lost with it",
 		"store values elsewhere":    "neither volumes nor rows",
@@ -60,11 +60,11 @@ func TestUsageErrorsNeedNoRepository(t *testing.T) {
 
 func TestFsckFailsOnDamageInBothForms(t *testing.T) {
 	report := repo.FsckReport{Packs: 1, Objects: 1200, Bytes: 2500, Refs: 2, Operations: 1}
-	open(t, fakeAPI{report: report}).Prints("Sound: 1,200 objects in 1 pack, 2.5 kB; 2 refs, 1 operation\n", "fsck")
+	open(t, fakeAPI{report: report}).Prints("No damage: 1,200 objects in 1 pack, 2.5 kB; 2 refs, 1 operation\n", "fsck")
 
 	report.Problems = []maintenance.Problem{{File: "packs/1", Offset: 7, What: "bad hash"}, {File: "HEAD", Offset: -1, What: "gone"}}
 	m := open(t, fakeAPI{report: report})
-	m.Ends(problem.ExitIntegrity, "packs/1       7  bad hash\nHEAD             gone\nRead: ", "fsck")
+	m.Ends(problem.ExitIntegrity, "packs/1       7  bad hash\nHEAD             gone\nChecked: ", "fsck")
 	m.Ends(problem.ExitIntegrity, `{"file":"packs/1","offset":7,"what":"bad hash"}`, "fsck --json")
 }
 
@@ -97,10 +97,10 @@ func TestVolumes(t *testing.T) {
 	open(t, fakeAPI{volumes: all}).Prints(`PLACE  OBJECTS  SIZE  STATE
 own          3   0 B  complete
 /b           1   0 B  lacks 2 objects
-/c           0   0 B  not there
+/c           0   0 B  missing
 `, "store volumes")
 
-	if err := volumeFault(all); !errors.Is(err, blobstore.ErrVolume) || !strings.Contains(err.Error(), "/c is not there") {
+	if err := volumeFault(all); !errors.Is(err, blobstore.ErrVolume) || !strings.Contains(err.Error(), "/c is missing") {
 		t.Errorf("a lost volume comes before an incomplete one: %v", err)
 	}
 	if volumeFault(all[:2]) == nil || volumeFault(all[:1]) != nil {

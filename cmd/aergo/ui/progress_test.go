@@ -20,7 +20,7 @@ func TestProgress(t *testing.T) {
 	}
 	now = now.Add(500 * time.Millisecond)
 	p.Add(150)
-	want := "\r\x1b[Kimporting  \x1b[32m━━━━━\x1b[0m\x1b[90m───────────────\x1b[0m  25%  2s left  \x1b[90m250 / 1,000 rows\x1b[0m"
+	want := "\r\x1b[Kimporting  ━━━━━───────────────  25%  2s left  250 / 1,000 rows"
 	if err.String() != want {
 		t.Errorf("line is %q, want %q", err, want)
 	}
