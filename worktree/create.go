@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"path"
 	"slices"
 
@@ -41,8 +40,9 @@ func (t *Tree) create(ctx context.Context, out WriteResult) (WriteResult, error)
 	if err == nil && !t.isTable(ctx, w, shown, data) {
 		return out, fmt.Errorf("%w: another file of that name already exists", ErrUntracked)
 	}
+	var draft *bookDraft
 	if err != nil {
-		if data, err = t.firstFile(ctx, &out, w, shown); err != nil {
+		if data, draft, err = t.firstFile(ctx, &out, w, shown); err != nil {
 			return out, err
 		}
 		out.Created = true
@@ -54,6 +54,11 @@ func (t *Tree) create(ctx context.Context, out WriteResult) (WriteResult, error)
 		}
 	}
 
+	if draft != nil {
+		shared, err := t.sharedDetails(ctx, out.Path)
+		draft.share(t.sharedForm(out.Path), shared)
+		return out, errors.Join(err, t.recordDraft(draft))
+	}
 	if err = t.recordCopy(out.Path, w, data); err == nil {
 		t.record.Files[out.Path] = w
 	}
@@ -80,24 +85,26 @@ func (t *Tree) formOf(ctx context.Context, name string) (form.Form, error) {
 
 // firstFile returns the table's file for a new clone, and records in w how to read it. If the table does not
 // fit the shared form, the file is a plain one and out gets a note.
-func (t *Tree) firstFile(ctx context.Context, out *WriteResult, w *fileState, shown *importer.Table) (data []byte, err error) {
+func (t *Tree) firstFile(ctx context.Context, out *WriteResult, w *fileState, shown *importer.Table) ([]byte, *bookDraft, error) {
 	w.Form.Shared = t.sharedForm(out.Path)
 	if w.Form.Shared != t.sharedForm("") && form.Has(w.Reading.Format) {
-		f, err := t.formOf(ctx, out.Path)
-		var c importer.File
+		file, draft, err := t.fillShared(ctx, out.Path, w, shown)
 		if err == nil {
-			c, err = t.fillShared(ctx, out, w, shown, f)
-		}
-		if err == nil {
-			w.Form.setKnownDetails(f.Details)
-			out.Rows = uint64(c.Rows.Len())
-			return c.Data, nil
+			out.Rows = uint64(file.Rows.Len())
+			if draft != nil {
+				out.Notes = append(out.Notes, draft.describeOthers()...)
+			}
+			return file.Data, draft, nil
 		}
 		w.Reading = ReadSettings{Format: w.Reading.Format}
 		out.Notes = append(out.Notes, fmt.Sprintf("it is written without the shared form: %v", err))
+		if isWorkbook(out.Path) {
+			w.Form.Shared = "" // so that no details of that form are patched into it
+		}
 	}
-	data, out.Rows, err = t.plainFile(ctx, w, shown)
-	return data, err
+	data, rows, err := t.plainFile(ctx, w, shown)
+	out.Rows = rows
+	return data, nil, err
 }
 
 // plainFile returns a table as a file without a form, and records the keys of its rows in w.
@@ -156,13 +163,21 @@ func (t *Tree) fill(
 	return c, err
 }
 
-// fillShared is fill for a shared form, whose details it patches in.
-func (t *Tree) fillShared(ctx context.Context, out *WriteResult, w *fileState, shown *importer.Table, f form.Form) (importer.File, error) {
-	c, err := t.fill(ctx, w, shown, f, nil)
-	if err != nil || len(f.Details) == 0 {
-		return c, err
+// fillShared is fill for a file's shared form. Of a workbook it returns the draft as well.
+func (t *Tree) fillShared(ctx context.Context, name string, w *fileState, shown *importer.Table) (importer.File, *bookDraft, error) {
+	if isWorkbook(name) {
+		draft, err := t.buildBook(ctx, name, w, shown)
+		if err != nil {
+			return importer.File{}, nil, err
+		}
+		return draft.tables[0].file, draft, nil
 	}
-	return patch(out, c, f.Details)
+	f, err := t.formOf(ctx, name)
+	if err != nil {
+		return importer.File{}, nil, err
+	}
+	file, err := t.fill(ctx, w, shown, f, nil)
+	return file, nil, err
 }
 
 // isUsual reports whether a separator is found without being stated.
@@ -187,77 +202,71 @@ func rewrite(shown *importer.Table, f form.Form, c importer.File) ([]byte, error
 	return out.Bytes(), err
 }
 
+// The notes on a shared form.
+const (
+	keepsOwnForm   = "others have changed its form, and it keeps its own; to decide: aergo add FILE --form mine, or --form theirs"
+	waitsForEdits  = "others have changed its form, which it gets once its edits are taken in"
+	formDoesNotFit = "it keeps its form, since the one that others have given it does not fit: %v"
+	hasSharedForm  = "it now has the new shared form"
+)
+
 // applySharedForm gives a file that has its table's rows the form that other clones have given it. It does
 // nothing while the file has unstaged edits, or a conflicting form of its own.
 func (t *Tree) applySharedForm(ctx context.Context, out *WriteResult) error {
 	w := t.record.Files[out.Path]
-	if w == nil {
-		return nil
+	if w != nil && isWorkbook(out.Path) {
+		return t.applySharedBook(ctx, out, w)
 	}
-	shared, err := t.sharedDetails(ctx, out.Path)
-	isWhole := t.hasNewerForm(out.Path, w)
-	if err != nil || !isWhole && maps.Equal(shared, w.Form.knownDetails()) {
-		return err
+	if w == nil || !t.hasNewerForm(out.Path, w) {
+		return nil
 	}
 	e, err := t.edits(ctx, out.Path)
 	if err == nil {
 		err = t.readCopy(ctx, w, e)
 	}
-	isWorkbook := formats.HasForm(formatOf(out.Path))
 	switch {
 	case err != nil:
 		return err
-	case e.hasNewForm && e.form.Restructured && isWhole || w.Form.Shared == "" && isWorkbook:
-		out.Notes = append(out.Notes,
-			"others have changed its form, and it keeps its own; to decide: aergo add FILE --form mine, or --form theirs")
+	case e.hasNewForm:
+		out.Notes = append(out.Notes, keepsOwnForm)
 		return nil
-	case e.fault != nil || e.hasNewForm || len(e.Changes)+len(e.Fresh)+len(e.Renamed)+len(w.Disputed) > 0:
-		out.Notes = append(out.Notes, "others have changed its form, which it gets once its edits are taken in")
+	case e.hasEdits(w):
+		out.Notes = append(out.Notes, waitsForEdits)
 		return nil
 	}
 
 	now := *w // the record stays as it is unless the file is written
-	var c importer.File
-	if isWhole {
-		c, err = t.inNewForm(ctx, out, &now, e)
-	} else {
-		c, err = t.patchDetails(ctx, out, w, e, shared)
-	}
+	c, err := t.inNewForm(ctx, out.Path, &now, e)
 	if err != nil {
 		w.Form.Shared = t.sharedForm(out.Path) // so that it is said once
-		w.Form.setKnownDetails(shared)
-		out.Notes = append(out.Notes, fmt.Sprintf("it keeps its form, since the one that others have given it does not fit: %v", err))
+		out.Notes = append(out.Notes, fmt.Sprintf(formDoesNotFit, err))
 		return ctx.Err()
 	}
-	d, err := form.Compare(e.Copy.File, c.File, e.Copy.Names, c.Names)
-	if err != nil {
-		return err
-	}
+	d := form.Compare(e.Copy.File, c.File, e.Copy.Names, c.Names)
 	now.Form = formState{Shared: t.sharedForm(out.Path)}
 	if !t.Own { // else the user has discarded the old form, and may make it again
-		now.Form.Replaced, now.Form.Patched = d.Before, formatDetails(d.OldDetails)
+		now.Form.Replaced = d.Before
 	}
-	now.Form.setKnownDetails(shared)
-	if !d.Changed && !isWorkbook {
-		w.Form.Shared, w.Form.Details = now.Form.Shared, now.Form.Details
+	if !d.Changed {
+		w.Form.Shared = now.Form.Shared
 		return nil
 	}
 	now.Past = nil // which have the old form
 	if err := t.store(out.Path, &now, c.Data, c.Data); err != nil {
 		return err
 	}
-	*w, out.Notes = now, append(out.Notes, "it now has the new shared form")
+	*w, out.Notes = now, append(out.Notes, hasSharedForm)
 	return nil
 }
 
 // inNewForm returns a file's copy in the shared form, and records in w how to read it.
-func (t *Tree) inNewForm(ctx context.Context, out *WriteResult, w *fileState, e *edits) (importer.File, error) {
-	f, err := t.formOf(ctx, out.Path)
+func (t *Tree) inNewForm(ctx context.Context, name string, w *fileState, e *edits) (importer.File, error) {
+	f, err := t.formOf(ctx, name)
 	if err != nil {
 		return importer.File{}, err
 	}
-	if formats.HasForm(w.Reading.Format) || formats.MayBeDocument(w.Reading.Format) {
-		return t.fillShared(ctx, out, w, e.Table, f)
+	if formats.MayBeDocument(w.Reading.Format) {
+		return t.fill(ctx, w, e.Table, f, nil)
 	}
 	if w.Reading.Below > 0 {
 		return importer.File{}, errors.New("the lines below its table would be lost")

@@ -87,7 +87,7 @@ func isEnded(text []byte) bool {
 // folder returns where a working file lies, and its name there.
 func (t *Tree) folder(name string) (*os.Root, string, error) {
 	if !isExternal(name) {
-		return t.root, name, nil
+		return t.root, pathOf(name), nil
 	}
 	at, base := filepath.Split(name)
 	if in := t.elsewhere[at]; in != nil {
@@ -122,12 +122,12 @@ func (t *Tree) put(name string, data []byte) error {
 	if err := t.checkClosed(name); err != nil {
 		return err
 	}
-	if then, wasRead := t.seen[name]; wasRead {
+	if then, wasRead := t.seen[pathOf(name)]; wasRead {
 		if now, _ := t.stamp(name); now != then {
 			return errors.New("somebody is saving it")
 		}
 	}
-	delete(t.seen, name)
+	delete(t.seen, pathOf(name))
 	in, base, err := t.folder(name)
 	if err != nil {
 		return err
@@ -150,7 +150,7 @@ func (t *Tree) file(name string, w *fileState) (data []byte, edited bool, err er
 	if err != nil {
 		return nil, false, err
 	}
-	if t.seen[name] = now; now == (Stamp{w.Bytes, w.Time}) {
+	if t.seen[pathOf(name)] = now; now == (Stamp{w.Bytes, w.Time}) {
 		return nil, false, nil
 	}
 	data, err = t.read(name)
@@ -160,7 +160,7 @@ func (t *Tree) file(name string, w *fileState) (data []byte, edited bool, err er
 // recordCopy records data, which was just read from or written to a file, as its copy. If the file has been
 // saved since it was read, it counts as edited.
 func (t *Tree) recordCopy(name string, w *fileState, data []byte) (err error) {
-	now, wasRead := t.seen[name]
+	now, wasRead := t.seen[pathOf(name)]
 	if !wasRead {
 		if now, err = t.stamp(name); err != nil {
 			return err

@@ -3,7 +3,6 @@ package worktree
 import (
 	"context"
 
-	"aergo/format/form"
 	"aergo/format/keyless"
 	"aergo/ops/importer"
 	"aergo/ops/importer/change"
@@ -16,11 +15,9 @@ type edits struct {
 	missing bool  // the file is not there
 	fault   error // why it cannot be read
 
-	form       form.Difference
-	hasNewForm bool // somebody has changed the file's form
-	hasOldForm bool // it was saved with the one that aergo has replaced
-
-	unseenDetails form.Details // the old texts of details that aergo has patched, and the file was saved without
+	book       *bookEdits // nil unless the file is a workbook whose form has been compared
+	hasNewForm bool       // somebody has changed the file's form
+	hasOldForm bool       // it was saved with the one that aergo has replaced
 
 	saved    bool         // the file has other rows than aergo wrote last
 	unseen   change.List  // what aergo has written into the file, and it was saved without
@@ -59,7 +56,10 @@ func (t *Tree) compare(ctx context.Context, name string, asIs, mayBeOld bool) (*
 
 	r := e.Copy.Reading // which knows how dates were written, and the columns that do not fit
 	r.Order = w.Reading.Order
-	fault := e.Find(&w.View, r, data, asIs)
+	fault := e.findEdits(w, r, data, asIs)
+	if fault == nil {
+		fault = t.openBook(ctx, name, e)
+	}
 	if fault == nil {
 		fault = e.compareForms(name, w, e.Copy)
 	}

@@ -5,6 +5,7 @@ import (
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
+	"fmt"
 	"slices"
 
 	"aergo/format/form"
@@ -35,12 +36,10 @@ type formState struct {
 	// existed before it was tracked, or before forms were shared.
 	Shared string `json:"shared,omitempty"`
 	// Replaced is the gist of the form that aergo has written another one over, until the file is saved with
-	// that.
-	Replaced string `json:"replaced,omitempty"`
-	// Details are the shared details of a workbook that the copy has, by address.
-	Details map[string]string `json:"details,omitempty"`
-	// Patched are the texts that details had before aergo last changed them, until the file is saved.
-	Patched map[string]string `json:"patched,omitempty"`
+	// that. A workbook has Earlier instead, the oldest first (book.go).
+	Replaced string        `json:"replaced,omitempty"`
+	Earlier  []earlierForm `json:"earlier,omitempty"`
+	bookState
 
 	// next is the state once the planned transaction is pending. Its Shared is empty if that stores the whole
 	// form.
@@ -61,7 +60,7 @@ func (t *Tree) sharedForm(name string) string {
 
 // hasNewerForm reports whether others have given a file a form that it has not got yet.
 func (t *Tree) hasNewerForm(name string, w *fileState) bool {
-	if isExternal(name) || !form.Has(formatOf(name)) {
+	if !hasTrackingRow(name) || !form.Has(formatOf(name)) {
 		return false
 	}
 	if w.Form.Shared == "" {
@@ -72,39 +71,54 @@ func (t *Tree) hasNewerForm(name string, w *fileState) bool {
 
 // compareForms finds whether somebody has changed the form of a file since a version of it.
 func (e *edits) compareForms(name string, w *fileState, then importer.File) error {
-	if isExternal(name) {
+	if !hasTrackingRow(name) {
 		return nil
+	}
+	if e.book != nil {
+		return e.compareBooks(w, then)
 	}
 	before := then.Names.Clone()
 	for _, name := range e.Fresh { // one that comes back after a drop has kept its place
 		before[name] = name
 	}
-	d, err := form.Compare(then.File, e.File.File, before, e.File.Names)
-	e.form, e.unseenDetails = d, w.Form.unseenDetails(d.Details)
-	e.hasOldForm = d.Before != d.After && d.After == w.Form.Replaced
+	d := form.Compare(then.File, e.File.File, before, e.File.Names)
+	e.hasOldForm = d.Changed && d.After == w.Form.Replaced
 	e.hasNewForm = d.Changed && !e.hasOldForm
-	return err
+	return nil
+}
+
+// hasEdits reports whether a file has changes that are not staged.
+func (e *edits) hasEdits(w *fileState) bool {
+	return e.fault != nil || e.hasNewForm || len(e.Changes)+len(e.Fresh)+len(e.Renamed)+len(w.Disputed) > 0
 }
 
 // planForm adds the transaction that shares the form of a file, if that is to be done.
 func (t *Tree) planForm(ctx context.Context, p *plan, e *edits, req Request) error {
+	isRetabled := !slices.Equal(p.written.Form.Tables, t.tablesOf(t.otherTables(p.Path)))
 	switch {
-	case isExternal(p.Path) || !form.Has(formatOf(p.Path)):
+	case !hasTrackingRow(p.Path) || !form.Has(formatOf(p.Path)):
 		return nil
-	case req.Form == Theirs, req.Form == "" && (e.hasOldForm || e.hasNewForm && req.Drops):
+	case req.Form == Theirs, req.Form == "" && (e.hasOldForm && e.book == nil || (e.hasNewForm || e.hasOldForm) && req.Drops):
 		p.formSide, p.FormDropped = Theirs, req.Drops
+		if e.book != nil {
+			p.written.Form.next = &formState{bookState: bookState{Outline: e.book.sinceCopy.now.Outline}}
+		}
 		if e.hasOldForm && !req.Drops {
 			p.Notes = append(p.Notes, "it was saved over a newer form, which it gets again; to share its own: aergo add FILE --form mine")
 		}
 		return nil
-	case req.Form == "" && !e.hasNewForm:
+	case req.Form == "" && !e.hasNewForm && !e.hasOldForm && !isRetabled:
 		return nil
 	}
 
 	if err := t.readCopy(ctx, p.written, e); err != nil || !editions.Of(e.Table.Edition).LongValues {
 		return err // whose rows hold no long values
 	}
-	put, next, err := t.formPut(ctx, p, e, req.Form == Mine)
+	planPut := t.planWholeForm
+	if isWorkbook(p.Path) {
+		planPut = t.planBook
+	}
+	put, next, err := planPut(ctx, p, e, req)
 	if err != nil {
 		return err
 	}
@@ -114,6 +128,16 @@ func (t *Tree) planForm(ctx context.Context, p *plan, e *edits, req Request) err
 		p.Transactions++
 	}
 	return nil
+}
+
+// planWholeForm returns the put that shares the form of a file, and the state of the form afterwards.
+func (t *Tree) planWholeForm(_ context.Context, p *plan, e *edits, req Request) (put table.Spec, after formState, err error) {
+	if req.Form != Mine && t.hasNewerForm(p.Path, p.written) {
+		return put, after, fmt.Errorf("%s: %w", p.Path, ErrForm)
+	}
+	file := e.latestFile()
+	put, err = importer.FormPut(p.Path, t.trackingRows[p.Path], file.File, columnsIn(file, e.Table.Schema))
+	return put, after, err
 }
 
 // columnsIn returns a schema whose columns have the names that they have in the file.
@@ -129,15 +153,25 @@ func columnsIn(file importer.File, schema *table.Schema) *table.Schema {
 
 // recordStagedForm records the decision of planForm, once its transaction is pending.
 func (t *Tree) recordStagedForm(ctx context.Context, p *plan) (err error) {
+	if p.edits != nil {
+		p.written.Aliases = nil
+	}
 	switch {
+	case isOtherTable(p.Path):
 	case p.formSide == Theirs:
 		p.written.Form.Shared = outdated
+		if next := p.written.Form.next; next != nil { // the outline is always that of the copy
+			p.written.Form.Outline, p.written.Form.Earlier = next.Outline, nil
+		}
 	case p.formSide == Mine:
 		_, err = t.trackedFiles(ctx)
 		p.written.Form = *cmp.Or(p.written.Form.next, &formState{})
 		p.written.Form.Shared = cmp.Or(p.written.Form.Shared, t.sharedForm(p.Path))
+		if isWorkbook(p.Path) {
+			p.written.Past = nil // which have another outline
+		}
 	case p.edits != nil:
-		p.written.Form.Replaced, p.written.Form.Patched = "", nil
+		p.written.Form.Replaced, p.written.Form.Earlier = "", nil
 	}
 	return err
 }

@@ -2,6 +2,7 @@ package worktree
 
 import (
 	"context"
+	"maps"
 
 	"aergo/ops/importer/change"
 )
@@ -11,11 +12,13 @@ import (
 //
 // A table or a file is changed first, and the record afterwards. A crash in between leaves the same change on
 // both sides. That is harmless except in a counter, where it would count twice, so only tables with counters
-// use intents.
+// use intents, and the forms of workbooks, in which a row would be inserted twice.
 type intent struct {
 	Then  *fileState `json:"then"`
 	File  string     `json:"file,omitempty"`  // the file holds the content of this name; empty for staged edits
 	After uint64     `json:"after,omitempty"` // else an add follows this operation
+	// Others are the records of a workbook's other tables by name, if its form is written; else nil.
+	Others map[string]*fileState `json:"others,omitzero"`
 }
 
 // logIntent saves the next record and copy of a file, if its table has counters.
@@ -41,6 +44,10 @@ func (t *Tree) resolveIntents(ctx context.Context) error {
 		done, err := t.hasHappened(ctx, name, when)
 		if err != nil {
 			return err
+		}
+		if done && when.Others != nil {
+			t.forget(name)
+			maps.Copy(t.record.Files, when.Others)
 		}
 		if done {
 			t.record.Files[name] = when.Then

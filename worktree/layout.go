@@ -33,6 +33,9 @@ type layoutState struct {
 const firstNameField = "added_as"
 
 func (t *Tree) firstName(name string, w *fileState) string {
+	if main := t.record.Files[pathOf(name)]; main != nil && isOtherTable(name) {
+		name, w = pathOf(name), main
+	}
 	enc, _ := table.Lookup(t.trackingRows[name], firstNameField)
 	first, _ := value.AsText(enc)
 	return cmp.Or(string(first), w.RenamedFrom, name)

@@ -75,6 +75,7 @@ func (t *Tree) isThisClone(m *marker) bool {
 
 // checkOwner returns an OwnerError unless this clone owns a file or may claim it. It changes nothing.
 func (t *Tree) checkOwner(name string) error {
+	name = pathOf(name)
 	m, err := t.readMarker(name)
 	if err != nil {
 		return err
@@ -108,6 +109,7 @@ func (t *Tree) checkOwner(name string) error {
 // acquire makes sure that this clone owns a file before it stages or writes it. confirmed is set if the user
 // has named the file.
 func (t *Tree) acquire(ctx context.Context, name string, confirmed bool) error {
+	name = pathOf(name)
 	w, c := t.record.Files[name], t.record.Claims[name]
 	_, missing := t.stat(name)
 	if err := t.checkOwner(name); err != nil {

@@ -36,6 +36,9 @@ const forbiddenInPaths = `\:`
 // checkPath returns an error unless a path from a repository is safe to write: below the folder, outside the
 // repository, through no link, and to a supported file format.
 func (t *Tree) checkPath(name string) error {
+	if t.record.Files[pathOf(name)] != nil {
+		name = pathOf(name)
+	}
 	refuse := func(why string) error { return fmt.Errorf("%s: %w: %s", name, ErrPath, why) }
 	if formatOf(name) == "" {
 		return refuse("only CSV, TSV, JSON, JSON lines, YAML, TOML, XLSX and ODS files are")
@@ -66,6 +69,7 @@ func (t *Tree) checkPath(name string) error {
 
 // formatOf returns the format of a working file, by its name; empty if it can be none.
 func formatOf(name string) string {
+	name = pathOf(name)
 	if strings.EqualFold(path.Ext(name), ".txt") {
 		return "csv"
 	}
@@ -96,6 +100,9 @@ func (t *Tree) Path(absolute string) (string, error) {
 		return absolute, checkExternal(absolute)
 	}
 	name = filepath.ToSlash(name)
+	if isOtherTable(name) && t.record.Files[name] == nil {
+		return "", fmt.Errorf("%s: %w", name, ErrUntracked)
+	}
 	return name, t.checkPath(name)
 }
 

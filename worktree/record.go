@@ -62,6 +62,11 @@ type fileState struct {
 	// Wider are the copies from which aergo has taken columns since somebody saved the file, the newest
 	// first.
 	Wider []widerCopy `json:"wider,omitempty"`
+	// Aliases has the versions of a workbook that came from writes which left this table's rows alone, each
+	// with the version before them.
+	Aliases map[string]string `json:"aliases,omitempty"`
+	// MayHoldErased is set for a workbook from an erasure until its copies of values are dropped.
+	MayHoldErased bool `json:"may_hold_erased,omitempty"`
 	// RenamedFrom is the name that the repository still has for a file that was renamed here (rename.go).
 	RenamedFrom string `json:"renamed_from,omitempty"`
 	// Intent is nil unless a table or a file is being changed.
@@ -184,11 +189,17 @@ func (w *fileState) uses(used map[string]bool) {
 	for _, p := range w.Past {
 		used[p.Copy] = true
 	}
+	for _, f := range w.Form.Earlier {
+		used[f.Snapshot] = true
+	}
 	for _, v := range w.Wider {
 		used[v.Copy] = true
 	}
 	if w.Intent != nil && w.Intent.Then != nil {
 		w.Intent.Then.uses(used)
+		for _, other := range w.Intent.Others {
+			other.uses(used)
+		}
 	}
 }
 
@@ -248,7 +259,7 @@ func (t *Tree) PurgeErased(tags []string) error {
 	}
 	return t.update(context.Background(), func() error {
 		for _, f := range t.record.Files {
-			f.Since, f.Past, f.Wider, f.Ahead = nil, nil, nil, ""
+			f.Since, f.Past, f.Wider, f.Ahead, f.Form.Earlier = nil, nil, nil, "", nil
 		}
 		t.record.Erased = tags
 		return nil
@@ -262,8 +273,8 @@ func (t *Tree) NoticeErasures(tags []string) error {
 		return nil
 	}
 	return t.update(context.Background(), func() error {
-		for _, f := range t.record.Files {
-			f.Shows = position{}
+		for name, f := range t.record.Files {
+			f.Shows, f.MayHoldErased = position{}, isWorkbook(name) && !isOtherTable(name)
 		}
 		return nil
 	})

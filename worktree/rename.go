@@ -8,6 +8,7 @@ import (
 	"maps"
 	"path"
 	"slices"
+	"strings"
 
 	"aergo/repo"
 	"aergo/repo/state/key"
@@ -61,7 +62,7 @@ func (t *Tree) detectRenames(ctx context.Context) error {
 
 // isMovable reports whether a file can be followed: no marker ties it to its name (owner.go).
 func (t *Tree) isMovable(name string) bool {
-	return !isExternal(name) && t.record.Claims[name] == claim{}
+	return hasTrackingRow(name) && t.record.Claims[name] == claim{}
 }
 
 func (t *Tree) isMissing(name string) bool {
@@ -97,7 +98,7 @@ func (t *Tree) compareOther(ctx context.Context, w *fileState, other string) (*e
 	if err := t.readCopy(ctx, w, e); err != nil {
 		return nil, err
 	}
-	return e, e.Find(&w.View, e.Copy.Reading, data, false)
+	return e, e.findEdits(w, e.Copy.Reading, data, false)
 }
 
 // keepsMostRows reports whether a file has most columns of the copy, and at least half of its rows unchanged.
@@ -112,9 +113,10 @@ func (e *edits) keepsMostRows() bool {
 
 func (t *Tree) moveRecord(from, to string) *fileState {
 	w := t.record.Files[from]
-	t.record.Files[to] = w
-	delete(t.record.Files, from)
-	delete(t.found, from)
+	for _, name := range t.withOtherTables(from) {
+		t.record.Files[to+strings.TrimPrefix(name, from)] = t.record.Files[name]
+	}
+	t.forget(from)
 	delete(t.seen, from)
 	return w
 }

@@ -33,14 +33,21 @@ func (t *Tree) planResults(ctx context.Context, p *plan, e *edits, edits change.
 // formAge returns how a file's form relates to the shared one. A conflict about the form counts as a shared
 // change that the file lacks.
 func (t *Tree) formAge(ctx context.Context, name string, w *fileState, e *edits) (importer.FormAge, error) {
-	if e.hasOldForm || len(e.unseenDetails) > 0 {
+	if isOtherTable(name) {
+		main, err := t.edits(ctx, pathOf(name))
+		if err != nil {
+			return importer.FormBehind, err
+		}
+		return t.formAge(ctx, pathOf(name), t.record.Files[pathOf(name)], main)
+	}
+	if e.hasOldForm {
 		return importer.FormReverted, nil
 	}
 	if isExternal(name) {
 		return importer.FormCurrent, nil
 	}
 	shared, err := t.sharedDetails(ctx, name)
-	if err != nil || t.hasNewerForm(name, w) || !maps.Equal(shared, w.Form.knownDetails()) {
+	if err != nil || t.hasNewerForm(name, w) || !maps.Equal(shared, w.Form.Details) {
 		return importer.FormBehind, err
 	}
 

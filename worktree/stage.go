@@ -123,17 +123,23 @@ func (t *Tree) Stage(ctx context.Context, names []string, req Request) (out []St
 		}
 	}
 	err = t.update(ctx, func() error {
-		plans, err := t.planAll(ctx, names, req)
-		if err == nil {
-			err = t.apply(ctx, plans)
-		}
-		for i := 0; err == nil && i < len(plans); i++ {
-			if err = t.finish(ctx, &plans[i], req); err == nil {
-				out = append(out, plans[i].StageResult)
-			}
-		}
+		out, err = t.stageTables(ctx, names, req)
 		return err
 	})
+	return out, err
+}
+
+// stage is Stage behind the lock, for names that each stand for one table.
+func (t *Tree) stage(ctx context.Context, names []string, req Request) (out []StageResult, err error) {
+	plans, err := t.planAll(ctx, names, req)
+	if err == nil {
+		err = t.apply(ctx, plans)
+	}
+	for i := 0; err == nil && i < len(plans); i++ {
+		if err = t.finish(ctx, &plans[i], req); err == nil {
+			out = append(out, plans[i].StageResult)
+		}
+	}
 	return out, err
 }
 
@@ -149,9 +155,6 @@ func withoutRepeats(names []string) []string {
 
 // planAll computes the plan of each file. It changes no table.
 func (t *Tree) planAll(ctx context.Context, names []string, req Request) ([]plan, error) {
-	if err := t.detectRenames(ctx); err != nil {
-		return nil, err
-	}
 	tracked, err := t.trackedFiles(ctx)
 	plans := make([]plan, len(names))
 	for i := 0; err == nil && i < len(names); i++ {
@@ -263,9 +266,12 @@ func (t *Tree) plan(ctx context.Context, p *plan, req Request) error {
 		}
 	}
 	if w := t.record.Files[p.Path]; w != nil && req.Reading != nil {
-		layouts := w.Reading.Layouts
+		old := w.Reading
 		w.Reading = req.readingOf(p.Path)
-		w.Reading.Layouts = layouts
+		w.Reading.Layouts = old.Layouts
+		if isWorkbook(p.Path) {
+			w.Reading.Sheet = cmp.Or(w.Reading.Sheet, old.Sheet)
+		}
 		delete(t.found, p.Path)
 		data, err := t.read(p.Path)
 		if err == nil {

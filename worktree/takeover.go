@@ -5,9 +5,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 
 	"aergo/format"
 	"aergo/format/formats"
+	"aergo/format/workbook"
 	"aergo/internal/problem"
 	"aergo/ops/importer"
 	"aergo/ops/importer/change"
@@ -99,10 +101,25 @@ func (t *Tree) track(ctx context.Context, p *plan, w *fileState) error {
 	if !isExternal(p.Path) {
 		w.Form.Shared = t.sharedForm(p.Path)
 	}
+	if t.hasMovedParts(ctx, p.Path) { // nothing says which of those moves the file has, so the user decides
+		w.Form.Shared = ""
+	}
+	t.forget(p.Path)
 	p.Table = w.Table
 	t.record.Files[p.Path] = w
 	delete(t.found, p.Path)
 	return t.untrackMoved(ctx, p)
+}
+
+// hasMovedParts reports whether the shared form of a workbook has other tables, or another outline than at
+// first.
+func (t *Tree) hasMovedParts(ctx context.Context, name string) bool {
+	f, err := t.formOf(ctx, name)
+	if err != nil || f.Workbook == nil {
+		return false
+	}
+	m, err := f.Manifest(formatOf(name))
+	return err != nil || len(m.Tables) > 0 || !m.Outline.IsPlain() || slices.ContainsFunc(f.Details.Addresses(), workbook.Address.IsOutline)
 }
 
 // seize replaces the marks of a file's last owner, which stops using the file when it sees that.
@@ -208,13 +225,17 @@ func (t *Tree) Untrack(ctx context.Context, names []string) error {
 			if tracked[name] == "" {
 				return fmt.Errorf("%s: %w", name, ErrUntracked)
 			}
-			if !isExternal(name) {
+			if isOtherTable(name) {
+				if err := t.untrackTable(ctx, name); err != nil {
+					return err
+				}
+			} else if !isExternal(name) {
 				if !errors.Is(t.checkOwner(name), ErrOwned) {
 					return fmt.Errorf("%s: %w", name, ErrTrackedByAll)
 				}
 				t.setClaim(name, claim{Lost: true, Untracked: true})
 			}
-			delete(t.record.Files, name)
+			t.forget(name)
 		}
 		return nil
 	})

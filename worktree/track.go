@@ -44,7 +44,9 @@ func (t *Tree) trackNew(ctx context.Context, p *plan, req Request) error {
 	if err != nil {
 		return err
 	}
-	p.noteSheets(file, req.readingOf(p.Path).Sheet)
+	if !isOtherTable(p.Path) {
+		p.noteSheets(file, req.readingOf(p.Path).Sheet)
+	}
 	p.formSide = Mine // which the import has stored
 
 	shown, w, err := t.newFileState(ctx, p.Path, p.Table)
@@ -100,7 +102,7 @@ func (t *Tree) importFile(ctx context.Context, out *StageResult, req Request, lo
 	once := file.reading.Request()
 	once.Table, once.Key, once.Types = out.Table, req.Key, map[string]value.Type{}
 	once.AddColumns, once.DeleteMissing, once.DryRun = true, req.AsIs, look
-	if !isExternal(out.Path) {
+	if hasTrackingRow(out.Path) {
 		once.File = out.Path
 	}
 	for _, c := range schema.Copy().Columns {
@@ -159,7 +161,8 @@ func (out *StageResult) noteSheets(file importedFile, asked string) {
 			fmt.Sprintf("the table is on sheet %q; for another one: aergo undo, then aergo add FILE --sheet NAME", file.reading.Sheet))
 	}
 	if !isExternal(out.Path) {
-		out.Notes = append(out.Notes, "clones get the workbook with all its sheets; aergo import takes the table alone")
+		out.Notes = append(out.Notes, "clones get the workbook with all its sheets; aergo import takes the table alone",
+			"to make a table of another sheet too: aergo add FILE --sheet NAME")
 	}
 }
 
@@ -170,7 +173,7 @@ func (t *Tree) untrackMoved(ctx context.Context, out *plan) error {
 		return err
 	}
 	for _, name := range sortedPaths(tracked) {
-		if _, err := t.stat(name); name == out.Path || tracked[name] != out.Table ||
+		if _, err := t.stat(name); name == out.Path || isOtherTable(name) || tracked[name] != out.Table ||
 			!errors.Is(err, fs.ErrNotExist) || t.record.Files[name] == nil {
 			continue
 		}
@@ -179,7 +182,7 @@ func (t *Tree) untrackMoved(ctx context.Context, out *plan) error {
 				return err
 			}
 		}
-		delete(t.record.Files, name)
+		t.forget(name)
 		out.Notes = append(out.Notes, fmt.Sprintf("%s shows table %s in place of %s, which is not there any more", out.Path, out.Table, name))
 	}
 	return nil

@@ -207,6 +207,11 @@ func (t *Tree) trackedFiles(ctx context.Context) (map[string]string, error) {
 	if err == nil {
 		t.useLocalNames(tracked)
 	}
+	for name, w := range t.record.Files {
+		if isOtherTable(name) && tracked[pathOf(name)] != "" {
+			tracked[name] = w.Table
+		}
+	}
 	return tracked, err
 }
 

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"maps"
 	"slices"
 
 	"aergo/format"
@@ -49,41 +48,81 @@ func (t *Tree) Write(ctx context.Context) (out []WriteResult, err error) {
 			return err
 		}
 		// A file that is no longer tracked stays on disk, without an owner.
-		maps.DeleteFunc(t.record.Files, func(name string, w *fileState) bool { return tracked[name] != w.Table })
+		for name, w := range t.record.Files {
+			if !isOtherTable(name) && tracked[name] != w.Table {
+				t.forget(name)
+			}
+		}
 
 		for _, name := range sortedPaths(tracked) {
-			if t.record.Claims[name].Untracked {
+			if t.record.Claims[name].Untracked || isOtherTable(name) && t.record.Files[pathOf(name)] != nil {
 				continue
 			}
-			w := WriteResult{Path: name, Table: tracked[name]}
-			err := t.checkPath(name)
-			if err == nil {
-				err = t.acquire(ctx, name, false)
-			}
-			if err == nil {
-				w, err = t.write(ctx, name, tracked[name])
-			}
-			if err == nil {
-				err = t.applySharedForm(ctx, &w)
-			}
-			if err == nil {
-				err = t.applyLayout(ctx, &w, layouts)
-			}
-			w.Notes = append(w.Notes, renames[name]...)
-			if t.record.Files[name] != nil && (errors.Is(err, repo.ErrNoTable) || errors.Is(err, ErrKey)) {
-				// This branch has other tables, or the table has been dropped.
-				if conflict := t.droppedTable(name); conflict != nil && errors.Is(err, ErrKey) {
-					out = append(out, WriteResult{Path: name, Table: tracked[name], Left: conflict})
+			all := t.writeTables(ctx, name, tracked[name], layouts)
+			all[0].Notes = append(all[0].Notes, renames[name]...)
+			for i := range all {
+				if t.isWorthReporting(&all[i]) {
+					out = append(out, all[i])
 				}
-				continue
-			}
-			if w.Left = err; w.Rows > 0 || w.Created || w.Rearranged || w.Left != nil || w.Dropped != nil || len(w.Disputed)+len(w.Notes) > 0 {
-				out = append(out, w)
 			}
 		}
 		return nil
 	})
 	return out, err
+}
+
+// writeTables updates one file, and returns a result for each of its tables. The rows come first, since the
+// details of a form may belong to new rows.
+func (t *Tree) writeTables(ctx context.Context, name, tableName string, layouts *importer.Layouts) []WriteResult {
+	main := WriteResult{Path: name, Table: tableName}
+	err := t.checkPath(name)
+	if err == nil {
+		err = t.acquire(ctx, name, false)
+	}
+	if err == nil {
+		main, err = t.write(ctx, name, tableName)
+	}
+	if main.Left = err; err != nil && !errors.Is(err, repo.ErrNoTable) && !errors.Is(err, ErrKey) {
+		return []WriteResult{main}
+	}
+
+	all := []WriteResult{main}
+	for _, other := range t.otherTables(name) {
+		w, err := t.write(ctx, other, t.record.Files[other].Table)
+		w.Left = err
+		all = append(all, w)
+	}
+	if main.Left == nil {
+		all[0].Left = t.applySharedForm(ctx, &all[0])
+	}
+	if all[0].Left == nil {
+		all[0].Left = t.dropErasedCopies(name)
+	}
+	for _, other := range t.withOtherTables(name) {
+		i := slices.IndexFunc(all, func(w WriteResult) bool { return w.Path == other })
+		if i < 0 { // the form has brought it
+			i, all = len(all), append(all, WriteResult{Path: other, Table: t.record.Files[other].Table})
+		}
+		if all[i].Left == nil {
+			all[i].Left = t.applyLayout(ctx, &all[i], layouts)
+		}
+	}
+	return all
+}
+
+// isWorthReporting reports whether a file has been changed, or skipped for a reason that the user can act on.
+func (t *Tree) isWorthReporting(w *WriteResult) bool {
+	isGone := errors.Is(w.Left, repo.ErrNoTable) || errors.Is(w.Left, ErrKey)
+	if isGone && t.record.Files[w.Path] != nil { // this branch has other tables, or the table has been dropped
+		conflict := t.droppedTable(w.Path)
+		isDropped := errors.Is(w.Left, ErrKey)
+		*w = WriteResult{Path: w.Path, Table: w.Table, Left: conflict}
+		return conflict != nil && isDropped
+	}
+	if isGone && isOtherTable(w.Path) {
+		return false
+	}
+	return w.Rows > 0 || w.Created || w.Rearranged || w.Left != nil || w.Dropped != nil || len(w.Disputed)+len(w.Notes) > 0
 }
 
 // write brings one file to what its table has now. If the file's encoding does not have a character of it,
@@ -145,7 +184,14 @@ func (t *Tree) writeAs(ctx context.Context, name, tableName string) (out WriteRe
 	if err := t.checkPath(name); err != nil {
 		return out, err
 	}
+	if main := t.record.Files[pathOf(name)]; main != nil && isOtherTable(name) && t.isMissing(name) {
+		return t.writeAs(ctx, pathOf(name), main.Table)
+	}
 	w := t.record.Files[name]
+	if w != nil && t.isMissing(name) && len(t.otherTables(name)) > 0 { // whose copies may have different rows
+		t.forget(name)
+		w = nil
+	}
 	if w == nil {
 		return t.create(ctx, out)
 	}
@@ -207,7 +253,9 @@ func (t *Tree) catchUp(ctx context.Context, out *WriteResult, w *fileState, bloc
 	m := change.Merge(e.Changes, theirs, change.Counters{Columns: change.CountersOf(e.Table.Schema).Columns, Own: t.Own})
 	wrote, reading := e.unseen.Then(m.ForFile), base.Reading
 	var file []byte
-	if e.File.Rows == nil {
+	if e.File.Rows == nil && len(t.otherTables(pathOf(out.Path))) > 0 { // no earlier copy has the others' rows
+		file = copied
+	} else if e.File.Rows == nil {
 		copied, reading, err = t.inOrder(ctx, w, block, e, copied, reading)
 		file = copied
 	} else if base, err = w.withTableColumns(e.Table, e.File, e); err == nil {
@@ -292,15 +340,17 @@ func (t *Tree) store(name string, w *fileState, base, file []byte) error {
 	if err != nil {
 		return err
 	}
+	old, versions := *w, t.renewedVersions(name, w, base, file)
 	if err := t.put(name, file); err != nil {
 		return err
 	}
-	if string(base) == string(file) {
-		return t.recordCopy(name, w, base)
-	}
 	w.Copy = id
 	w.Bytes, w.Time = 0, 0
-	return nil
+	if string(base) == string(file) {
+		err = t.recordCopy(name, w, base)
+	}
+	t.followWrite(name, &old, w, versions)
+	return err
 }
 
 // edit returns the file with some rows changed, and notes for the user. Except for CSV, it reads the result

@@ -2,15 +2,17 @@ package form
 
 import (
 	"maps"
+	"strings"
 
+	"aergo/branch/erasure"
 	"aergo/format/formats"
 	"aergo/format/workbook"
 	"aergo/table"
 	"aergo/table/value"
 )
 
-// Details are the cells, formats and sizes of a workbook that have changed since Form.Workbook was stored.
-// Each is a field of the form's row, named by its address, so that the merge of rows merges them: changes of
+// Details are the cells, formats, sheets and charts of a workbook that have changed since it was stored. Each
+// is a field of the form's row, named by its address, so that the merge of rows merges them: changes of
 // Orders!C2 and Orders!C4 both arrive, and two changes of Orders!C2 are a conflict of that field.
 type Details = workbook.Changes
 
@@ -47,7 +49,7 @@ func addressOf(field string) (workbook.Address, bool) {
 	return a, ok && len(path) == 1
 }
 
-// DetailsIn returns the details that a row holds. whole is as for FromRow.
+// DetailsIn returns the details that a row holds. An erased link is no link. whole is as for FromRow.
 func DetailsIn(row []byte, whole func(enc []byte) ([]byte, error)) (Details, error) {
 	details := Details{}
 	for name, enc := range table.Fields(row) {
@@ -60,8 +62,9 @@ func DetailsIn(row []byte, whole func(enc []byte) ([]byte, error)) (Details, err
 			return nil, err
 		}
 		details[a] = ""
-		if !workbook.IsNothing(enc) {
-			details[a] = string(value.AppendPlain(nil, enc))
+		text := string(value.AppendPlain(nil, enc))
+		if !workbook.IsNothing(enc) && (a.Aspect == workbook.Content || !strings.HasPrefix(text, erasure.Text(""))) {
+			details[a] = text
 		}
 	}
 	return details, nil
@@ -84,17 +87,38 @@ func StoreDetails(put *table.Spec, old, now Details) {
 	}
 }
 
-// Read returns the texts that a workbook has at the addresses of some details.
-func (file File) Read(at Details) (Details, error) {
-	book, err := file.workbook()
-	texts := Details{}
-	for a := range at {
-		texts[a] = book.Details[a].Text
+// FieldName returns the name of a field in a form's row as people read and type it.
+func FieldName(field string) string {
+	if a, ok := addressOf(field); ok {
+		return a.String()
 	}
-	return texts, err
+	return field
 }
 
-// Patch returns a workbook with some details changed and nothing else, and notes for the user.
-func (file File) Patch(details Details) ([]byte, []string, error) {
-	return formats.SetDetails(file.Format, file.Data, file.Rows, details, file.workbookOptions())
+// Locate returns the address that a field's detail has in the file, or "" if that is its name already.
+func (f *Form) Locate(path, field string) string {
+	a, isDetail := addressOf(field)
+	kind, isWorkbook := formats.ByFileName(path).(workbook.Format)
+	if !isDetail || !isWorkbook {
+		return ""
+	}
+	m, _ := kind.ReadManifest(f.Workbook) // a damaged form has no sheets
+	outline, _ := m.Outline.With(f.Details, m.TableSheets())
+	if at, ok := outline.Locate(a); ok && at != a {
+		return at.String()
+	}
+	return ""
+}
+
+// Describe returns the value of a field in a form's row as people read it, and false if that is the value
+// itself.
+func Describe(field string, enc []byte) (string, bool) {
+	if data, ok := value.AsBytes(enc); ok && field == WorkbookField {
+		words, err := workbook.DescribeForm(data)
+		return words, err == nil
+	}
+	text, isText := value.AsText(enc)
+	a, ok := addressOf(field)
+	words := a.Describe(string(text))
+	return words, ok && isText && words != string(text)
 }

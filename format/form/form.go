@@ -14,6 +14,7 @@ import (
 	"aergo/format"
 	"aergo/format/formats"
 	"aergo/format/keyless"
+	"aergo/format/workbook"
 	"aergo/table"
 	"aergo/table/value"
 )
@@ -78,9 +79,7 @@ func FromFile(file File, schema *table.Schema) (f Form, err error) {
 			return f, nil
 		}
 	case formats.HasForm(file.Format):
-		if err := f.loadWorkbook(file); err != nil {
-			return f, err
-		}
+		return FromBook(Book{file}, []*table.Schema{schema}, workbook.Manifest{})
 	case file.syntax() != nil:
 		if err := f.loadTemplate(file); err != nil {
 			return f, err
@@ -89,41 +88,19 @@ func FromFile(file File, schema *table.Schema) (f Form, err error) {
 		return f, nil
 	}
 
-	f.Fields = map[string]string{}
-	for _, c := range schema.Columns {
-		if c.Field() != c.Name {
-			f.Fields[c.Name] = c.Field()
-		}
-	}
+	f.Fields = renamedFields(schema)
 	return f, nil
 }
 
-func (f *Form) loadWorkbook(file File) error {
-	book, err := file.workbook()
-	if err != nil {
-		return err
+// renamedFields returns the fields of the columns that are called otherwise.
+func renamedFields(schema *table.Schema) map[string]string {
+	fields := map[string]string{}
+	for _, c := range schema.Columns {
+		if c.Field() != c.Name {
+			fields[c.Name] = c.Field()
+		}
 	}
-	opt := file.Options
-	f.Workbook, f.Sheet, f.HeaderRow = book.Data, opt.Sheet, opt.HeaderRow
-	if opt.LastRow > 0 {
-		last, err := formats.LastLine(file.Format, opt.Sheet, file.Data)
-		f.Below = max(last-opt.LastRow, 0)
-		return err
-	}
-	return nil
-}
-
-func (file File) workbook() (formats.Form, error) {
-	return formats.FormOf(file.Format, file.Data, file.Rows, file.workbookOptions())
-}
-
-// workbookOptions returns the options by which the table is found on its sheet.
-func (file File) workbookOptions() format.Options {
-	opt := file.Options
-	if keyless.Is(opt.Key) && file.Rows.Columns()[0].Position < 0 {
-		opt, _ = keyless.Options(file.Format, file.Data, opt)
-	}
-	return opt
+	return fields
 }
 
 // visibleColumns returns the columns that a new file of a table has.
@@ -157,6 +134,14 @@ func (f *Form) Store(put *table.Spec, row []byte) error {
 	old, _ := DetailsIn(row, func(enc []byte) ([]byte, error) { return enc, nil }) // which cannot fail
 	StoreDetails(put, old, f.Details)
 	return err
+}
+
+// LayoutIn returns the layout that a row holds, unless that is a long value.
+func LayoutIn(row []byte) (l Layout, err error) {
+	enc, _ := table.Lookup(row, LayoutField)
+	text, _ := value.AsText(enc)
+	err = json.Unmarshal(text, &l)
+	return l, err
 }
 
 // FromRow returns the form that a row holds. whole returns all of a value that may be a long one.

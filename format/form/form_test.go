@@ -80,9 +80,9 @@ func TestPeopleChangeAFormAndProgramsDoNot(t *testing.T) {
 		"Our stock\n\nid,b,a\nk,y,x\n":                 true,
 		"Their stock\n\nid,a,b\nk,x,y\n":               true,
 	} {
-		d, err := form.Compare(read(t, "Our stock\n\nid,a,b\nk,x,y\n"), read(t, text), names, names)
-		if err != nil || d.Changed != want {
-			t.Errorf("%q has changed the form: %v, want %v: %v", text, d.Changed, want, err)
+		d := form.Compare(read(t, "Our stock\n\nid,a,b\nk,x,y\n"), read(t, text), names, names)
+		if d.Changed != want {
+			t.Errorf("%q has changed the form: %v, want %v", text, d.Changed, want)
 		}
 	}
 }

@@ -146,22 +146,19 @@ func LastLine(name, sheet string, file []byte) (int, error) {
 	return bytes.Count(file, []byte("\r")) + 1, nil
 }
 
-// Form is a workbook without the values of its table, from which a colleague's file is made.
-type Form = workbook.Form
-
-// HasForm reports whether files of a format are workbooks, and so have a Form.
+// HasForm reports whether files of a format are workbooks.
 func HasForm(name string) bool {
 	_, ok := formatAs[workbook.Format](name)
 	return ok
 }
 
-// FormOf returns the form of a file. The arguments are as for Edit.
-func FormOf(name string, file []byte, rows *format.Table, opt format.Options) (Form, error) {
+// Workbook returns the format of workbooks that has a name.
+func Workbook(name string) (workbook.Format, error) {
 	f, ok := formatAs[workbook.Format](name)
 	if !ok {
-		return Form{}, notEditableError(name)
+		return f, notEditableError(name)
 	}
-	return f.Form(file, rows, opt)
+	return f, nil
 }
 
 // Fill returns a writer that makes a file of a form and a table. Rows stand where they stood, and new ones

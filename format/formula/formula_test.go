@@ -1,6 +1,7 @@
 package formula
 
 import (
+	"regexp"
 	"strings"
 	"testing"
 )
@@ -67,4 +68,14 @@ func FuzzScan(f *testing.F) {
 		}
 		RenameColumns(text, "T", true, map[string]string{"c": "d"})
 	})
+}
+
+func TestReplaceSparesTextsAndOtherWorkbooks(t *testing.T) {
+	pattern := regexp.MustCompile(`^[A-Z]\d(:[A-Z]\d)?`)
+	rename := func(name string) string { return strings.Replace(name, "Old", "New one", 1) }
+	const spared = `&"Old!A1"&SUM(Old:Last!A1:B2)&[1]Old!A1&F1(2)`
+	got := Replace(`Old!A1+B2:C3`+spared, pattern, rename, func(sheet, ref string) string { return "<" + sheet + " " + ref + ">" })
+	if want := `'New one'!<Old A1>+< B2:C3>` + spared; got != want {
+		t.Errorf("got %s, want %s", got, want)
+	}
 }

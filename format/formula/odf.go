@@ -7,11 +7,15 @@ func RewriteODF(text string, fn func(Ref) string) string {
 	return rewriteBrackets(text, func(address string) string { return "[" + rewriteAddress(address, fn) + "]" })
 }
 
+// unknownRef stands for a reference to another file or across sheets. It is a name, since nothing is known of
+// its cells.
+const unknownRef = "Elsewhere"
+
 // FromODF returns a formula of OpenDocument with references as Excel writes them.
 func FromODF(text string) string {
 	_, text, _ = strings.Cut(text, "=")
 	return rewriteBrackets(text, func(address string) string {
-		out := "Elsewhere" // a name, since nothing is known of it
+		out := unknownRef
 		rewriteAddress(address, func(r Ref) string {
 			if out = r.String(); r.Sheet != "" {
 				out = "'" + strings.ReplaceAll(r.Sheet, "'", "''") + "'!" + out

@@ -7,6 +7,7 @@ import (
 
 	"aergo/format"
 	"aergo/format/formats"
+	"aergo/format/workbook"
 	"aergo/table/value"
 )
 
@@ -45,7 +46,11 @@ func clearWorkbook(formatName string, t format.Output, columns []format.Column) 
 	if err != nil || len(opt.Key) > 0 || !slices.ContainsFunc(rows.Columns(), isKnown) || Identify(rows, nil, Whole) != nil {
 		return nil
 	}
-	form, _ := formats.FormOf(formatName, data, rows, opt) // without it, the format says what is wrong
+	kind, err := formats.Workbook(formatName)
+	if err != nil {
+		return nil
+	}
+	form, _ := kind.Form(data, workbook.Source{Rows: rows, Options: opt}) // without it, the format says what is wrong
 	return form.Data
 }
 

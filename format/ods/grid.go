@@ -53,7 +53,11 @@ func rowsIn(sheet *xmledit.Node) iter.Seq2[int, *xmledit.Node] {
 }
 
 func isGroup(e *xmledit.Node) bool {
-	return e.Name == "table-header-rows" || e.Name == "table-row-group" || e.Name == "table-rows"
+	switch e.Name {
+	case "table-header-rows", "table-row-group", "table-rows", "table-header-columns", "table-column-group", "table-columns":
+		return true
+	}
+	return false
 }
 
 // cellsIn gives the cells of a row with the numbers of their first columns.
@@ -119,58 +123,6 @@ func constantOf(text string) string { return formula.Constant(strings.TrimPrefix
 
 // isBlank reports whether a cell has looks at most.
 func isBlank(c *xmledit.Node) bool { return c == nil || formulaOf(c) == "" && !hasResult(c) }
-
-// replaceRows puts what fn returns in the place of each row of a sheet, and takes out groups that are left
-// empty.
-func replaceRows(sheet *xmledit.Node, fn func(number int, row *xmledit.Node) []*xmledit.Node) {
-	number := 1
-	var walk func(*xmledit.Node)
-	walk = func(group *xmledit.Node) {
-		var children []*xmledit.Node
-		for _, e := range group.Children {
-			if e.Name == "table-row" {
-				n := times(e, rowsRepeated)
-				children, number = append(children, fn(number, e)...), number+n
-				continue
-			}
-			if isGroup(e) {
-				if walk(e); len(e.Elements()) == 0 {
-					continue
-				}
-			}
-			children = append(children, e)
-		}
-		group.Children = children
-	}
-	walk(sheet)
-}
-
-// splitRows returns the rows from one to another as elements of their own, by their numbers. Those behind the
-// sheet's end are not among them.
-func splitRows(sheet *xmledit.Node, first, last int) map[int]*xmledit.Node {
-	rows := map[int]*xmledit.Node{}
-	replaceRows(sheet, func(number int, row *xmledit.Node) (pieces []*xmledit.Node) {
-		end := number + times(row, rowsRepeated)
-		switch {
-		case end <= first || number > last:
-			return []*xmledit.Node{row}
-		case end == number+1:
-			rows[number] = row
-			return []*xmledit.Node{row}
-		case number < first:
-			pieces = append(pieces, copyOf(row, rowsRepeated, first-number))
-		}
-		for n := max(number, first); n < end && n <= last; n++ {
-			rows[n] = copyOf(row, rowsRepeated, 1)
-			pieces = append(pieces, rows[n])
-		}
-		if end > last+1 {
-			pieces = append(pieces, copyOf(row, rowsRepeated, end-last-1))
-		}
-		return pieces
-	})
-	return rows
-}
 
 // formulaCell is a cell with a formula.
 type formulaCell struct {

@@ -134,7 +134,7 @@ func FuzzRead(f *testing.F) {
 		if err != nil || tab.Sort() != nil {
 			return
 		}
-		_, _ = workbooks.Form(data, tab, opt)
+		_, _ = workbooks.Form(data, workbook.Source{Rows: tab, Options: opt})
 		_, _ = workbooks.Reshape(data, tab, format.Shape{Add: []string{"new"}, Drop: []string{"v"}}, opt)
 		_ = tab.Each(func(_ int, tuple, _ []byte) error {
 			_, _, err := workbooks.Edit(data, tab,

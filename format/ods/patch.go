@@ -13,13 +13,34 @@ import (
 // patch carries out the edits of a table. All else of the spreadsheet stays as it is, or follows the rows.
 type patch struct {
 	workbook.Patch
-	book    *document
-	root    *xmledit.Node
-	all     []*xmledit.Node // the sheets
-	own     *xmledit.Node   // that has the table
+	*contents
+	own     *xmledit.Node // that has the table
 	rows    map[int]*xmledit.Node
 	pattern pattern
 	arrays  []formulaCell // of the table's sheet
+}
+
+// contents is the file of a spreadsheet that has its sheets, and may be changed.
+type contents struct {
+	book       *document
+	root, body *xmledit.Node
+	all        []*xmledit.Node // the sheets
+}
+
+func (b *document) readContents() (*contents, error) {
+	root, body, err := b.body()
+	all := slices.DeleteFunc(body.Elements(), func(e *xmledit.Node) bool { return e.Name != "table" })
+	return &contents{book: b, root: root, body: body, all: all}, err
+}
+
+// sheetNamed returns nil if there is no such sheet.
+func (c *contents) sheetNamed(name string) *xmledit.Node {
+	for _, sheet := range c.all {
+		if sheet.Get("name") == name {
+			return sheet
+		}
+	}
+	return nil
 }
 
 // Apply implements workbook.Book.
@@ -43,19 +64,19 @@ func (b *document) Apply(e *workbook.Edits) (notes []string, err error) {
 		p.Touched = formula.CellSet{}
 	}
 	p.SetCells(p.renameColumn, p.setRow)
+	p.restoreLinks()
 	p.invalidateResults()
 	return p.Notes, nil
 }
 
 func (b *document) newPatch(e *workbook.Edits) (*patch, error) {
-	root, body, err := b.body()
+	c, err := b.readContents()
 	if err != nil {
 		return nil, err
 	}
-	p := &patch{Patch: workbook.NewPatch(e, b.sheets[e.Sheet].Name), book: b, root: root}
-	p.all = slices.DeleteFunc(body.Elements(), func(e *xmledit.Node) bool { return e.Name != "table" })
-	if at := slices.IndexFunc(p.all, func(s *xmledit.Node) bool { return s.Get("name") == p.SheetName }); at >= 0 {
-		p.own, p.rows = p.all[at], splitRows(p.all[at], e.Header, e.Last+1)
+	p := &patch{Patch: workbook.NewPatch(e, b.sheets[e.Sheet].Name), contents: c}
+	if p.own = c.sheetNamed(p.SheetName); p.own != nil {
+		p.rows = rowLines.split(p.own, e.Header, e.Last+1)
 	}
 	if len(p.rows) <= e.Last-e.Header {
 		return nil, damagedError(errors.New("its rows are not where they belong"))
@@ -109,7 +130,7 @@ func (p *patch) moveRows() {
 	for i := range m.Added {
 		fresh = append(fresh, p.newRow(m.NewLast()-m.Added+1+i))
 	}
-	replaceRows(p.own, func(number int, row *xmledit.Node) (rows []*xmledit.Node) {
+	rowLines.replace(p.own, func(number int, row *xmledit.Node) (rows []*xmledit.Node) {
 		// Empty rows up to the sheet's end are one element.
 		if n := times(row, rowsRepeated); number > m.Last && m.Row(number)+n-1 > workbook.MaxRows {
 			if m.Row(number) > workbook.MaxRows {
@@ -125,7 +146,7 @@ func (p *patch) moveRows() {
 		}
 		return rows
 	})
-	p.rows = splitRows(p.own, p.Header, m.NewLast())
+	p.rows = rowLines.split(p.own, p.Header, m.NewLast())
 	p.findArrays()
 }
 
@@ -139,8 +160,12 @@ func (p *patch) renameColumn(column int) {
 }
 
 func (p *patch) setRow(number int, values workbook.Values) {
+	links := p.maskLinks(number)
 	for _, column := range slices.Sorted(maps.Keys(values)) {
 		p.setCell(number, column, values[column])
+	}
+	for column, link := range links {
+		p.unmaskLink(column, number, link)
 	}
 }
 
@@ -169,13 +194,7 @@ func (p *patch) setCell(row, column int, enc []byte) {
 // read these. Formulas without a valid result are read as the table's values; where a valid one differs from
 // the table, that is named.
 func (p *patch) invalidateResults() {
-	var all []*formula.Dependent
-	for _, c := range formulasIn(p.all) {
-		d := &formula.Dependent{Area: c.area}
-		formula.Scan(formula.FromODF(formulaOf(c.Node)), d.Read, func(n formula.Name) { d.ReadName(n, nil) })
-		all = append(all, d)
-	}
-	p.Touched.AddDependents(all)
+	p.touchDependents(p.Touched)
 
 	var kept workbook.FormulaNotes
 	for _, w := range p.Wishes {
@@ -188,9 +207,25 @@ func (p *patch) invalidateResults() {
 		}
 	}
 	p.Notes = append(p.Notes, kept.Notes()...)
-	eachCalculated(p.all, func(sheet string, column, row int, c *xmledit.Node) {
-		if p.Touched.Has(sheet, column, row) && hasResult(c) {
-			invalidateResult(c, cellValue(c))
+	p.dropResults(p.Touched)
+}
+
+// touchDependents adds the formulas that read touched cells, directly or not.
+func (c *contents) touchDependents(touched formula.CellSet) {
+	var all []*formula.Dependent
+	for _, f := range formulasIn(c.all) {
+		d := &formula.Dependent{Area: f.area}
+		formula.Scan(formula.FromODF(formulaOf(f.Node)), d.Read, func(n formula.Name) { d.ReadName(n, nil) })
+		all = append(all, d)
+	}
+	touched.AddDependents(all)
+}
+
+// dropResults takes out the results of the touched formulas.
+func (c *contents) dropResults(touched formula.CellSet) {
+	eachCalculated(c.all, func(sheet string, column, row int, cell *xmledit.Node) {
+		if touched.Has(sheet, column, row) && hasResult(cell) {
+			invalidateResult(cell, cellValue(cell))
 		}
 	})
 }

@@ -48,7 +48,7 @@ func (b *document) Reorder(e *workbook.Edits, to map[int]int) error {
 			p.Touched.Add(p.SheetName, column, row)
 		}
 	}
-	replaceRows(p.own, func(number int, row *xmledit.Node) []*xmledit.Node {
+	rowLines.replace(p.own, func(number int, row *xmledit.Node) []*xmledit.Node {
 		if arriving[number] != nil {
 			row = arriving[number]
 		}

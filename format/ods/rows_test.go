@@ -49,7 +49,7 @@ func expect(t *testing.T, data []byte, sheet int, want string) {
 	must.Do(t, err)
 	_, body, err := b.body()
 	must.Do(t, err)
-	rows := splitRows(body.Elements()[sheet], 1, 20)
+	rows := rowLines.split(body.Elements()[sheet], 1, 20)
 	var lines []string
 	must.Do(t, b.sheets[sheet].Each(func(n int, cells []workbook.Cell) (bool, error) {
 		var texts []string
@@ -234,7 +234,7 @@ func TestEqualRowsAreAllRead(t *testing.T) {
 func TestForm(t *testing.T) {
 	formOf := func(data []byte, lastRow int) workbook.Form {
 		tab, opt := readSorted(t, data, lastRow)
-		form, err := workbooks.Form(data, tab, opt)
+		form, err := workbooks.Form(data, workbook.Source{Rows: tab, Options: opt})
 		must.Do(t, err)
 		return form
 	}
@@ -245,7 +245,9 @@ func TestForm(t *testing.T) {
 		return workbooks.Fill(out, form.Data, o, nil)
 	})
 	expect(t, data, 0, "Sales\nid|n|twice\n3|2|=[.B3]*2~4\n0|1|=[.B4]*2~2\nTotal|=SUM([.B3:.B4])~")
-	if formOf(data, 4).Digest != form.Digest || formOf(sales(t, "Our sales"), 5).Gist == form.Gist {
+	filled, retitled, first := formOf(data, 4), formOf(sales(t, "Our sales"), 5), form.Snapshot(nil)
+	same := first.Follow(&filled)
+	if len(same.ChangesSince(first))+len(same.OtherChanges(first)) > 0 || len(first.Follow(&retitled).ChangesSince(first)) != 1 {
 		t.Error("the digests do not follow the form alone")
 	}
 }

@@ -2,7 +2,6 @@ package ods
 
 import (
 	"fmt"
-	"slices"
 	"strings"
 
 	"aergo/format/workbook"
@@ -20,10 +19,6 @@ func addDateStyles(root *xmledit.Node) {
 	}
 	top.Set("xmlns:style", office+"style:1.0")
 	top.Set("xmlns:number", office+"datastyle:1.0")
-	if top.Find("automatic-styles") == nil {
-		at := slices.IndexFunc(top.Children, func(e *xmledit.Node) bool { return e.Name == "body" })
-		top.Children = slices.Insert(top.Children, max(at, 0), top.New("automatic-styles"))
-	}
 
 	layout := strings.NewReplacer(
 		"Y", `<number:year number:style="long"/>`, "M", `<number:month number:style="long"/>`, "D", `<number:day number:style="long"/>`,
@@ -44,18 +39,23 @@ func addDateStyles(root *xmledit.Node) {
 			`<style:table-column-properties style:column-width="%dmm"/></style:style>`, width, 2*width)
 	}
 	styles, _ := xmledit.Parse(text) // which is well-formed
-	list := top.Find("automatic-styles")
+	list := automaticStyles(root)
 	list.Children = append(list.Children, styles.Children...)
+}
+
+// automaticStyles returns the list of the contents' own styles, which it adds if there is none.
+func automaticStyles(root *xmledit.Node) *xmledit.Node {
+	return root.Find("document-content").Ensure("automatic-styles", []string{"scripts", "font-face-decls", "automatic-styles"})
 }
 
 func dateStyle(t value.Type) string { return "aergo-" + t.String() }
 
 // styleOf returns the name of a cell's style, which may be that of its column.
-func (p *patch) styleOf(c *xmledit.Node, column int) string {
+func styleOf(sheet, c *xmledit.Node, column int) string {
 	if name := c.Get("style-name"); name != "" {
 		return name
 	}
-	for e := range p.own.All("table-column", "table-row") {
+	for e := range sheet.All("table-column", "table-row") {
 		if column -= times(e, columnsRepeated); column <= 0 || e.Name == "table-row" {
 			return e.Get("default-cell-style-name")
 		}
@@ -73,7 +73,7 @@ func (p *patch) showDate(c *xmledit.Node, column int, t value.Type) {
 		}
 		return nil
 	}
-	name, wanted := p.styleOf(c, column), dateStyle(t)
+	name, wanted := styleOf(p.own, c, column), dateStyle(t)
 	if name != "" && name != "Default" {
 		// A style that is not defined here, or that follows another, may have a format.
 		old := find(name)

@@ -55,17 +55,21 @@ func (b *document) AddSheet(w *workbook.Writer, name string, columns []format.Co
 		text = fmt.Appendf(text, `<table:table-column table:style-name="aergo-wide-%d"/>`, workbook.Width(c.Type))
 	}
 
-	at := 0
+	body.Children = slices.Insert(body.Children, endOfSheets(body), &xmledit.Node{Raw: append(text, rows+"</table:table>"...)})
+	above, rest, _ := bytes.Cut(root.Append(nil), []byte(rows))
+	b.Put(contentPart, nil)
+	w.Text, w.End, w.Append = above, string(rest), b.appendRow(columns)
+	return contentPart, nil
+}
+
+// endOfSheets returns where among the children of a spreadsheet a new sheet belongs.
+func endOfSheets(body *xmledit.Node) (at int) {
 	for i, e := range body.Children {
 		if slices.Contains([]string{"table", "calculation-settings", "content-validations", "label-ranges", "tracked-changes"}, e.Name) {
 			at = i + 1
 		}
 	}
-	body.Children = slices.Insert(body.Children, at, &xmledit.Node{Raw: append(text, rows+"</table:table>"...)})
-	above, rest, _ := bytes.Cut(root.Append(nil), []byte(rows))
-	b.Put(contentPart, nil)
-	w.Text, w.End, w.Append = above, string(rest), b.appendRow(columns)
-	return contentPart, nil
+	return at
 }
 
 func writeMediaType(archive *zip.Writer) error {

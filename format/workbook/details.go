@@ -1,7 +1,7 @@
 package workbook
 
 import (
-	"bytes"
+	"cmp"
 	"fmt"
 	"maps"
 	"regexp"
@@ -9,7 +9,6 @@ import (
 	"strconv"
 	"strings"
 
-	"aergo/format"
 	"aergo/format/formula"
 )
 
@@ -17,15 +16,19 @@ import (
 // address, and its text is what a person would type:
 //
 //	Orders!C2         710, late, '007, =SUM(Stock!C2:C{last})
-//	Orders!C2 format  the cell's format, as the kind of workbook describes it
+//	Orders!C2 format  the format of a cell, a row or a column, as the kind of workbook describes it
 //	Orders!C width    18.5, or 18.5 hidden
 //	Orders!2 height   30
 //	Orders!C2 link    https://example.org, or #Stock!A1
 //	Stock!C[tea] link the same for a cell of the table, whose row is named by its key
+//	Orders!E2 drawing the charts and pictures that begin in the cell, as an Object
+//	[vat] named range the formula that a name stands for; Orders![vat] if only that sheet knows it
+//	Orders! view      a setting of the sheet, as an Object
 //
-// An empty text is the default: no content, no format, the usual size.
+// An empty text is the default: no content, no format, the usual size. See Outline for the details that
+// add and move sheets, rows and columns.
 
-// Aspect is the property of a cell, column or row that a detail holds.
+// Aspect is the property of a cell, column, row or sheet that a detail holds.
 type Aspect string
 
 // The aspects.
@@ -35,21 +38,59 @@ const (
 	Link       Aspect = "link"
 	ColumnSize Aspect = "width"
 	RowSize    Aspect = "height"
+	NamedRange Aspect = "named range"
+	Visibility Aspect = "visibility"
+
+	// Objects that begin in a cell.
+	Drawing            Aspect = "drawing"
+	MergedCells        Aspect = "merged cells"
+	ConditionalFormats Aspect = "conditional formats"
+	Validations        Aspect = "validations"
+
+	// Objects of a whole sheet.
+	Filter     Aspect = "filter"
+	View       Aspect = "view"
+	PageSetup  Aspect = "page setup"
+	TabColor   Aspect = "tab color"
+	Protection Aspect = "protection"
+
+	SheetState  Aspect = "sheet"
+	SheetName   Aspect = "name"
+	SheetPlace  Aspect = "place"
+	RowState    Aspect = "row"
+	ColumnState Aspect = "column"
 )
 
-// Address says what a detail describes. Row is 0 for a width, and Column for a height.
+// Hidden is the text of a hidden sheet's Visibility, and ends the size of a hidden row or column.
+const Hidden = "hidden"
+
+// Address says what a detail describes. Row is 0 for a column or a sheet, and Column for a row or a sheet.
 type Address struct {
 	Sheet       string
 	Column, Row int
-	Key         string // in place of Row, for a cell of the table
-	Aspect      Aspect
+	// The fractions are those of inserted lines, and empty in the address that a cell has in a file.
+	ColumnFraction, RowFraction string
+	Key                         string // in place of Row for a cell of a table, or the name of a range
+	Aspect                      Aspect
 }
+
+// IsInTable reports whether the address is that of a table's cell.
+func (a Address) IsInTable() bool { return a.Key != "" && a.Aspect != NamedRange }
+
+func (a Address) row() Line    { return Line{a.Row, a.RowFraction} }
+func (a Address) column() Line { return Line{a.Column, a.ColumnFraction} }
+
+func (a *Address) setRow(l Line)    { a.Row, a.RowFraction = l.N, l.Fraction }
+func (a *Address) setColumn(l Line) { a.Column, a.ColumnFraction = l.N, l.Fraction }
 
 // String returns the name of the detail.
 func (a Address) String() string {
-	name := a.Sheet + "!" + formula.ColumnName(a.Column)
-	if a.Row > 0 {
-		name += strconv.Itoa(a.Row)
+	name := ""
+	if a.Sheet != "" {
+		name = a.Sheet + "!" + a.column().letters()
+	}
+	if a.row() != (Line{}) {
+		name += a.row().String()
 	}
 	if a.Key != "" {
 		name += "[" + a.Key + "]"
@@ -60,31 +101,57 @@ func (a Address) String() string {
 	return name
 }
 
+// MarshalText implements encoding.TextMarshaler.
+func (a Address) MarshalText() ([]byte, error) { return []byte(a.String()), nil }
+
+// UnmarshalText implements encoding.TextUnmarshaler.
+func (a *Address) UnmarshalText(name []byte) error {
+	parsed, ok := ParseAddress(string(name))
+	if !ok {
+		return fmt.Errorf("%q is not an address in a workbook", name)
+	}
+	*a = parsed
+	return nil
+}
+
 // ParseAddress is the reverse of String. It returns false for a name that is not a detail's.
 func ParseAddress(name string) (a Address, ok bool) {
 	rest, key := name, ""
 	if from, to := strings.IndexByte(name, '['), strings.LastIndexByte(name, ']'); from >= 0 && from < to {
 		rest, key = name[:from]+name[to+1:], name[from+1:to] // no sheet has a bracket in its name
 	}
+	if rest == " "+string(NamedRange) {
+		a = Address{Key: key, Aspect: NamedRange}
+		return a, key != "" && a.String() == name
+	}
 	i := strings.LastIndexByte(rest, '!')
 	if i <= 0 {
 		return a, false
 	}
 	place, aspect, _ := strings.Cut(rest[i+1:], " ")
-	r, ok := formula.Parse(place + ":" + place)
-	a = Address{Sheet: rest[:i], Column: r.Left.N, Row: r.Top.N, Key: key, Aspect: Aspect(aspect)}
+	digits := strings.IndexAny(place+"0", "0123456789")
+	a = Address{Sheet: rest[:i], Key: key, Aspect: Aspect(aspect)}
+	a.setColumn(parseColumn(place[:digits]))
+	a.setRow(parseRow(place[digits:]))
 
+	hasColumn, hasRow := a.column() != Line{}, a.row() != Line{}
 	switch a.Aspect {
-	case Content:
-		ok = ok && a.Column > 0 && a.Row > 0 && key == ""
-	case CellFormat, Link:
-		ok = ok && a.Column > 0 && (a.Row > 0) == (key == "")
-	case ColumnSize:
-		ok = ok && a.Row == 0 && key == ""
-	case RowSize:
-		ok = ok && a.Column == 0 && key == ""
+	case Content, Drawing, MergedCells, ConditionalFormats, Validations:
+		ok = hasColumn && hasRow && key == ""
+	case CellFormat:
+		ok = hasColumn && !hasRow || hasRow && key == ""
+	case Link:
+		ok = hasColumn && hasRow == (key == "")
+	case ColumnSize: // without a column, the width of all others
+		ok = !hasRow && key == ""
+	case ColumnState:
+		ok = hasColumn && !hasRow && key == ""
+	case NamedRange:
+		ok = !hasColumn && !hasRow && key != ""
+	case RowSize, RowState:
+		ok = !hasColumn && hasRow && key == ""
 	default:
-		ok = false
+		ok = !hasColumn && !hasRow && key == "" && (a.IsOutline() || a.Aspect.IsObject() || a.Aspect == Visibility)
 	}
 	return a, ok && a.String() == name
 }
@@ -102,94 +169,39 @@ type Changes map[Address]string
 // Addresses returns the addresses in a fixed order: by sheet, then as a sheet is read.
 func (c Changes) Addresses() []Address {
 	return slices.SortedFunc(maps.Keys(c), func(a, b Address) int {
-		switch {
-		case a.Sheet != b.Sheet:
-			return strings.Compare(a.Sheet, b.Sheet)
-		case a.Row != b.Row:
-			return a.Row - b.Row
-		case a.Key != b.Key:
-			return strings.Compare(a.Key, b.Key)
-		case a.Column != b.Column:
-			return a.Column - b.Column
-		}
-		return strings.Compare(string(a.Aspect), string(b.Aspect))
+		return cmp.Or(strings.Compare(a.Sheet, b.Sheet), a.row().compare(b.row()), strings.Compare(a.Key, b.Key),
+			a.column().compare(b.column()), strings.Compare(string(a.Aspect), string(b.Aspect)))
 	})
 }
 
-// ChangesSince returns the details that differ from those of an earlier form. Only contents and links
-// count if another program has saved that one, since each describes formats and sizes in its own way.
-func (f *Form) ChangesSince(before *Form) Changes {
-	changes := Changes{}
-	for _, details := range []map[Address]Detail{f.Details, before.Details} {
-		for a := range details {
-			if a.Key != "" && !f.keys[a.Key] { // its row is gone
-				continue
-			}
-			if f.Details[a].Gist != before.Details[a].Gist && (a.Aspect == Content || a.Aspect == Link || f.Program == before.Program) {
-				changes[a] = f.Details[a].Text
-			}
-		}
-	}
-	return changes
-}
-
-// DetailEditor is a Book whose forms have details.
-type DetailEditor interface {
-	// SetDetails changes details, and returns the addresses that the workbook has no place for.
-	SetDetails(e *Edits, gap *Gap, changes Changes) (skipped []Address)
-}
-
-// SetDetails returns a workbook with some details changed, and notes on those that it has no place for. The
-// other arguments are as for Edit.
-func (f Format) SetDetails(file []byte, rows *format.Table, changes Changes, opt format.Options) ([]byte, []string, error) {
-	b, e, err := f.openTable(file, rows, opt)
-	if err != nil {
-		return nil, nil, err
-	}
-	g, err := e.gap(b.Sheets()[e.Sheet].Name, rows)
-	if err != nil {
-		return nil, nil, err
-	}
-
-	skipped := changes.Addresses()
-	if editor, ok := b.(DetailEditor); ok {
-		skipped = editor.SetDetails(e, g, changes)
-	}
-	// Nothing is lost by a default, nor by the details of a deleted row.
-	skipped = slices.DeleteFunc(skipped, func(a Address) bool { return changes[a] == "" || a.Key != "" })
-	var notes []string
-	if len(skipped) > 0 {
-		notes = append(notes, fmt.Sprintf("it has no place for %d of the shared cells and formats, such as %s = %.80q",
-			len(skipped), skipped[0], changes[skipped[0]]))
-	}
-	var out bytes.Buffer
-	err = b.Write(&out)
-	return out.Bytes(), notes, err
-}
-
-// AddressOf returns the address of a cell's detail. It returns false for a cell beside or below the table,
+// AddressOf returns the address of a cell's detail. It returns false for a cell beside or below a table,
 // which moves with the table's rows and has no key.
 func (d *Digester) AddressOf(sheet string, column, row int, aspect Aspect) (Address, bool) {
-	if sheet != d.gap.Sheet || row <= d.gap.Header {
+	t := d.TableOn(sheet)
+	if t == nil || row <= t.Header {
 		return Address{Sheet: sheet, Column: column, Row: row, Aspect: aspect}, true
 	}
-	key := d.gap.keys[row]
-	return Address{Sheet: sheet, Column: column, Key: key, Aspect: aspect}, key != "" && column >= d.left && column <= d.right
+	if aspect == Drawing { // those of a column are one detail
+		return Address{Sheet: sheet, Column: column, Row: t.Header + 1, Aspect: aspect}, true
+	}
+	key := t.gap.keys[row]
+	return Address{Sheet: sheet, Column: column, Key: key, Aspect: aspect}, key != "" && t.Within(column)
 }
 
 // RowOf returns the row of an address, and false if the sheet has no such place.
 func (d *Digester) RowOf(a Address) (row int, ok bool) {
-	if a.Key == "" {
-		return a.Row, a.Sheet != d.gap.Sheet || a.Row <= d.gap.Header
+	t := d.TableOn(a.Sheet)
+	if !a.IsInTable() || t == nil {
+		return a.Row, !a.IsInTable() && (t == nil || a.Row <= t.Header || a.Aspect == Drawing)
 	}
-	if d.rows == nil {
-		d.rows = map[string]int{}
-		for row, key := range d.gap.keys {
-			d.rows[key] = row
+	if t.rows == nil {
+		t.rows = map[string]int{}
+		for row, key := range t.gap.keys {
+			t.rows[key] = row
 		}
 	}
-	row, ok = d.rows[a.Key]
-	return row, ok && a.Sheet == d.gap.Sheet
+	row, ok = t.rows[a.Key]
+	return row, ok
 }
 
 // AnchorFormula returns a formula that stays right while the table's rows come and go. The end of a range in
@@ -197,32 +209,29 @@ func (d *Digester) RowOf(a Address) (row int, ok bool) {
 // {row MARK}. The formula stands on the sheet named on.
 func (d *Digester) AnchorFormula(text, on string) string {
 	return formula.Rewrite(text, func(r formula.Ref) string {
-		sheet := on
-		if r.Sheet != "" {
-			sheet = r.Sheet
-		}
-		if !strings.EqualFold(sheet, d.gap.Sheet) || r.Top.N == 0 || r.Left.N < d.left || r.Right.N > d.right {
+		t := d.TableOn(cmp.Or(r.Sheet, on))
+		if t == nil || r.Top.N == 0 || !t.Within(r.Left.N) || !t.Within(r.Right.N) {
 			return r.String()
 		}
 
 		from, to, isRange := strings.Cut(r.String(), ":")
-		if !isRange || r.Top.N > d.gap.Header+1 {
-			from = d.anchorCorner(from, r.Top.N, false)
+		if !isRange || r.Top.N > t.Header+1 {
+			from = t.anchorCorner(from, r.Top.N, false)
 		}
 		if !isRange {
 			return from
 		}
-		return from + ":" + d.anchorCorner(to, r.Bottom.N, true)
+		return from + ":" + t.anchorCorner(to, r.Bottom.N, true)
 	})
 }
 
-func (d *Digester) anchorCorner(corner string, row int, endsRange bool) string {
+func (t *Extent) anchorCorner(corner string, row int, endsRange bool) string {
 	column := strings.TrimRight(corner, "0123456789")
-	switch mark := d.Marks[row]; {
-	case row <= d.gap.Header || row == MaxRows:
-	case row > d.last:
-		return fmt.Sprintf("%s{last+%d}", column, row-d.last)
-	case row == d.last && endsRange:
+	switch mark := t.Marks[row]; {
+	case row <= t.Header || row == MaxRows:
+	case row > t.Last:
+		return fmt.Sprintf("%s{last+%d}", column, row-t.Last)
+	case row == t.Last && endsRange:
 		return column + "{last}"
 	case len(mark) == 2*markBytes:
 		return column + "{row " + mark + "}"
@@ -230,29 +239,35 @@ func (d *Digester) anchorCorner(corner string, row int, endsRange bool) string {
 	return corner
 }
 
-// ResolveFormula is the reverse of AnchorFormula, for the rows that the table has now. It returns false if a
-// row is gone.
-func (d *Digester) ResolveFormula(text string) (resolved string, ok bool) {
+// ResolveFormula is the reverse of AnchorFormula, for the rows that the tables have now. It returns false if
+// a row is gone.
+func (d *Digester) ResolveFormula(text, on string) (resolved string, ok bool) {
 	if !strings.Contains(text, "{") {
 		return text, true
 	}
 	ok = true
-	anchors := regexp.MustCompile(`"[^"]*"|\{(last(\+\d{1,7})?|row [0-9a-f]+)\}`)
-	resolved = anchors.ReplaceAllStringFunc(text, func(anchor string) string {
-		if anchor[0] == '"' {
-			return anchor
-		}
-		anchor = strings.Trim(anchor, "{}")
-		if below, isLast := strings.CutPrefix(anchor, "last"); isLast {
-			n, _ := strconv.Atoi(below) // 0 for the last row itself
-			return strconv.Itoa(min(d.last+n, MaxRows))
-		}
-		i := slices.Index(d.gap.Marks, strings.TrimPrefix(anchor, "row "))
-		if i < 0 {
-			ok = false
-			return anchor
-		}
-		return strconv.Itoa(d.gap.Rows[i])
+	anchors := regexp.MustCompile(`\{[^{}]*\}`)
+	resolved = formula.Replace(text, refPattern(), func(name string) string { return name }, func(sheet, ref string) string {
+		return anchors.ReplaceAllStringFunc(ref, func(anchor string) string {
+			row := d.TableOn(cmp.Or(sheet, on)).resolveAnchor(strings.Trim(anchor, "{}"))
+			ok = ok && row > 0
+			return strconv.Itoa(row)
+		})
 	})
 	return resolved, ok
+}
+
+// resolveAnchor returns the row that an anchor stands for, or 0. t is nil for a sheet without a table.
+func (t *Extent) resolveAnchor(anchor string) int {
+	if t == nil {
+		return 0
+	}
+	if below, isLast := strings.CutPrefix(anchor, "last"); isLast {
+		n, _ := strconv.Atoi(below) // 0 for the last row itself
+		return t.Last + min(max(n, 0), MaxRows-t.Last)
+	}
+	if i := slices.Index(t.gap.Marks, strings.TrimPrefix(anchor, "row ")); i >= 0 {
+		return t.gap.Rows[i]
+	}
+	return 0
 }

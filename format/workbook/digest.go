@@ -1,124 +1,180 @@
 package workbook
 
 import (
+	"cmp"
 	"crypto/sha256"
-	"encoding/hex"
 	"fmt"
-	"maps"
-	"slices"
-	"strconv"
 	"strings"
 
 	"aergo/format/formula"
 )
 
-// Digester makes the digests of a form from facts about it, whose order and repetitions say nothing.
+// Digester collects the details of a form, and facts about the rest of it. The order and the repetitions of
+// facts say nothing.
 type Digester struct {
-	Marks map[int]string // of the table's rows
-	Below int            // the first row with anything on it below the table
-
-	gap               *Gap
-	last, left, right int
-	gist, looks       factSet
-	contents          factSet
-	details           map[Address]Detail
-	rows              map[string]int // by key; see RowOf
+	tables  []*Extent
+	sheets  []string
+	facts   map[fact]bool
+	details map[Address]Detail
 }
 
-// NewDigester returns a digester for the table of a patch.
-func NewDigester(g *Gap, p *Patch) *Digester {
-	d := &Digester{Marks: map[int]string{}, Below: p.Last + 1, gap: g, last: p.Last, left: p.Left, right: p.Right}
-	for i, row := range g.Rows {
-		d.Marks[row] = g.Marks[i]
+// Extent is where a table stands.
+type Extent struct {
+	*Patch
+	Marks map[int]string // of its rows
+	Below int            // the first row with anything on it below the table
+
+	gap  *Gap
+	rows map[string]int // by key; see RowOf
+}
+
+// fact is something that a workbook has, and that no detail holds.
+type fact struct {
+	sheet    string // empty for the whole workbook
+	topic    string // a plural, by which a change is named
+	isLook   bool   // programs write it in different ways
+	sum      [sha256.Size]byte
+	formulas string
+}
+
+// Formula is a part of a fact whose references follow the outline.
+type Formula string
+
+// The topics that both kinds of workbooks have.
+const (
+	Columns        = "columns"
+	ColumnFormulas = "formulas of columns"
+	ColumnFormats  = "formats of columns"
+	CellsAround    = "cells beside or below the table"
+	Arrays         = "array formulas"
+	Fonts          = "fonts within cells"
+	Notes          = "notes"
+	NativeTables   = "tables or pivot tables"
+	Pictures       = "drawings"
+	Links          = "links"
+	Rules          = "rules"
+	Attachments    = "macros or embedded files"
+)
+
+// NewDigester returns a digester for a workbook with these sheets.
+func NewDigester(sheets []Sheet) *Digester {
+	d := &Digester{facts: map[fact]bool{}, details: map[Address]Detail{}}
+	for _, s := range sheets {
+		d.sheets = append(d.sheets, s.Name)
+		if s.Hidden {
+			d.Detail(Address{Sheet: s.Name, Aspect: Visibility}, Hidden, Hidden)
+		}
 	}
 	return d
 }
 
-// Position names a row of a sheet in a way that stays when the table's rows come and go.
-func (d *Digester) Position(sheet string, column, row int) string {
-	switch {
-	case !strings.EqualFold(sheet, d.gap.Sheet) || row <= d.gap.Header || column < d.left || column > d.right:
-		return strconv.Itoa(row)
-	case row <= d.last:
-		return "row " + d.Marks[row]
+// AddTable makes a table known. All tables must be known before the first fact.
+func (d *Digester) AddTable(g *Gap, p *Patch) *Extent {
+	t := &Extent{Patch: p, Marks: map[int]string{}, Below: p.Last + 1, gap: g}
+	for i, row := range g.Rows {
+		t.Marks[row] = g.Marks[i]
 	}
-	return "below " + strconv.Itoa(max(row-d.Below, -1))
+	d.tables = append(d.tables, t)
+	return t
 }
 
-// Area is Position for a reference. Of a range it does not say where in the table it begins and ends.
-func (d *Digester) Area(r formula.Ref, on string) string {
-	if r.Sheet != "" {
-		on = r.Sheet
+// TableOn returns the table on a sheet, or nil.
+func (d *Digester) TableOn(sheet string) *Extent {
+	for _, t := range d.tables {
+		if strings.EqualFold(t.SheetName, sheet) {
+			return t
+		}
 	}
-	if !r.IsRange {
-		return fmt.Sprint(r.Left.N, ",", d.Position(on, r.Left.N, r.Top.N))
-	}
-	if strings.EqualFold(on, d.gap.Sheet) {
-		r.Top.N, r.Bottom.N = min(r.Top.N, d.gap.Header+1), min(r.Bottom.N, d.gap.Header+1)
-	}
-	return fmt.Sprintf("%d,%d:%d,%d", r.Left.N, r.Top.N, r.Right.N, r.Bottom.N)
+	return nil
 }
 
-// Ref is Area for a reference of a formula. In one that is copied down to a row, rows count from that; else
-// row is 0.
+// IsHeading reports whether a cell names a column of a table.
+func (d *Digester) IsHeading(sheet string, column, row int) bool {
+	t := d.TableOn(sheet)
+	return t != nil && row == t.Header && t.Within(column)
+}
+
+// IsFixed reports whether a row has a fixed address: no table's rows can move it.
+func (d *Digester) IsFixed(sheet string, row int) bool {
+	t := d.TableOn(sheet)
+	return t == nil || row <= t.Header
+}
+
+// Position names a cell in a way that stays when a table's rows come and go.
+func (d *Digester) Position(sheet string, column, row int) Formula {
+	return Formula(d.Ref(formula.Cell(column, row), sheet, 0))
+}
+
+// Ref is Position for a reference that stands on a sheet. In a formula that is copied down to a row, rows
+// count from that row; else row is 0. A reference stays one if it can follow the outline, and otherwise
+// becomes a text, which of a range does not say where in the table it begins and ends.
 func (d *Digester) Ref(r formula.Ref, on string, row int) string {
-	if row == 0 || r.Top.Fixed && r.Bottom.Fixed || r.Top.N == 0 {
-		return d.Area(r, on)
+	t := d.TableOn(cmp.Or(r.Sheet, on))
+	switch {
+	case row > 0 && r.Top.N > 0 && (!r.Top.Fixed || !r.Bottom.Fixed):
+		if r.Top.Fixed {
+			r.Top.N = row
+		}
+		if r.Bottom.Fixed {
+			r.Bottom.N = row
+		}
+		return fmt.Sprintf(`"%d,%d%t:%d,%d%t"`, r.Left.N, r.Top.N-row, r.Top.Fixed, r.Right.N, r.Bottom.N-row, r.Bottom.Fixed)
+	case t == nil:
+		return r.String()
+	case r.IsRange:
+		return fmt.Sprintf(`"%d,%d:%d,%d"`, r.Left.N, min(r.Top.N, t.Header+1), r.Right.N, min(r.Bottom.N, t.Header+1))
+	case r.Top.N <= t.Header || !t.Within(r.Left.N):
+		return fmt.Sprintf(`"%d,%d"`, r.Left.N, r.Top.N)
+	case r.Top.N <= t.Last:
+		return fmt.Sprintf(`"%d,row %s"`, r.Left.N, t.Marks[r.Top.N])
 	}
-	if r.Top.Fixed {
-		r.Top.N = row
-	}
-	if r.Bottom.Fixed {
-		r.Bottom.N = row
-	}
-	return fmt.Sprintf("%d,%d%t:%d,%d%t", r.Left.N, r.Top.N-row, r.Top.Fixed, r.Right.N, r.Bottom.N-row, r.Bottom.Fixed)
+	return fmt.Sprintf(`"%d,below %d"`, r.Left.N, max(r.Top.N-t.Below, -1))
 }
 
-type factSet map[[sha256.Size]byte]bool
-
-func (f *factSet) add(parts []any) {
-	if *f == nil {
-		*f = factSet{}
-	}
-	(*f)[sha256.Sum256(fmt.Appendln(nil, parts...))] = true
-}
-
-func (f factSet) digest(before string) string {
-	sum := sha256.New()
-	sum.Write([]byte(before))
-	for _, fact := range slices.SortedFunc(maps.Keys(f), func(a, b [sha256.Size]byte) int { return slices.Compare(a[:], b[:]) }) {
-		sum.Write(fact[:])
-	}
-	return hex.EncodeToString(sum.Sum(nil))
+// FormulaGist returns a formula with each reference as Ref names it.
+func (d *Digester) FormulaGist(text, on string, row int) string {
+	return formula.Rewrite(text, func(r formula.Ref) string { return d.Ref(r, on, row) })
 }
 
 // Gist adds a fact that all programs write alike.
-func (d *Digester) Gist(parts ...any) { d.gist.add(parts) }
+func (d *Digester) Gist(sheet, topic string, parts ...any) {
+	d.addFact(fact{sheet: sheet, topic: topic}, parts)
+}
 
 // Look adds another fact.
-func (d *Digester) Look(parts ...any) { d.looks.add(parts) }
+func (d *Digester) Look(sheet, topic string, parts ...any) {
+	d.addFact(fact{sheet: sheet, topic: topic, isLook: true}, parts)
+}
+
+func (d *Digester) addFact(f fact, parts []any) {
+	var text []byte
+	for _, part := range parts {
+		if formula, ok := part.(Formula); ok {
+			f.formulas += string(formula) + ","
+		} else {
+			text = fmt.Appendln(text, part)
+		}
+	}
+	f.sum = sha256.Sum256(text)
+	d.facts[f] = true
+}
 
 // Detail adds a detail.
 func (d *Digester) Detail(a Address, text, gist string) {
-	if d.details == nil {
-		d.details = map[Address]Detail{}
-	}
 	d.details[a] = Detail{Text: text, Gist: gist}
-	if a.Aspect == Content {
-		d.contents.add([]any{a.Sheet, a.Column, a.Row, gist})
-	}
 }
 
-// Form returns one that has all but its data.
+// Form returns a form that lacks only its data.
 func (d *Digester) Form(program string) Form {
-	gist := d.gist.digest("")
-	keys := map[string]bool{}
-	for _, key := range d.gap.keys {
-		keys[key] = true
+	f := Form{Sheets: d.sheets, Details: d.details, Program: program, facts: d.facts, keys: map[Address]bool{}, headers: map[string]Header{}}
+	for _, t := range d.tables {
+		f.TableSheets = append(f.TableSheets, t.SheetName)
+		f.headers[t.SheetName] = Header{t.Header, t.Names}
+		for _, key := range t.gap.keys {
+			f.keys[Address{Sheet: t.SheetName, Key: key}] = true
+		}
 	}
-	return Form{
-		Details: d.details, Digest: d.looks.digest(gist), Gist: gist, Contents: d.contents.digest(gist), Program: program, keys: keys,
-	}
+	return f
 }
 
 // Look is what a cell looks like.
@@ -175,15 +231,15 @@ func (u ColumnTraits) each(fn func(column int, has, mark string)) {
 
 // Columns adds the formulas and the looks of a table's cells. It is no fact that a cell has none: a row that
 // is typed below the others often has no looks, and a value may be typed over a formula.
-func (d *Digester) Columns(formulas, looks ColumnTraits) {
+func (d *Digester) Columns(sheet string, formulas, looks ColumnTraits) {
 	formulas.each(func(column int, has, mark string) {
 		if has != "" {
-			d.Gist("column", column, has, mark)
+			d.Gist(sheet, ColumnFormulas, column, Formula(has), mark)
 		}
 	})
 	looks.each(func(column int, has, mark string) {
 		if has != "" {
-			d.Look("column", column, has, mark)
+			d.Look(sheet, ColumnFormats, column, has, mark)
 		}
 	})
 }
@@ -197,11 +253,10 @@ func NormalizeFormula(text string) string {
 	return text
 }
 
-// CellInput returns what somebody has typed into a cell: its formula, which NormalizeFormula has made, or its
-// value.
-func CellInput(c Cell, alike string) string {
-	if alike == "" {
+// CellInput returns what a person has typed into a cell, as part of a fact. gist is that of its formula.
+func CellInput(c Cell, gist string) any {
+	if gist == "" {
 		return c.Text
 	}
-	return "=" + alike
+	return Formula("=" + gist)
 }

@@ -26,6 +26,8 @@ type Edits struct {
 	// TextDates are the columns whose dates are texts, with their layouts.
 	TextDates map[int]locale.Layout
 
+	// DropsStaleLinks says that a link goes with a value of its row that it contains, as it does in a clone.
+	DropsStaleLinks bool
 	// IsForm says that the workbook is a form which is being filled. Traits and Numbers are those of its Gap.
 	IsForm  bool
 	Traits  Traits

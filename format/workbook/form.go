@@ -10,31 +10,29 @@ import (
 	"maps"
 	"slices"
 	"strconv"
-	"strings"
 
 	"aergo/format"
 	"aergo/format/locale"
 )
 
-// Form is a workbook without the values of its table, from which a colleague's file is made.
+// Form is a workbook without the values of its tables, from which a colleague's file is made.
 type Form struct {
-	Data []byte
-	// Details are the parts that have an address. Only a DetailEditor has any.
+	Data        []byte
+	Sheets      []string
+	TableSheets []string // in the order of the tables
+	// Details are the parts that have an address.
 	Details map[Address]Detail
-	// Digest changes with the rest: formulas, looks, names, pictures and sheets. It does not change with
-	// the table's values and rows, nor with what else a program writes anew each time that it saves.
-	Digest string
-	// Gist is a Digest of the part that all programs write alike: sheets, typed cells, formulas and names.
-	Gist string
-	// Contents is a digest of Gist and of the details that are contents of cells.
-	Contents string
-	// Program has saved the workbook last. The digests of two programs differ for one form.
+	// Program has saved the workbook last. Two programs describe one look in different ways.
 	Program string
 
-	keys map[string]bool // of the table's rows
+	// facts describe the rest. They do not change with the tables' values and rows, nor with what else a
+	// program writes anew each time that it saves.
+	facts   map[fact]bool
+	keys    map[Address]bool  // the sheets and keys of the tables' rows
+	headers map[string]Header // by sheet
 }
 
-// GapPart is the file of a form that holds its Gap, as JSON.
+// GapPart is the file of a form that holds its gaps and its Manifest, as JSON.
 const GapPart = "aergo-form.json"
 
 // Gap says where a form has had its table.
@@ -81,7 +79,7 @@ func (e *Edits) gap(sheet string, rows *format.Table) (*Gap, error) {
 			return nil
 		}
 		text, err := keyText(tuple)
-		marks[row], keys[row] = markOf(text), strings.ReplaceAll(text, "\x00", ",")
+		marks[row], keys[row] = markOf(text), keyName(text)
 		return err
 	})
 
@@ -115,24 +113,61 @@ func (g *Gap) check(all []Sheet) (chosen int, err error) {
 	return chosen, nil
 }
 
-// Form returns a workbook without the values of its table, and without the copies that spreadsheets keep of
-// them: results of formulas, the points of charts, filters and previews. Notes on cells and pivot
-// tables stay as they are. The arguments are as for Edit.
-func (f Format) Form(file []byte, rows *format.Table, opt format.Options) (Form, error) {
-	b, e, err := f.openTable(file, rows, opt)
+// Source is a table of a workbook. Rows is the sorted result of reading the file with Options.
+type Source struct {
+	Rows    *format.Table
+	Options format.Options
+}
+
+// Placement is a table on its sheet.
+type Placement struct {
+	*Edits
+	Gap *Gap
+}
+
+// openTables opens a workbook, and finds each table on its sheet.
+func (f Format) openTables(file []byte, tables []Source) (Book, []Placement, error) {
+	b, err := f.OpenBytes(file)
+	if err != nil {
+		return nil, nil, err
+	}
+	var placed []Placement
+	for _, t := range tables {
+		e, err := Find(b.Sheets(), t.Rows, t.Options)
+		if err != nil {
+			return nil, nil, err
+		}
+		name := b.Sheets()[e.Sheet].Name
+		if slices.ContainsFunc(placed, func(p Placement) bool { return p.Sheet == e.Sheet }) {
+			return nil, nil, format.NewError(format.ErrSheet, "sheet %q would hold two tables", name)
+		}
+		g, err := e.gap(name, t.Rows)
+		if err != nil {
+			return nil, nil, err
+		}
+		placed = append(placed, Placement{e, g})
+	}
+	return b, placed, nil
+}
+
+// Form returns a workbook without the values of its tables, and without the copies that spreadsheets keep of
+// them: results of formulas, the points of charts, filters and previews. Notes on cells and pivot tables
+// stay as they are.
+func (f Format) Form(file []byte, tables ...Source) (Form, error) {
+	b, placed, err := f.openTables(file, tables)
 	if err != nil {
 		return Form{}, err
 	}
-	g, err := e.gap(b.Sheets()[e.Sheet].Name, rows)
-	if err != nil {
-		return Form{}, err
-	}
-	form, err := b.Strip(e, g)
+	form, err := b.Strip(placed)
 	if err != nil {
 		return Form{}, err
 	}
 
-	text, err := json.Marshal(g)
+	index := gapIndex{Gap: placed[0].Gap}
+	for _, p := range placed[1:] {
+		index.Gaps = append(index.Gaps, p.Gap)
+	}
+	text, err := json.Marshal(index)
 	if err != nil {
 		return Form{}, err
 	}
@@ -143,8 +178,9 @@ func (f Format) Form(file []byte, rows *format.Table, opt format.Options) (Form,
 	return form, err
 }
 
-// Fill returns a writer that puts a table into a form. Rows go where they were, and new ones below them.
-// Columns come and go with those of the table; renamed maps their names in the form to their present ones.
+// Fill returns a writer that puts a table into the first gap of a form. If the form has more, the result is a
+// form with those. Rows go where they were, and new ones below them. Columns come and go with those of the
+// table; renamed maps their names in the form to their present ones.
 func (f Format) Fill(out io.Writer, form []byte, t format.Output, renamed map[string]string) (format.RowWriter, error) {
 	b, err := f.OpenBytes(form)
 	if err != nil {
@@ -154,11 +190,10 @@ func (f Format) Fill(out io.Writer, form []byte, t format.Output, renamed map[st
 	if err != nil {
 		return nil, err
 	}
-	g := &Gap{}
-	if err := json.Unmarshal(b.Part(GapPart), g); err != nil {
-		return nil, errors.Join(ErrForm, b.Err())
+	g, err := takeGap(b)
+	if err != nil {
+		return nil, err
 	}
-	b.Put(GapPart, nil)
 
 	chosen, err := g.check(b.Sheets())
 	if err != nil {

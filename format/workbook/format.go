@@ -43,8 +43,14 @@ type Book interface {
 	Apply(e *Edits) (notes []string, err error)
 	// Reorder moves rows of the table to the places of others. to maps their old numbers to their new ones.
 	Reorder(e *Edits, to map[int]int) error
-	// Strip removes the table's values and all copies of them, and returns the digests of the rest.
-	Strip(e *Edits, gap *Gap) (Form, error)
+	// Strip removes the tables' values and all copies of them, and returns the digests of the rest.
+	Strip(tables []Placement) (Form, error)
+	// DropCopies removes the copies of values that no cell shows: texts out of use, and previews.
+	DropCopies()
+	// SetDetails changes details, and returns the addresses that the workbook has no place for.
+	SetDetails(tables []Placement, changes Changes) (skipped []Address)
+	// Rearrange adds, removes, renames and moves sheets, rows and columns. All references follow them.
+	Rearrange(r *Rearrangement) error
 	// AddSheet adds a sheet, sets up w to write its rows, and returns the file that they belong in.
 	AddSheet(w *Writer, name string, columns []format.Column) (file string, err error)
 }
@@ -113,6 +119,7 @@ func (f Format) OpenBytes(file []byte) (Book, error) {
 func (f Format) Edit(file []byte, rows *format.Table, changes []format.Change, opt format.Options) ([]byte, []string, error) {
 	b, e, err := f.openTable(file, rows, opt)
 	if err == nil {
+		e.DropsStaleLinks = true
 		err = e.addRowChanges(b, rows, changes)
 	}
 	if err != nil {

@@ -17,6 +17,9 @@ type Trait struct {
 	Text   bool   `json:"text,omitempty"`   // it is a text, though its column is not one of texts
 	Error  string `json:"error,omitempty"`  // such as #N/A, for which the table has no value
 	Runs   []Run  `json:"runs,omitempty"`   // of a text in several fonts
+	Link   string `json:"link,omitempty"`   // as MaskLink returns it, where a link is part of the cell's text
+	// Constant says that a truth value or an error is written as a formula, such as =TRUE().
+	Constant bool `json:"constant,omitempty"`
 	// Check is the Checksum of the text that Runs divide. Another text gets none of them.
 	Check string `json:"check,omitempty"`
 }

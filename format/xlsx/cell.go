@@ -23,6 +23,8 @@ type cell struct {
 	f       *cellFormula // nil if no formula stands in it
 	body    []byte       // what stands behind the formula, or in its place
 	inArray bool         // a formula in another cell calculates it
+	// isConstant says that its truth value or error is written as a formula, as LibreOffice does.
+	isConstant bool
 }
 
 // cellFormula is a formula.
@@ -113,6 +115,7 @@ func (c *cell) takeFormula(row int) {
 			kind, raw = "b", boolText(constant)
 		}
 		c.f, c.open, c.body = nil, xmledit.Set(c.open, "t", kind), []byte("<"+p+"v>"+raw+"</"+p+"v>")
+		c.isConstant = true
 		return
 	}
 	if c.f.area, ok = formula.Parse(xmledit.Get(open, "ref")); !ok || c.f.area.Top.N != row || c.f.area.Left.N == 0 {

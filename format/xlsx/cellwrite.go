@@ -120,8 +120,24 @@ func (c *cell) appendTo(out []byte, row int) []byte {
 	if c.f != nil {
 		f = xmledit.AppendElement(nil, c.f.open, xmledit.Escape(nil, c.f.text))
 	}
+	if c.isConstant {
+		f = c.constantFormula()
+	}
 	place := formula.ColumnName(c.column) + strconv.Itoa(row)
 	return xmledit.AppendElement(out, xmledit.Set(c.open, "r", place), f, c.body)
+}
+
+// constantFormula returns the element f that stands for the cell's truth value or error, or nil.
+func (c *cell) constantFormula() []byte {
+	_, raw, _, _ := cutElement(c.body, "v")
+	switch xmledit.Get(c.open, "t") {
+	case "b":
+		raw = []byte(strings.ToUpper(strconv.FormatBool(isTrue(string(raw)))) + "()")
+	case "e":
+	default:
+		return nil
+	}
+	return xmledit.AppendElement(nil, []byte("<"+xmledit.Prefix(c.open)+"f>"), raw)
 }
 
 // appendText appends a text in XML, and the characters that XML does not have as spreadsheets write them.

@@ -14,15 +14,7 @@ import (
 	"aergo/table/value"
 )
 
-const (
-	// sizedColumns is how many columns of a sheet have their widths as details. Programs often state
-	// one width for all 16,384.
-	sizedColumns = 256
-	hiddenWord   = "hidden"
-)
-
-// contentText returns what a person would type to get a cell. As in a spreadsheet, an apostrophe marks a text
-// that would be taken for something else.
+// contentText returns what a person would type to get a cell.
 func (d *digester) contentText(g *grid, c *cell) string {
 	read, _ := d.book.readCell(c) // a damaged cell counts as empty
 	switch v := d.book.content(c); {
@@ -35,55 +27,62 @@ func (d *digester) contentText(g *grid, c *cell) string {
 	case d.book.isNumber(c):
 		plain, _ := sheets.Number(v.raw)
 		return plain
-	case !read.IsError && kindOfText(read.Text) != "text":
-		return "'" + read.Text
+	case read.IsError:
+		return read.Text
 	}
-	return read.Text
-}
-
-// kindOfText returns what contentText has made a text of.
-func kindOfText(text string) string {
-	_, err := sheets.Number(text)
-	switch {
-	case text == "":
-		return "empty"
-	case text[0] == '\'':
-		return "quoted"
-	case text[0] == '=' && len(text) > 1:
-		return "formula"
-	case text == "TRUE" || text == "FALSE":
-		return "bool"
-	case slices.Contains([]string{"#N/A", "#NULL!", "#DIV/0!", "#VALUE!", "#REF!", "#NAME?", "#NUM!"}, text):
-		return "error"
-	case err == nil && strings.Trim(text, "0123456789.-+eE") == "":
-		return "number"
-	}
-	return "text"
+	return sheets.QuoteInput(read.Text)
 }
 
 // addCellDetails adds the content and the format of a cell that has a fixed address.
-func (d *digester) addCellDetails(g *grid, c *cell, row int, gist string) {
+func (d *digester) addCellDetails(g *grid, c *cell, row int) {
 	at := sheets.Address{Sheet: g.name, Column: c.column, Row: row}
-	isName := g == d.own && row == d.Header && d.Within(c.column)
-	switch {
-	case gist == "":
-	case isName || c.inArray || c.f != nil && c.f.isArray():
-		d.Gist(g.name, c.column, row, gist)
+	switch text := d.contentText(g, c); {
+	case text == "" || text == "'":
+	case d.IsHeading(g.name, c.column, row):
+		d.Gist(g.name, sheets.Columns, c.column, row, d.inputFact(g, c))
+	case c.inArray || c.f != nil && c.f.isArray():
+		d.Gist(g.name, sheets.Arrays, d.Position(g.name, c.column, row), d.inputFact(g, c))
 	case c.f != nil:
-		d.Detail(at, d.contentText(g, c), gist)
+		d.Detail(at, text, "="+d.FormulaGist(c.f.text, g.name, 0))
 	default:
-		text := d.contentText(g, c)
 		d.Detail(at, text, text)
 	}
+	d.addFormat(at, c)
+}
+
+// addFormat adds the format of a cell, which may stand for a row or a column.
+func (d *digester) addFormat(at sheets.Address, c *cell) {
 	if look := d.look(c); look != "" {
 		at.Aspect = sheets.CellFormat
 		d.Detail(at, d.formatText(c.style()), look)
 	}
 }
 
+// addRowDetails adds the height and the format of a row. It does not count as hidden if a filter hides it.
+func (d *digester) addRowDetails(g *grid, r *row, isFiltered bool) {
+	at, height := sheets.Address{Sheet: g.name, Row: r.number, Aspect: sheets.RowSize}, ""
+	if isTrue(xmledit.Get(r.open, "customHeight")) {
+		height = xmledit.Get(r.open, "ht")
+	}
+	d.addSize(at, height, isTrue(xmledit.Get(r.open, "hidden")) && !isFiltered)
+	if isTrue(xmledit.Get(r.open, "customFormat")) {
+		d.addFormat(at, &cell{open: r.open})
+	}
+}
+
+func (d *digester) addSize(at sheets.Address, size string, isHidden bool) {
+	gist := strconv.Itoa(int(rounded(size)))
+	if isHidden {
+		size, gist = strings.TrimSpace(size+" "+sheets.Hidden), gist+sheets.Hidden
+	}
+	if size != "" {
+		d.Detail(at, size, gist)
+	}
+}
+
 // addFormatExceptions adds as details the formats of the table's cells that differ from most of their
 // column. It returns the looks that are left for the digest.
-func (d *digester) addFormatExceptions(looks sheets.ColumnTraits) sheets.ColumnTraits {
+func (d *digester) addFormatExceptions(t *placedTable, looks sheets.ColumnTraits) sheets.ColumnTraits {
 	rest, most := sheets.ColumnTraits{}, map[int]string{}
 	for column := range looks {
 		most[column] = looks.Most(column)
@@ -93,9 +92,9 @@ func (d *digester) addFormatExceptions(looks sheets.ColumnTraits) sheets.ColumnT
 		return rest
 	}
 
-	for _, r := range d.own.between(d.Header+1, d.Last) {
-		for _, c := range d.own.peek(r) {
-			at, ok := d.AddressOf(d.own.name, c.column, r.number, sheets.CellFormat)
+	for _, r := range t.own.between(t.Header+1, t.Last) {
+		for _, c := range t.own.peek(r) {
+			at, ok := d.AddressOf(t.own.name, c.column, r.number, sheets.CellFormat)
 			if look := d.look(&c); ok && look != "" && look != most[c.column] {
 				d.Detail(at, d.formatText(c.style()), look)
 			}
@@ -105,84 +104,102 @@ func (d *digester) addFormatExceptions(looks sheets.ColumnTraits) sheets.ColumnT
 }
 
 // usualStyle returns the style that most of the table's cells in a column have.
-func (d *digester) usualStyle(column int) int {
-	if style, ok := d.usual[column]; ok {
+func (t *placedTable) usualStyle(column int) int {
+	if style, ok := t.usual[column]; ok {
 		return style
 	}
 	var votes sheets.Votes[int]
-	for _, r := range d.own.between(d.Header+1, d.Last) {
-		cells, style := d.own.peek(r), 0
+	for _, r := range t.own.between(t.Header+1, t.Last) {
+		cells, style := t.own.peek(r), 0
 		if i := slices.IndexFunc(cells, func(c cell) bool { return c.column == column }); i >= 0 {
 			style = cells[i].style()
 		}
 		votes.Add(style)
 	}
 	style, n := votes.Most()
-	if 2*n <= d.Last-d.Header {
+	if 2*n <= t.Last-t.Header {
 		style = 0
 	}
-	d.usual[column] = style
+	t.usual[column] = style
 	return style
 }
 
-// addWidths adds the widths that an element col states.
-func (d *digester) addWidths(g *grid, col *xmledit.Node) {
-	text, gist := col.Get("width"), strconv.Itoa(int(rounded(col.Get("width"))))
-	if isTrue(col.Get("hidden")) {
-		text, gist = strings.TrimSpace(text+" "+hiddenWord), gist+hiddenWord
-	}
-	for column := max(col.Int("min"), 1); column <= min(col.Int("max"), sizedColumns) && text != ""; column++ {
-		d.Detail(sheets.Address{Sheet: g.name, Column: column, Aspect: sheets.ColumnSize}, text, gist)
+// addColumns adds the widths and formats that an element col states.
+func (d *digester) addColumns(g *grid, col *xmledit.Node) {
+	styled := newCell("", 0, col.Int("style"))
+	for column := max(col.Int("min"), 1); column <= min(col.Int("max"), sheets.SizedColumns); column++ {
+		at := sheets.Address{Sheet: g.name, Column: column, Aspect: sheets.ColumnSize}
+		d.addSize(at, col.Get("width"), isTrue(col.Get("hidden")))
+		d.addFormat(at, &styled)
 	}
 }
 
-// SetDetails implements workbook.DetailEditor.
-func (b *document) SetDetails(e *sheets.Edits, gap *sheets.Gap, changes sheets.Changes) (skipped []sheets.Address) {
-	p := b.newPatch(e)
-	p.Touched = formula.CellSet{}
-	d := p.newDigester(gap)
+// SetDetails implements workbook.Book.
+func (b *document) SetDetails(tables []sheets.Placement, changes sheets.Changes) (skipped []sheets.Address) {
+	d := b.newDigester(tables)
 	for _, a := range changes.Addresses() {
-		i := slices.IndexFunc(p.grids, func(g *grid) bool { return g.name == a.Sheet })
-		row, ok := d.RowOf(a)
-		at := a
-		at.Row = row
-		if i < 0 || !ok || !d.setDetail(p.grids[i], at, changes[a]) {
+		if !d.setDetail(a, changes[a]) {
 			skipped = append(skipped, a)
 		}
 	}
 
-	if len(p.Touched) > 0 {
-		p.invalidateResults()
+	if len(d.touched) > 0 {
+		d.fitColumnNames()
+		d.touchDependents(d.touched)
+		d.dropResults(d.touched)
 	}
-	for _, g := range p.grids {
-		g.store()
-	}
+	d.store()
+	b.fitActiveSheet()
 	return skipped
 }
 
-// setDetail reports whether the text is one that the address can have.
-func (d *digester) setDetail(g *grid, a sheets.Address, text string) bool {
-	switch a.Aspect {
+// setDetail reports whether the workbook has the address, and the text is one that the address can have.
+func (d *digester) setDetail(a sheets.Address, text string) (ok bool) {
+	if a.Aspect == sheets.NamedRange {
+		return d.setName(a, text)
+	}
+	i := slices.IndexFunc(d.grids, func(g *grid) bool { return g.name == a.Sheet })
+	if a.Row, ok = d.RowOf(a); !ok || i < 0 || d.grids[i].root.Find("worksheet") == nil {
+		return false
+	}
+
+	switch g := d.grids[i]; a.Aspect {
+	case sheets.Content:
+		return !d.IsHeading(g.name, a.Column, a.Row) && d.setContent(g, a, text)
+	case sheets.CellFormat:
+		return d.setFormat(g, a, text)
 	case sheets.ColumnSize:
-		return g.setWidth(a.Column, text)
+		return a.Column > 0 && g.setWidth(a.Column, text)
 	case sheets.RowSize:
 		return g.setHeight(a.Row, text)
 	case sheets.Link:
 		return d.setLink(g, a, text)
-	case sheets.CellFormat:
-		style, ok := d.styleFor(text)
-		if text == "" && a.Key != "" {
-			style = d.usualStyle(a.Column)
-		}
-		if ok {
-			c := g.cell(g.row(a.Row), a.Column, 0)
-			c.open = xmledit.Set(c.open, "s", strconv.Itoa(style))
-		}
-		return ok
+	case sheets.Visibility:
+		return d.book.setVisibility(g.name, text)
+	case sheets.Drawing:
+		return d.setDrawing(g, a, text)
 	default:
-		isName := g == d.own && a.Row == d.Header && d.Within(a.Column)
-		return !isName && d.setContent(g, a, text)
+		return d.setSetting(g, a, text)
 	}
+}
+
+func (d *digester) setFormat(g *grid, a sheets.Address, text string) bool {
+	style, ok := d.styleFor(text)
+	if text == "" && a.IsInTable() {
+		style = d.tableIn(g).usualStyle(a.Column)
+	}
+	switch {
+	case !ok:
+	case a.Row == 0:
+		g.editColumn(a.Column, func(col *xmledit.Node) { col.Set("style", strconv.Itoa(style)) })
+	case a.Column == 0:
+		r := g.row(a.Row)
+		r.open = xmledit.Set(xmledit.Set(r.open, "s", strconv.Itoa(style)), "customFormat", strconv.FormatBool(style > 0))
+	default:
+		c := g.cell(g.row(a.Row), a.Column, 0)
+		c.open = xmledit.Set(c.open, "s", strconv.Itoa(style))
+	}
+	return ok
 }
 
 func (d *digester) setContent(g *grid, a sheets.Address, text string) bool {
@@ -194,28 +211,28 @@ func (d *digester) setContent(g *grid, a sheets.Address, text string) bool {
 		return true
 	}
 
-	switch kindOfText(text) {
-	case "empty":
+	switch sheets.KindOfInput(text) {
+	case sheets.EmptyInput:
 		*c = newCell(g.prefix, c.column, c.style())
-	case "formula":
-		resolved, ok := d.ResolveFormula(text[1:])
+	case sheets.FormulaInput:
+		resolved, ok := d.ResolveFormula(text[1:], g.name)
 		if !ok {
 			return false
 		}
 		*c = newCell(g.prefix, c.column, c.style())
 		c.f = &cellFormula{open: []byte("<" + g.prefix + "f>"), text: resolved, area: formula.Cell(a.Column, a.Row)}
-	case "bool":
+	case sheets.BoolInput:
 		c.setRaw("b", boolText(strings.ToLower(text)))
-	case "error":
+	case sheets.ErrorInput:
 		c.setRaw("e", text)
-	case "number":
+	case sheets.NumberInput:
 		c.setRaw("n", text)
 	default:
 		text = strings.TrimPrefix(text, "'")
 		*c = newCell(g.prefix, c.column, c.style())
 		c.setRuns(text, []sheets.Run{{Bytes: len(text)}})
 	}
-	d.Touched.Add(g.name, a.Column, a.Row)
+	d.touched.Add(g.name, a.Column, a.Row)
 	g.extendDimension(a.Column, a.Row)
 	return true
 }
@@ -230,74 +247,88 @@ func (g *grid) extendDimension(column, row int) {
 	}
 }
 
-func isSize(text string) bool {
-	return text == "" || kindOfText(text) == "number" && text[0] != '-'
+// parseSize reads the text of a width or a height.
+func parseSize(text string) (size string, isHidden, ok bool) {
+	size, isHidden = strings.CutSuffix(text, sheets.Hidden)
+	size = strings.TrimSpace(size)
+	return size, isHidden, size == "" || sheets.KindOfInput(size) == sheets.NumberInput && size[0] != '-'
 }
 
 func (g *grid) setHeight(number int, text string) bool {
-	if !isSize(text) {
+	height, isHidden, ok := parseSize(text)
+	if !ok {
 		return false
 	}
 	r := g.row(number)
-	r.open = xmledit.Without(r.open, "ht", "customHeight")
-	if text != "" {
-		r.open = xmledit.Set(xmledit.Set(r.open, "ht", text), "customHeight", "1")
+	r.open = xmledit.Without(r.open, "ht", "customHeight", "hidden")
+	if height != "" {
+		r.open = xmledit.Set(xmledit.Set(r.open, "ht", height), "customHeight", "1")
+	}
+	if isHidden {
+		r.open = xmledit.Set(r.open, "hidden", "1")
 	}
 	return true
 }
 
-// setWidth splits the element col that covers a column, so that its neighbours stay as they are.
 func (g *grid) setWidth(column int, text string) bool {
-	width, isHidden := strings.CutSuffix(text, hiddenWord)
-	width = strings.TrimSpace(width)
-	top := g.root.Find("worksheet")
-	if !isSize(width) || !slices.Contains(top.Elements(), g.data) {
+	width, isHidden, ok := parseSize(text)
+	if !ok {
 		return false
 	}
-	list := top.Find("cols")
-	if list == nil {
-		list = top.New("cols")
-		top.Children = slices.Insert(top.Children, slices.Index(top.Children, g.data), list)
-	}
+	g.editColumn(column, func(col *xmledit.Node) {
+		col.Raw = xmledit.Without(col.Raw, "width", "customWidth", "bestFit", "hidden")
+		if width != "" {
+			col.Set("width", width)
+			col.Set("customWidth", "1")
+		}
+		if isHidden {
+			col.Set("hidden", "1")
+		}
+	})
+	return true
+}
 
-	span := func(col *xmledit.Node, first, last int) *xmledit.Node {
-		col = col.Copy()
-		col.Set("min", strconv.Itoa(first))
-		col.Set("max", strconv.Itoa(last))
-		return col
-	}
+// spanColumns returns a copy of an element col for other columns.
+func spanColumns(col *xmledit.Node, first, last int) *xmledit.Node {
+	col = col.Copy()
+	col.Set("min", strconv.Itoa(first))
+	col.Set("max", strconv.Itoa(last))
+	return col
+}
+
+// editColumn splits the element col that covers a column, so that its neighbours stay as they are.
+func (g *grid) editColumn(column int, edit func(col *xmledit.Node)) {
+	list := g.element("cols")
 	own := list.New("col")
 	var cols []*xmledit.Node
 	for _, col := range list.Elements() {
 		first, last := col.Int("min"), col.Int("max")
 		if first < column {
-			cols = append(cols, span(col, first, min(last, column-1)))
+			cols = append(cols, spanColumns(col, first, min(last, column-1)))
 		}
 		if last > column {
-			cols = append(cols, span(col, max(first, column+1), last))
+			cols = append(cols, spanColumns(col, max(first, column+1), last))
 		}
 		if first <= column && column <= last {
 			own = col
 		}
 	}
 
-	own = span(own, column, column)
-	own.Raw = xmledit.Without(own.Raw, "width", "customWidth", "bestFit", "hidden")
-	if width != "" {
-		own.Set("width", width)
-		own.Set("customWidth", "1")
-	}
-	if isHidden {
-		own.Set("hidden", "1")
-	}
-	if text != "" || own.Int("style")+own.Int("outlineLevel") > 0 {
+	own = spanColumns(own, column, column)
+	edit(own)
+	if own.Get("width")+own.Get("hidden") != "" || own.Int("style")+own.Int("outlineLevel") > 0 {
 		cols = append(cols, own)
 	}
+	g.setColumns(cols)
+}
+
+// setColumns replaces the elements col of a sheet.
+func (g *grid) setColumns(cols []*xmledit.Node) {
 	slices.SortFunc(cols, func(a, b *xmledit.Node) int { return a.Int("min") - b.Int("min") })
-	if list.Children = cols; len(cols) == 0 { // Excel refuses an empty list
-		top.Children = slices.DeleteFunc(top.Children, func(e *xmledit.Node) bool { return e == list })
+	g.element("cols").Children = cols
+	if len(cols) == 0 { // Excel refuses an empty list
+		g.root.Remove(func(e *xmledit.Node, _ bool) bool { return e.Name == "cols" })
 	}
-	return true
 }
 
 // styleLists are the lists of a workbook's styles that a cell's style refers to by number.
@@ -334,12 +365,7 @@ func (d *digester) styleFor(text string) (style int, ok bool) {
 	if style, ok := d.styles[text]; ok || text == "" {
 		return style, true
 	}
-	b := d.book
-	if b.Tree(stylesPart) == nil {
-		b.Put(stylesPart, []byte(plainStyles))
-		b.registerPart(stylesPart, "styles")
-	}
-	sheet := b.Tree(stylesPart).Find("styleSheet")
+	b, sheet := d.book, d.book.styleSheet()
 	xfs := sheet.Find("cellXfs")
 	if xfs == nil {
 		return 0, false
@@ -369,6 +395,15 @@ func (d *digester) styleFor(text string) (style int, ok bool) {
 	b.readStyles()
 	d.styles[text] = style
 	return style, true
+}
+
+// styleSheet returns the workbook's styles, which it adds if there are none.
+func (b *document) styleSheet() *xmledit.Node {
+	if b.Tree(stylesPart) == nil {
+		b.Put(stylesPart, []byte(plainStyles))
+		b.registerPart(stylesPart, "styles")
+	}
+	return b.Tree(stylesPart).Find("styleSheet")
 }
 
 // findOrAdd returns the number of an element in a list, to which it adds the element if necessary.
@@ -402,5 +437,10 @@ func setPrefix(root *xmledit.Node, prefix string) {
 	root.Remove(func(e *xmledit.Node, _ bool) bool { return e.Name == "extLst" }) // whose namespaces are declared elsewhere
 	for e := range root.All() {
 		e.Raw = slices.Concat([]byte("<"+prefix), e.Raw[1+len(xmledit.Prefix(e.Raw)):])
+		for _, name := range xmledit.AttributeNames(e.Raw) {
+			if strings.Contains(name, ":") && name != "xml:space" {
+				e.Raw = xmledit.Without(e.Raw, name)
+			}
+		}
 	}
 }

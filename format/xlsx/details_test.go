@@ -42,13 +42,19 @@ func openExcelize(t *testing.T, file []byte) *excelize.File {
 	return f
 }
 
-func withDetails(t *testing.T, file []byte, changes sheets.Changes) ([]byte, []string) {
+func sourceOf(t *testing.T, file []byte) []sheets.Source {
 	t.Helper()
 	tab, _, err := sortedRows(file, byID())
 	must.Do(t, err)
-	file, notes, err := workbooks.SetDetails(file, tab, changes, byID())
+	return []sheets.Source{{Rows: tab, Options: byID()}}
+}
+
+func withDetails(t *testing.T, file []byte, changes sheets.Changes) ([]byte, []string) {
+	t.Helper()
+	outline := sheets.PlainOutline(formOf(t, file).Sheets)
+	done, err := workbooks.Update(file, sourceOf(t, file), sheets.Update{From: outline, To: outline, Details: changes})
 	must.Do(t, err)
-	return file, notes
+	return done.Data, done.Notes
 }
 
 func TestDetailsTravel(t *testing.T) {
@@ -63,9 +69,9 @@ func TestDetailsTravel(t *testing.T) {
 			f.SetCellStyle("sales", "C3", "C3", style), f.SetCellHyperLink("sales", "B3", "https://example.org/X-17", "External"),
 			f.SetCellHyperLink("sales", "C4", "", "None"), f.SetCellHyperLink(other, "B1", "https://example.org/b", "External"))
 	}))
-	changes := after.ChangesSince(&before)
-	if after.Digest != before.Digest || len(changes) != 14 {
-		t.Fatalf("the digest has changed: %t; the changes are %q", after.Digest != before.Digest, changes)
+	changes, words := differences(before, after)
+	if len(words) > 0 || len(changes) != 14 {
+		t.Fatalf("the changes are %q and %q", changes, words)
 	}
 	for a := range changes {
 		if parsed, ok := sheets.ParseAddress(a.String()); !ok || parsed != a {
@@ -74,8 +80,9 @@ func TestDetailsTravel(t *testing.T) {
 	}
 
 	file, notes := withDetails(t, file, changes)
-	if now := formOf(t, file); len(notes) > 0 || !maps.Equal(now.Details, after.Details) || now.Digest != before.Digest {
-		t.Errorf("notes %q; details that differ: %q", notes, now.ChangesSince(&after))
+	now := formOf(t, file)
+	if changes, words := differences(after, now); len(notes)+len(words) > 0 || !maps.Equal(now.Details, after.Details) {
+		t.Errorf("notes %q; it differs in %q and %q", notes, changes, words)
 	}
 	f := openExcelize(t, file)
 	rows, err := f.GetRows(other)
@@ -95,12 +102,14 @@ func TestBadDetailsAreSkipped(t *testing.T) {
 	before := formOf(t, file)
 	for name, text := range map[string]string{
 		"gone!A1": "1", "sales!B2": "1", "sales!A1": "key", "No. 2!A width": "wide", "No. 2!1 height": "-1",
-		"No. 2!A1 format": "<font>", "No. 2!A1": "=sales!A{row 00000000}",
+		"No. 2!A1 format": "<font>", "No. 2!A1": "=sales!A{row 00000000}", "No. 2!A1 merged cells": "merged\n=no\n<mergeCell/>",
+		"No. 2! view": "view\n<sheetData/>", "No. 2! visibility": "gone",
+		"No. 2!A1 drawing": "picture\n" + `{"xml":"<oneCellAnchor/>","links":[{"type":"image","suffix":"./../x"}]}`,
 	} {
 		a, _ := sheets.ParseAddress(name)
 		patched, notes := withDetails(t, file, sheets.Changes{a: text})
-		if now := formOf(t, patched); len(notes) != 1 || len(now.ChangesSince(&before)) > 0 || now.Digest != before.Digest {
-			t.Errorf("%s = %s: notes %q, changes %q", name, text, notes, now.ChangesSince(&before))
+		if changes, words := differences(before, formOf(t, patched)); len(notes) != 1 || len(changes)+len(words) > 0 {
+			t.Errorf("%s = %s: notes %q, changes %q and %q", name, text, notes, changes, words)
 		}
 	}
 	for _, name := range []string{

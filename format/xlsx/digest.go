@@ -14,63 +14,83 @@ import (
 	"aergo/format/xmledit"
 )
 
-// digester sums up what people have made of a workbook besides the rows of its table. It names things by what
-// they are and not by their numbers in the file, which change each time that a spreadsheet saves it.
+// digester reads and writes what people have made of a workbook besides the rows of its tables. It names
+// things by what they are and not by their numbers in the file, which change each time that a spreadsheet
+// saves it.
 type digester struct {
-	*patch
+	*gridSet
 	*sheets.Digester
-	looks   []sheets.Look  // by style
-	usual   map[int]int    // the results of usualStyle
-	formats map[int]string // the results of formatText
-	styles  map[string]int // the results of styleFor
+	tables  []*placedTable
+	looks   []sheets.Look   // by style
+	formats map[int]string  // the results of formatText
+	styles  map[string]int  // the results of styleFor
+	touched formula.CellSet // by SetDetails
 }
 
-func (p *patch) newDigester(gap *sheets.Gap) *digester {
-	return &digester{
-		patch: p, Digester: sheets.NewDigester(gap, &p.Patch), looks: p.book.styleLooks(),
-		usual: map[int]int{}, formats: map[int]string{}, styles: map[string]int{},
+// placedTable is one table of a digester.
+type placedTable struct {
+	*patch
+	gap    *sheets.Gap
+	extent *sheets.Extent
+	usual  map[int]int // the results of usualStyle
+}
+
+func (b *document) newDigester(tables []sheets.Placement) *digester {
+	d := &digester{
+		gridSet: b.readGrids(), Digester: sheets.NewDigester(b.Sheets()), looks: b.styleLooks(),
+		formats: map[int]string{}, styles: map[string]int{}, touched: formula.CellSet{},
 	}
+	for _, t := range tables {
+		p := d.newPatch(t.Edits)
+		d.tables = append(d.tables, &placedTable{p, t.Gap, d.AddTable(t.Gap, &p.Patch), map[int]int{}})
+	}
+	return d
 }
 
-// digest returns the digests of a workbook from which the table's values have been taken.
-func (p *patch) digest(gap *sheets.Gap) sheets.Form {
-	d := p.newDigester(gap)
-	for _, r := range p.own.between(p.Last+1, sheets.MaxRows) {
-		if slices.ContainsFunc(p.own.peek(r), func(c cell) bool { return p.Within(c.column) && !c.isBlank() }) {
-			d.Below = r.number
-			break
+// tableIn returns the table on a sheet, or nil.
+func (d *digester) tableIn(g *grid) *placedTable {
+	for _, t := range d.tables {
+		if t.own == g {
+			return t
 		}
 	}
+	return nil
+}
 
-	for _, g := range p.grids {
-		d.Gist("sheet", g.name, g.hidden)
-		d.addOtherCells(g)
-		d.addSheetSettings(g)
-		d.addAttachments(g)
-	}
-	d.addTableBody()
-	d.addLinks()
-	for row, traits := range gap.Traits {
-		for column, t := range traits {
-			if t.Runs != nil {
-				d.Look("runs", column, d.Marks[row], t.Runs)
+// digest returns the form of a workbook from which the tables' values have been taken.
+func (d *digester) digest() sheets.Form {
+	for _, t := range d.tables {
+		for _, r := range t.own.between(t.Last+1, sheets.MaxRows) {
+			if slices.ContainsFunc(t.own.peek(r), func(c cell) bool { return t.Within(c.column) && !c.isBlank() }) {
+				t.extent.Below = r.number
+				break
 			}
 		}
 	}
-	for e := range p.book.Tree(bookPart).All("definedName") {
-		if name := e.Get("name"); !strings.HasPrefix(name, "_xlnm") {
-			d.Gist("name", name, d.formula(e.Text(), "", 0))
-		} else if !strings.Contains(name, "_FilterDatabase") {
-			d.Look(name, d.formula(e.Text(), "", 0))
+
+	for _, g := range d.grids {
+		d.addOtherCells(g)
+		d.addSettings(g)
+		d.addAttachments(g)
+		d.addDrawings(g)
+		d.addLinks(g)
+	}
+	for _, t := range d.tables {
+		d.addTableBody(t)
+	}
+	d.addNames()
+	for _, name := range slices.Concat(d.book.Names("xl/vbaProject"), d.book.Names("xl/embeddings/")) {
+		d.Look("", sheets.Attachments, d.book.File(name).CRC32)
+	}
+	for _, name := range d.book.Names("xl/chartsheets/") {
+		d.Gist("", "chart sheets", len(d.book.Names("xl/chartsheets/")))
+		for _, l := range d.book.links(name) {
+			if l.kind == "drawing" {
+				d.addDrawingFacts("", l.file, d.book.Tree(l.file))
+			}
 		}
 	}
-	for _, name := range slices.Concat(p.book.Names("xl/media/"), p.book.Names("xl/vbaProject"), p.book.Names("xl/embeddings/")) {
-		d.Look(p.book.File(name).CRC32)
-	}
-	for _, name := range p.book.Names("xl/charts/chart") {
-		d.Look(d.chart(p.book.Tree(name)))
-	}
-	about := p.book.Tree("docProps/app.xml")
+	about := d.book.Tree("docProps/app.xml")
 	return d.Form(strings.TrimSpace(about.Find("Application").Text() + " " + about.Find("AppVersion").Text()))
 }
 
@@ -126,35 +146,35 @@ func (d *digester) look(c *cell) string {
 	return d.looks[c.style()].Beyond(d.looks[0], c.isFormula())
 }
 
-func (d *digester) formula(text, on string, row int) string {
-	return sheets.NormalizeFormula(formula.Rewrite(text, func(r formula.Ref) string { return d.Ref(r, on, row) }))
-}
-
-// addOtherCells adds those that are not the table's.
+// addOtherCells adds the rows and cells that are not a table's.
 func (d *digester) addOtherCells(g *grid) {
+	t, isFiltered := d.tableIn(g), g.root.Find("filterColumn") != nil
 	for _, r := range g.rows {
-		above := g != d.own || r.number <= d.Header
-		if above && isTrue(xmledit.Get(r.open, "customHeight")) {
-			height := xmledit.Get(r.open, "ht")
-			d.Detail(sheets.Address{Sheet: g.name, Row: r.number, Aspect: sheets.RowSize}, height, fmt.Sprint(rounded(height)))
+		isFixed := t == nil || r.number <= t.Header
+		if isFixed {
+			d.addRowDetails(g, r, isFiltered)
 		}
 		for _, c := range g.peek(r) {
-			if !above && r.number <= d.Last && d.Within(c.column) {
+			if !isFixed && r.number <= t.Last && t.Within(c.column) {
 				continue
 			}
-			read, _ := d.book.readCell(&c) // a cell that is damaged stays as it is
-			text, place := sheets.CellInput(read, d.formula(read.Formula, g.name, 0)), d.Position(g.name, c.column, r.number)
 			if runs := d.runsOf(&c); runs != nil {
-				d.Look(g.name, c.column, place, runs)
+				d.Look(g.name, sheets.Fonts, d.Position(g.name, c.column, r.number), runs)
 			}
-			if above {
-				d.addCellDetails(g, &c, r.number, text)
-			} else if text != "" {
-				d.Gist(g.name, c.column, place, text)
-				d.Look(g.name, c.column, place, d.look(&c))
+			if isFixed {
+				d.addCellDetails(g, &c, r.number)
+			} else if input := d.inputFact(g, &c); input != "" {
+				d.Gist(g.name, sheets.CellsAround, d.Position(g.name, c.column, r.number), input)
+				d.Look(g.name, sheets.CellsAround, d.Position(g.name, c.column, r.number), d.look(&c))
 			}
 		}
 	}
+}
+
+// inputFact returns what a person has typed into a cell, as part of a fact.
+func (d *digester) inputFact(g *grid, c *cell) any {
+	read, _ := d.book.readCell(c) // a cell that is damaged stays as it is
+	return sheets.CellInput(read, d.FormulaGist(read.Formula, g.name, 0))
 }
 
 func rounded(number string) float64 {
@@ -162,18 +182,18 @@ func rounded(number string) float64 {
 	return math.Round(n)
 }
 
-// addTableBody adds the looks and formulas of the table's columns.
-func (d *digester) addTableBody() {
-	formulas, looks := sheets.ColumnTraits{}, sheets.ColumnTraits{}
-	for _, r := range d.own.between(d.Header+1, d.Last) {
-		mark, cells := d.Marks[r.number], d.own.peek(r)
-		for column := d.Left; column <= d.Right && mark != ""; column++ {
+// addTableBody adds the looks and formulas of a table's columns.
+func (d *digester) addTableBody(t *placedTable) {
+	formulas, looks, name := sheets.ColumnTraits{}, sheets.ColumnTraits{}, t.SheetName
+	for _, r := range t.own.between(t.Header+1, t.Last) {
+		mark, cells := t.extent.Marks[r.number], t.own.peek(r)
+		for column := t.Left; column <= t.Right && mark != ""; column++ {
 			text, look := "", ""
 			if i, ok := slices.BinarySearchFunc(cells, column, func(c cell, n int) int { return c.column - n }); ok {
 				if f := cells[i].f; f != nil && f.spansRows() {
-					d.Gist("array", column, d.formula(f.text, d.own.name, 0))
+					d.Gist(name, sheets.Arrays, column, sheets.Formula(d.FormulaGist(f.text, name, 0)))
 				} else if f != nil {
-					text = d.formula(f.text, d.own.name, r.number)
+					text = d.FormulaGist(f.text, name, r.number)
 				}
 				look = d.look(&cells[i])
 			}
@@ -181,95 +201,31 @@ func (d *digester) addTableBody() {
 			looks.Add(column, look, mark)
 		}
 	}
-	d.Columns(formulas, d.addFormatExceptions(looks))
-}
+	d.Columns(name, formulas, d.addFormatExceptions(t, looks))
 
-// addSheetSettings adds what stands around the rows of a sheet.
-func (d *digester) addSheetSettings(g *grid) {
-	areas := func(refs string) (named []string, top int) {
-		for text := range strings.FieldsSeq(refs) {
-			r, _ := formula.Parse(text)
-			if r.IsRange = true; top == 0 || r.Top.N < top {
-				top = r.Top.N
+	for row, traits := range t.gap.Traits {
+		for column, trait := range traits {
+			if trait.Runs != nil {
+				d.Look(name, sheets.Fonts, column, t.extent.Marks[row], trait.Runs)
 			}
-			named = append(named, d.Area(r, g.name))
-		}
-		slices.Sort(named)
-		return slices.Compact(named), top
-	}
-	for e := range g.root.All() {
-		switch e.Name {
-		case "col":
-			d.addWidths(g, e)
-		case "pane":
-			d.Look(g.name, "pane", e.Get("xSplit"), e.Get("ySplit"))
-		case "mergeCell", "autoFilter":
-			named, _ := areas(e.Get("ref"))
-			d.Look(g.name, e.Name, named)
-		case "conditionalFormatting", "dataValidation", "sparkline":
-			named, top := areas(e.Get("sqref") + e.Find("sqref").Text())
-			rule := []any{g.name, e.Name, named, e.Get("type"), e.Get("operator"), e.Get("prompt"), e.Get("error")}
-			for part := range e.All() {
-				rule = append(rule, part.Name, part.Get("type"), part.Get("operator"), part.Get("rgb"), d.ruleLook(part))
-				if slices.Contains(ruleTexts(), part.Name) {
-					rule = append(rule, d.formula(part.Text(), g.name, top))
-				}
-			}
-			d.Look(rule...)
-		case "tabColor", "sheetProtection", "oddHeader", "oddFooter":
-			d.Look(g.name, string(e.Append(nil)))
-		case "pageSetup":
-			d.Look(g.name, e.Get("orientation"), e.Get("paperSize"), e.Get("scale"))
 		}
 	}
 }
 
-// ruleLook returns what a conditional format makes cells look like.
-func (d *digester) ruleLook(rule *xmledit.Node) string {
-	if rule.Get("dxfId") == "" {
-		return ""
-	}
-	looks := d.book.Tree(stylesPart).Find("dxfs").Elements()
-	if n := rule.Int("dxfId"); n >= 0 && n < len(looks) {
-		return visibleAttributes(looks[n])
-	}
-	return ""
-}
-
-// addAttachments adds the tables, notes and drawings of a sheet.
+// addAttachments adds the tables and notes of a sheet.
 func (d *digester) addAttachments(g *grid) {
 	for _, table := range d.book.nativeTables(g.sheet) {
 		t := describeTable(table)
-		d.Look(g.name, t.Name, d.Area(t.Area, g.name), t.Totals, table.Find("tableStyleInfo").Get("name"))
+		d.Look(g.name, sheets.NativeTables, t.Name, sheets.Formula(d.Ref(t.Area, g.name, 0)), t.Area.Right.N-t.Area.Left.N, t.Totals,
+			table.Find("tableStyleInfo").Get("name"))
+	}
+	for _, pivot := range d.book.linked(g.file, "pivotTable") {
+		d.Look(g.name, sheets.NativeTables, pivot.Find("pivotTableDefinition").Get("name"))
 	}
 	for _, list := range d.book.linked(g.file, "comments") {
 		for note := range list.All("comment") {
 			at, _ := formula.Parse(note.Get("ref"))
-			d.Look(g.name, d.Area(at, g.name)+richText(note.Append(nil)))
+			d.Look(g.name, sheets.Notes, d.Position(g.name, at.Left.N, at.Top.N), richText(note.Append(nil)))
 		}
 	}
-	for _, drawing := range d.book.linked(g.file, "drawing") {
-		for i, anchor := range drawing.Find("wsDr").Elements() {
-			row := anchorRow(anchor, "from")
-			if g == d.own {
-				row = min(row, d.Header+1)
-			}
-			d.Look(g.name, i, number(anchor.Find("from").Find("col")), row, richText(anchor.Append(nil)))
-		}
-	}
-}
-
-// chart returns the kinds of a chart, what it reads, and its titles.
-func (d *digester) chart(root *xmledit.Node) (text string) {
-	for e := range root.All() {
-		switch {
-		case e.Name == "f":
-			text += d.formula(e.Text(), "", 0)
-		case e.Name == "t":
-			text += e.Text()
-		case strings.HasSuffix(e.Name, "Chart"):
-			text += e.Name
-		}
-	}
-	return text
 }

@@ -11,25 +11,23 @@ import (
 )
 
 // Strip implements workbook.Book.
-func (b *document) Strip(e *sheets.Edits, gap *sheets.Gap) (sheets.Form, error) {
-	p := b.newPatch(e)
-	p.findPattern()
-	p.rewriteLinks(p.Header+1, p.Last, func(text string, values map[int]string) (string, bool) {
-		return sheets.MaskLink(text, values), true
-	})
-	p.dropValues(gap)
-	p.dropFilters()
-	form := p.digest(gap)
-	p.dropTexts()
-	p.dropCopies()
-	for _, g := range p.grids {
-		g.store()
+func (b *document) Strip(tables []sheets.Placement) (sheets.Form, error) {
+	d := b.newDigester(tables)
+	for _, t := range d.tables {
+		t.findPattern()
+		t.maskLinks()
+		t.dropValues(t.gap)
+		t.dropFilters()
 	}
-	return form, nil
+	d.dropAllResults()
+	d.dropCopies()
+	form := d.digest()
+	d.dropTexts()
+	d.store()
+	return form, b.Err()
 }
 
-// dropValues empties the table's cells, whose traits go into the gap, and takes the results out of all
-// formulas but those that name columns.
+// dropValues empties the table's cells, whose traits go into the gap.
 func (p *patch) dropValues(gap *sheets.Gap) {
 	gap.Traits, gap.Numbers = sheets.Traits{}, map[int]bool{}
 	for column, c := range p.Columns {
@@ -54,9 +52,13 @@ func (p *patch) dropValues(gap *sheets.Gap) {
 		r.cells = slices.DeleteFunc(r.cells, func(c cell) bool { return c.open == nil })
 		p.own.pack(r)
 	}
-	for _, g := range p.grids {
+}
+
+// dropAllResults takes the results out of all formulas but those that name columns.
+func (d *digester) dropAllResults() {
+	for _, g := range d.grids {
 		for r, c := range g.calculatedCells() {
-			if g != p.own || r.number != p.Header || !p.Within(c.column) {
+			if !d.IsHeading(g.name, c.column, r.number) {
 				c.invalidateResult(content{})
 				g.changed = true
 			}
@@ -85,14 +87,14 @@ func (p *patch) dropFilters() {
 }
 
 // dropTexts leaves the workbook the texts that cells still refer to.
-func (p *patch) dropTexts() {
-	b := p.book
+func (s *gridSet) dropTexts() {
+	b := s.book
 	if b.File(textsPart) == nil {
 		return
 	}
 	places := map[int]int{} // of texts in the new list, by those in the old one
 	var used []int
-	for _, g := range p.grids {
+	for _, g := range s.grids {
 		for _, r := range g.rows {
 			if !slices.ContainsFunc(g.peek(r), func(c cell) bool { return b.content(&c).kind == "s" }) {
 				continue
@@ -128,9 +130,17 @@ func (p *patch) dropTexts() {
 	}
 }
 
+// DropCopies implements workbook.Book.
+func (b *document) DropCopies() {
+	s := b.readGrids()
+	s.dropCopies()
+	s.dropTexts()
+	s.store()
+}
+
 // dropCopies takes out what charts and the preview show.
-func (p *patch) dropCopies() {
-	b := p.book
+func (s *gridSet) dropCopies() {
+	b := s.book
 	for _, name := range b.Names("xl/charts/chart") {
 		b.Tree(name).Remove(func(e *xmledit.Node, _ bool) bool {
 			return slices.Contains([]string{"numCache", "strCache", "multiLvlStrCache", "dlblRangeCache"}, e.Name)

@@ -15,11 +15,18 @@ import (
 	"aergo/internal/test/must"
 )
 
+// differences returns the details in which two forms differ, and words for the rest.
+func differences(before, after sheets.Form) (sheets.Changes, []string) {
+	first := before.Snapshot(nil)
+	now := first.Follow(&after)
+	return now.ChangesSince(first), now.OtherChanges(first)
+}
+
 func formOf(t *testing.T, file []byte) sheets.Form {
 	t.Helper()
 	tab, _, err := sortedRows(file, byID())
 	must.Do(t, err)
-	form, err := workbooks.Form(file, tab, byID())
+	form, err := workbooks.Form(file, sheets.Source{Rows: tab, Options: byID()})
 	must.Do(t, err)
 	return form
 }
@@ -61,8 +68,8 @@ func TestDigestFollowsTheFormAlone(t *testing.T) {
 	first := formOf(t, file)
 	other, _ := edited(t, file, csvTable(t, "id,n\n1,0\n3,1\n4,2\n5,3\n", nil), byID())
 	for what, file := range map[string][]byte{"edited": other, "filled": filled(t, first, "id,n,twice\n1,1,2\n3,1,2\n7,1,2\n", nil)} {
-		if form := formOf(t, file); form.Digest != first.Digest || form.Gist != first.Gist || len(form.ChangesSince(&first)) > 0 {
-			t.Errorf("%s with other rows it has another form", what)
+		if changes, words := differences(first, formOf(t, file)); len(changes)+len(words) > 0 {
+			t.Errorf("%s with other rows it has another form: %q, %q", what, changes, words)
 		}
 	}
 
@@ -80,8 +87,12 @@ func TestDigestFollowsTheFormAlone(t *testing.T) {
 	} {
 		s := salesTable()
 		c.change(&s)
-		if form := formOf(t, s.file(t)); form.Digest == first.Digest || (form.Gist != first.Gist) != c.gist {
-			t.Errorf("another %s: digest has changed: %t, gist: %t", what, form.Digest != first.Digest, form.Gist != first.Gist)
+		form := formOf(t, s.file(t))
+		changes, words := differences(first, form)
+		form.Program = "another"
+		anyChanges, anyWords := differences(first, form)
+		if len(changes)+len(words) == 0 || (len(anyChanges)+len(anyWords) > 0) != c.gist {
+			t.Errorf("another %s: the changes are %q and %q, and in another program %q and %q", what, changes, words, anyChanges, anyWords)
 		}
 	}
 }
@@ -130,7 +141,7 @@ func TestFormWithoutKeys(t *testing.T) {
 	}
 	file, tab := read(sample{rows: "text|n\nfee|1@3\nfee|1\nfee|1"})
 	tab.SetKeys("row", []string{"a", "b", "c"})
-	form, err := workbooks.Form(file, tab, opt)
+	form, err := workbooks.Form(file, sheets.Source{Rows: tab, Options: opt})
 	must.Do(t, err)
 
 	var out bytes.Buffer

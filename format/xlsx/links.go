@@ -1,8 +1,6 @@
 package xlsx
 
 import (
-	"slices"
-	"strconv"
 	"strings"
 
 	"aergo/format/formula"
@@ -50,6 +48,13 @@ func (p *patch) rewriteLinks(first, last int, fn func(text string, values map[in
 	})
 }
 
+// maskLinks takes the values of the table's rows out of their links.
+func (p *patch) maskLinks() {
+	p.rewriteLinks(p.Header+1, p.Last, func(text string, values map[int]string) (string, bool) {
+		return sheets.MaskLink(text, values), true
+	})
+}
+
 // valuesIn returns the texts of the table's cells in a row, by column.
 func (p *patch) valuesIn(number int) map[int]string {
 	values := map[int]string{}
@@ -62,61 +67,38 @@ func (p *patch) valuesIn(number int) map[int]string {
 	return values
 }
 
-// addLinks adds where the links of all sheets lead.
-func (d *digester) addLinks() {
-	for _, g := range d.grids {
-		targets := g.linkTargets()
-		for e := range g.root.All("hyperlink") {
-			area, _ := formula.Parse(e.Get("ref"))
-			text := targets[e.Get("id")].Get("Target")
-			gist := strings.TrimSuffix(text, "/") // which some programs add
-			if place := e.Get("location"); place != "" {
-				text, gist = text+"#"+place, text+"#"+d.formula(place, g.name, 0)
-			}
-			if at, ok := d.AddressOf(g.name, area.Left.N, area.Top.N, sheets.Link); ok && !area.IsRange && at.Column > 0 {
-				d.Detail(at, text, gist)
-			} else {
-				d.Look(g.name, e.Name, d.Area(area, g.name), gist)
-			}
+// addLinks adds where the links of a sheet lead.
+func (d *digester) addLinks(g *grid) {
+	targets := g.linkTargets()
+	for e := range g.root.All("hyperlink") {
+		area, _ := formula.Parse(e.Get("ref"))
+		text := targets[e.Get("id")].Get("Target")
+		gist := strings.TrimSuffix(text, "/") // which some programs add
+		if place := e.Get("location"); place != "" {
+			text, gist = text+"#"+place, text+"#"+d.FormulaGist(place, g.name, 0)
 		}
-	}
-}
-
-// beforeLinks are the elements of a sheet that must precede its links.
-func beforeLinks() []string {
-	return []string{
-		"sheetData", "sheetCalcPr", "sheetProtection", "protectedRanges", "scenarios", "autoFilter", "sortState", "dataConsolidate",
-		"customSheetViews", "mergeCells", "phoneticPr", "conditionalFormatting", "dataValidations",
+		if at, ok := d.AddressOf(g.name, area.Left.N, area.Top.N, sheets.Link); ok && !area.IsRange && at.Column > 0 {
+			d.Detail(at, text, gist)
+		} else {
+			d.Look(g.name, sheets.Links, sheets.Formula(d.Ref(area, g.name, 0)), gist)
+		}
 	}
 }
 
 // setLink replaces the link of a cell. It returns false if text refers to a value that the row no longer has.
 func (d *digester) setLink(g *grid, a sheets.Address, text string) (ok bool) {
 	if a.Key != "" {
-		if text, ok = sheets.UnmaskLink(text, d.valuesIn(a.Row)); !ok {
+		if text, ok = sheets.UnmaskLink(text, d.tableIn(g).valuesIn(a.Row)); !ok {
 			return false
 		}
 	}
-	top, place := g.root.Find("worksheet"), formula.Cell(a.Column, a.Row).String()
-	if top == nil {
-		return false
-	}
+	place := formula.Cell(a.Column, a.Row).String()
 	g.removeLink(place)
 	if text == "" {
 		return true
 	}
 
-	list := top.Find("hyperlinks")
-	if list == nil {
-		at := 0
-		for i, e := range top.Children {
-			if slices.Contains(beforeLinks(), e.Name) {
-				at = i + 1
-			}
-		}
-		list = top.New("hyperlinks")
-		top.Children = slices.Insert(top.Children, at, list)
-	}
+	list := g.element("hyperlinks")
 	link := list.New("hyperlink", "ref", place)
 	target, location, _ := strings.Cut(text, "#")
 	if location != "" {
@@ -124,7 +106,7 @@ func (d *digester) setLink(g *grid, a sheets.Address, text string) (ok bool) {
 	}
 	if target != "" {
 		link.Set("xmlns:r", linkSpace)
-		link.Set("r:id", g.addLinkTarget(target))
+		link.Set("r:id", g.book.addLink(g.file, "", linkSpace+"/hyperlink", target, true))
 	}
 	list.Add(link)
 	return true
@@ -149,19 +131,4 @@ func (g *grid) removeLink(place string) {
 			return e.Name == "Relationship" && gone[e.Get("Id")] && !used[e.Get("Id")]
 		})
 	}
-}
-
-// addLinkTarget adds a URL to the sheet's relationships file, and returns the ID of the new entry.
-func (g *grid) addLinkTarget(target string) (id string) {
-	name := linksOf(g.file)
-	if g.book.Tree(name).Find("Relationships") == nil {
-		g.book.Put(name, []byte(xmlHead+`<Relationships xmlns="`+packSpace+`relationships"/>`))
-	}
-	list := g.book.Tree(name).Find("Relationships")
-	isTaken := func(e *xmledit.Node) bool { return e.Get("Id") == id }
-	for n := len(list.Children) + 1; id == "" || slices.ContainsFunc(list.Children, isTaken); n++ {
-		id = "rId" + strconv.Itoa(n)
-	}
-	list.Add(list.New("Relationship", "Id", id, "Type", linkSpace+"/hyperlink", "Target", target, "TargetMode", "External"))
-	return id
 }

@@ -3,6 +3,8 @@ package xlsx
 import (
 	"errors"
 	"path"
+	"slices"
+	"strconv"
 	"strings"
 
 	"aergo/format/xmledit"
@@ -19,8 +21,9 @@ const (
 
 // link leads from a file of the workbook to another.
 type link struct {
-	id, kind string // kind is the last word of its type
-	file     string
+	id, kind   string // kind is the last word of its type
+	file       string
+	isExternal bool // file is a URL
 }
 
 func linksOf(name string) string { return path.Join(path.Dir(name), "_rels", path.Base(name)+".rels") }
@@ -29,10 +32,13 @@ func linksOf(name string) string { return path.Join(path.Dir(name), "_rels", pat
 func (b *document) links(name string) (all []link) {
 	for r := range b.Tree(linksOf(name)).All("Relationship") {
 		target, absolute := strings.CutPrefix(r.Get("Target"), "/")
-		if !absolute {
+		isExternal := r.Get("TargetMode") == "External"
+		if isExternal {
+			target = r.Get("Target")
+		} else if !absolute {
 			target = path.Join(path.Dir(name), target)
 		}
-		all = append(all, link{r.Get("Id"), path.Base(r.Get("Type")), target})
+		all = append(all, link{r.Get("Id"), path.Base(r.Get("Type")), target, isExternal})
 	}
 	return all
 }
@@ -59,6 +65,84 @@ func (b *document) registerPart(name, kind string) (id string) {
 	types.Add(types.New("Override", "PartName", "/"+name, "ContentType", partKind+kind+"+xml"))
 	links.Add(links.New("Relationship", "Id", id, "Type", linkSpace+"/"+kind, "Target", strings.TrimPrefix(name, "xl/")))
 	return id
+}
+
+// addLink adds a link to the list of a file, and returns its ID, which it chooses if id is empty. target is a
+// URL, or the name of a file in the workbook.
+func (b *document) addLink(from, id, linkType, target string, isExternal bool) string {
+	name := linksOf(from)
+	if b.Tree(name).Find("Relationships") == nil {
+		b.Put(name, []byte(xmlHead+`<Relationships xmlns="`+packSpace+`relationships"/>`))
+	}
+	list := b.Tree(name).Find("Relationships")
+	isTaken := func(e *xmledit.Node) bool { return e.Get("Id") == id }
+	for n := len(list.Children) + 1; id == "" || slices.ContainsFunc(list.Children, isTaken); n++ {
+		id = "rId" + strconv.Itoa(n)
+	}
+
+	e := list.New("Relationship", "Id", id, "Type", linkType, "Target", "../"+strings.TrimPrefix(target, "xl/"))
+	if isExternal {
+		e.Set("Target", target)
+		e.Set("TargetMode", "External")
+	}
+	list.Add(e)
+	return id
+}
+
+// addPart adds a file, and returns its name: pattern with the lowest number that is free.
+func (b *document) addPart(pattern, contentType string, data []byte) (name string) {
+	for n := 1; name == "" || b.Has(name); n++ {
+		name = strings.Replace(pattern, "#", strconv.Itoa(n), 1)
+	}
+	b.Put(name, data)
+	if types := b.Tree(typesPart).Find("Types"); types != nil {
+		types.Add(types.New("Override", "PartName", "/"+name, "ContentType", contentType))
+	}
+	return name
+}
+
+// contentType returns the media type of a file.
+func (b *document) contentType(name string) (mediaType string) {
+	for e := range b.Tree(typesPart).All("Default", "Override") {
+		if e.Get("PartName") == "/"+name {
+			return e.Get("ContentType")
+		}
+		if strings.EqualFold("."+e.Get("Extension"), path.Ext(name)) {
+			mediaType = e.Get("ContentType")
+		}
+	}
+	return mediaType
+}
+
+// removeLinks removes some links of a file, and the files that were reachable through them alone.
+func (b *document) removeLinks(from string, ids ...string) {
+	if len(ids) == 0 {
+		return
+	}
+	before, after := map[string]bool{}, map[string]bool{}
+	b.markReachable(bookPart, before)
+	b.Tree(linksOf(from)).Remove(func(e *xmledit.Node, _ bool) bool { return slices.Contains(ids, e.Get("Id")) })
+	b.markReachable(bookPart, after)
+
+	for name := range before {
+		if after[name] {
+			continue
+		}
+		b.Put(name, nil)
+		b.Put(linksOf(name), nil)
+		b.Tree(typesPart).Remove(func(e *xmledit.Node, _ bool) bool {
+			return e.Get("PartName") == "/"+name || e.Get("PartName") == "/"+linksOf(name)
+		})
+	}
+}
+
+func (b *document) markReachable(name string, reached map[string]bool) {
+	reached[name] = true
+	for _, l := range b.links(name) {
+		if !l.isExternal && !reached[l.file] {
+			b.markReachable(l.file, reached)
+		}
+	}
 }
 
 // removePart takes a file out of the workbook, and out of its lists.

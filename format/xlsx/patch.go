@@ -13,16 +13,36 @@ import (
 // patch carries out the edits of a table. All else of the workbook stays as it is, or follows the rows.
 type patch struct {
 	sheets.Patch
-	book    *document
-	grids   []*grid
+	*gridSet
 	own     *grid // that has the table
 	pattern pattern
-	runs    map[int][]sheets.Run // see sharedRuns
+}
+
+// gridSet is all sheets of a workbook, which may be changed.
+type gridSet struct {
+	book  *document
+	grids []*grid
+	runs  map[int][]sheets.Run // see sharedRuns
+}
+
+func (b *document) readGrids() *gridSet {
+	s := &gridSet{book: b}
+	for _, sheet := range b.sheets {
+		s.grids = append(s.grids, b.readGrid(sheet))
+	}
+	return s
+}
+
+// store puts the changed sheets into the workbook.
+func (s *gridSet) store() {
+	for _, g := range s.grids {
+		g.store()
+	}
 }
 
 // Apply implements workbook.Book.
 func (b *document) Apply(e *sheets.Edits) (notes []string, err error) {
-	p := b.newPatch(e)
+	p := b.readGrids().newPatch(e)
 	if err := p.checkCapacity(); err != nil {
 		return nil, err
 	}
@@ -35,6 +55,9 @@ func (b *document) Apply(e *sheets.Edits) (notes []string, err error) {
 		return nil, err
 	}
 
+	if p.DropsStaleLinks {
+		p.maskLinks()
+	}
 	if !p.Move.IsNone() {
 		p.updateReferences()
 		p.moveRows()
@@ -43,24 +66,20 @@ func (b *document) Apply(e *sheets.Edits) (notes []string, err error) {
 	p.fitTables()
 	p.restoreTraits()
 	p.invalidateResults()
-	if p.IsForm {
+	if p.IsForm || p.DropsStaleLinks {
 		p.rewriteLinks(p.Header+1, p.Move.NewLast(), sheets.UnmaskLink)
 	}
-	for _, g := range p.grids {
-		g.store()
-	}
+	p.store()
 	return p.Notes, nil
 }
 
-func (b *document) newPatch(e *sheets.Edits) *patch {
-	p := &patch{Patch: sheets.NewPatch(e, b.sheets[e.Sheet].name), book: b}
-	for _, s := range b.sheets {
-		g := b.readGrid(s)
+func (s *gridSet) newPatch(e *sheets.Edits) *patch {
+	p := &patch{Patch: sheets.NewPatch(e, s.grids[e.Sheet].name), gridSet: s}
+	for _, g := range s.grids {
 		for range g.calculatedCells() {
 			p.Touched = formula.CellSet{}
 			break
 		}
-		p.grids = append(p.grids, g)
 	}
 	p.own = p.grids[e.Sheet]
 
@@ -221,7 +240,8 @@ func (p *patch) setRow(number int, values sheets.Values) {
 	r := p.own.row(number)
 	for _, column := range slices.Sorted(maps.Keys(values)) {
 		has := slices.ContainsFunc(r.cells, func(c cell) bool { return c.column == column })
-		if p.IsForm && !has && sheets.IsNothing(values[column]) {
+		text, isText := value.AsText(values[column])
+		if p.IsForm && !has && (sheets.IsNothing(values[column]) || isText && len(text) == 0) {
 			continue
 		}
 		style := p.pattern.column(column).style
@@ -234,7 +254,7 @@ func (p *patch) setRow(number int, values sheets.Values) {
 			continue
 		}
 		enc, dates := p.FormatValue(column, values[column])
-		text, isText := value.AsText(enc)
+		text, isText = value.AsText(enc)
 		asNumber := p.book.isNumber(c) || c.isBlank() && p.pattern.column(column).hasNumbers
 		if isText && asNumber && p.Columns[column].Type == value.TypeText && p.fitsAsNumber(c, string(text)) {
 			c.setRaw("n", string(text))

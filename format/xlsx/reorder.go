@@ -13,7 +13,7 @@ import (
 
 // Reorder implements workbook.Book.
 func (b *document) Reorder(e *sheets.Edits, to map[int]int) error {
-	p := b.newPatch(e)
+	p := b.readGrids().newPatch(e)
 	p.PlanMove()
 	p.chooseMovingColumns()
 	p.findPattern()
@@ -37,9 +37,7 @@ func (b *document) Reorder(e *sheets.Edits, to map[int]int) error {
 		}
 	}
 	p.invalidateResults()
-	for _, g := range p.grids {
-		g.store()
-	}
+	p.store()
 	return nil
 }
 

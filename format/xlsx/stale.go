@@ -1,7 +1,6 @@
 package xlsx
 
 import (
-	"slices"
 	"strings"
 
 	"aergo/format/formula"
@@ -15,16 +14,26 @@ import (
 // invalidateResults takes out the results of formulas that read cells which are touched, and of those that
 // read these.
 func (p *patch) invalidateResults() {
-	all := p.dependents()
-	if len(all) > 0 {
-		p.book.forceRecalculation()
-	}
-	p.book.removePart(chainPart)
-	p.Touched.AddDependents(all)
+	p.touchDependents(p.Touched)
 	p.assumeResults()
-	for _, g := range p.grids {
+	p.dropResults(p.Touched)
+}
+
+// touchDependents adds the formulas that read touched cells, directly or not.
+func (s *gridSet) touchDependents(touched formula.CellSet) {
+	all := s.dependents()
+	if len(all) > 0 {
+		s.book.forceRecalculation()
+	}
+	s.book.removePart(chainPart)
+	touched.AddDependents(all)
+}
+
+// dropResults takes out the results of the touched formulas.
+func (s *gridSet) dropResults(touched formula.CellSet) {
+	for _, g := range s.grids {
 		for r, c := range g.calculatedCells() {
-			if v := p.book.content(c); p.Touched.Has(g.name, c.column, r.number) && !v.remembered && len(c.body) > 0 {
+			if v := s.book.content(c); touched.Has(g.name, c.column, r.number) && !v.remembered && len(c.body) > 0 {
 				c.invalidateResult(v)
 				g.changed = true
 			}
@@ -33,9 +42,9 @@ func (p *patch) invalidateResults() {
 }
 
 // dependents returns all formulas of the workbook.
-func (p *patch) dependents() (all []*formula.Dependent) {
-	names := p.names()
-	for _, g := range p.grids {
+func (s *gridSet) dependents() (all []*formula.Dependent) {
+	names := s.names()
+	for _, g := range s.grids {
 		for r, c := range g.calculatedCells() {
 			if c.f == nil {
 				continue
@@ -57,9 +66,9 @@ func (p *patch) dependents() (all []*formula.Dependent) {
 
 // names returns the cells of the workbook's own tables, and of the names that plainly stand for some, by
 // their names in small letters.
-func (p *patch) names() map[string]formula.Ref {
+func (s *gridSet) names() map[string]formula.Ref {
 	names, seen := map[string]formula.Ref{}, map[string]bool{}
-	for e := range p.book.Tree(bookPart).All("definedName") {
+	for e := range s.book.Tree(bookPart).All("definedName") {
 		name := strings.ToLower(e.Get("name"))
 		var area formula.Ref
 		rest := formula.Rewrite(e.Text(), func(r formula.Ref) string {
@@ -72,8 +81,8 @@ func (p *patch) names() map[string]formula.Ref {
 		}
 		seen[name] = true // sheets may have names of their own that are alike
 	}
-	for _, g := range p.grids {
-		for _, table := range p.book.nativeTables(g.sheet) {
+	for _, g := range s.grids {
+		for _, table := range s.book.nativeTables(g.sheet) {
 			t := describeTable(table)
 			t.Area.Sheet = g.name
 			names[strings.ToLower(t.Name)] = t.Area
@@ -123,18 +132,10 @@ func (b *document) assumedResult(enc []byte, style int) content {
 // forceRecalculation has spreadsheets calculate all formulas when they open the workbook.
 func (b *document) forceRecalculation() {
 	top := b.Tree(bookPart).Find("workbook")
-	settings := top.Find("calcPr")
-	if settings == nil && top != nil {
-		at := 0
-		for i, e := range top.Children {
-			if slices.Contains([]string{"sheets", "functionGroups", "externalReferences", "definedNames"}, e.Name) {
-				at = i + 1
-			}
-		}
-		settings = top.New("calcPr")
-		top.Children = slices.Insert(top.Children, at, settings)
+	if top == nil {
+		return
 	}
-	if settings != nil && !isTrue(settings.Get("fullCalcOnLoad")) {
+	if settings := top.Ensure("calcPr", bookOrder()); !isTrue(settings.Get("fullCalcOnLoad")) {
 		settings.Set("fullCalcOnLoad", "true") // not 1, with which a result of 0 may be none: see zeroIsNone
 	}
 }

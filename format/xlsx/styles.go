@@ -131,11 +131,7 @@ func (b *document) styleWith(like int, code string) int {
 	if n, ok := b.made[styleVariant{like, code}]; ok {
 		return n
 	}
-	if b.Tree(stylesPart) == nil {
-		b.Put(stylesPart, []byte(plainStyles))
-		b.registerPart(stylesPart, "styles")
-	}
-	sheet := b.Tree(stylesPart).Find("styleSheet")
+	sheet := b.styleSheet()
 	xfs := sheet.Find("cellXfs")
 	all := xfs.Elements()
 	if len(all) == 0 {

@@ -14,34 +14,34 @@ import (
 )
 
 // runsOf returns the pieces of a cell's text if they have fonts of their own.
-func (p *patch) runsOf(c *cell) []sheets.Run {
-	switch v := p.book.content(c); {
+func (s *gridSet) runsOf(c *cell) []sheets.Run {
+	switch v := s.book.content(c); {
 	case c.isFormula():
 	case v.kind == "inlineStr":
 		_, inner, _, _ := cutElement(c.body, "is")
 		return parseRuns(inner)
 	case v.kind == "s":
 		n, _ := strconv.Atoi(strings.TrimSpace(v.raw))
-		return p.sharedRuns()[n]
+		return s.sharedRuns()[n]
 	}
 	return nil
 }
 
 // sharedRuns returns the runs of the shared texts that have any, by their numbers.
-func (p *patch) sharedRuns() map[int][]sheets.Run {
-	if p.runs != nil || p.book.File(textsPart) == nil {
-		return p.runs
+func (s *gridSet) sharedRuns() map[int][]sheets.Run {
+	if s.runs != nil || s.book.File(textsPart) == nil {
+		return s.runs
 	}
-	p.runs = map[int][]sheets.Run{}
+	s.runs = map[int][]sheets.Run{}
 	n := 0
-	p.book.Fail(p.book.Elements(textsPart, "si", func(_, inner []byte) (bool, error) {
+	s.book.Fail(s.book.Elements(textsPart, "si", func(_, inner []byte) (bool, error) {
 		if runs := parseRuns(inner); runs != nil {
-			p.runs[n] = runs
+			s.runs[n] = runs
 		}
 		n++
 		return true, nil
 	}))
-	return p.runs
+	return s.runs
 }
 
 func parseRuns(inner []byte) (runs []sheets.Run) {
@@ -76,7 +76,8 @@ func (p *patch) traitOf(c *cell) (t sheets.Trait, ok bool) {
 	default:
 		t.Number = !typ.IsNumber()
 	}
-	return t, t.Number || t.Bool || t.Text || t.Error != "" || t.Runs != nil
+	t.Constant = c.isConstant
+	return t, t.Constant || t.Number || t.Bool || t.Text || t.Error != "" || t.Runs != nil
 }
 
 // restoreTraits makes the cells of a form that has been filled hold their values as the author's did.
@@ -113,6 +114,7 @@ func (p *patch) restoreTrait(c *cell, t sheets.Trait, enc []byte) {
 	case t.Text:
 		c.setRuns(text, []sheets.Run{{Bytes: len(text)}})
 	}
+	c.isConstant = t.Constant && !c.isFormula()
 }
 
 // fitsAsNumber reports whether a cell that holds a text as a number is read as that text.

@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"strconv"
-	"strings"
 	"time"
 
 	"aergo/format"
@@ -46,10 +45,10 @@ func (Kind) New() sheets.Book {
 
 // registerSheet adds a sheet to the workbook's lists, and returns the name of its file.
 func (b *document) registerSheet(name string) (file string, err error) {
-	if name == "" || strings.ContainsAny(name, `:\/?*[]`) || strings.HasPrefix(name, "'") || strings.HasSuffix(name, "'") {
+	if !sheets.IsSheetName(name) {
 		return "", format.NewError(format.ErrSheet, "no sheet can be called %q: name another with --sheet", name)
 	}
-	for n := len(b.sheets) + 1; file == "" || b.File(file) != nil; n++ {
+	for n := len(b.sheets) + 1; file == "" || b.Has(file); n++ {
 		file = fmt.Sprintf("xl/worksheets/sheet%d.xml", n)
 	}
 	list := b.Tree(bookPart).Find("sheets")

@@ -107,6 +107,38 @@ func (n *Node) Elements() []*Node {
 	return slices.DeleteFunc(slices.Clone(n.Children), func(c *Node) bool { return c.Name == "" })
 }
 
+// Child returns the first child with a name, nil if there is none.
+func (n *Node) Child(name string) *Node {
+	for _, c := range n.Elements() {
+		if c.Name == name {
+			return c
+		}
+	}
+	return nil
+}
+
+// Insert adds a child at the place that a schema demands. order lists the names of the children in that
+// schema's order, and the child goes behind the last one that does not follow it there.
+func (n *Node) Insert(child *Node, order []string) {
+	at, rank := 0, slices.Index(order, child.Name)
+	for i, c := range n.Children {
+		if slices.Contains(order[:rank+1], c.Name) {
+			at = i + 1
+		}
+	}
+	n.Children = slices.Insert(n.Children, at, child)
+}
+
+// Ensure returns the first child with a name, which it inserts if there is none. order is as for Insert.
+func (n *Node) Ensure(name string, order []string) *Node {
+	c := n.Child(name)
+	if c == nil {
+		c = n.New(name)
+		n.Insert(c, order)
+	}
+	return c
+}
+
 // Get returns the value of an attribute, empty if there is none.
 func (n *Node) Get(name string) string {
 	if n == nil {
@@ -192,6 +224,9 @@ func (n *Node) recount() {
 
 // Copy returns a node in which all may be changed without changing n.
 func (n *Node) Copy() *Node {
+	if n == nil {
+		return nil
+	}
 	c := &Node{Name: n.Name, Raw: n.Raw}
 	for _, child := range n.Children {
 		c.Children = append(c.Children, child.Copy())

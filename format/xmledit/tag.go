@@ -161,6 +161,14 @@ func attributes(tag []byte) iter.Seq[attribute] {
 	}
 }
 
+// AttributeNames returns the names of a tag's attributes, with their prefixes.
+func AttributeNames(tag []byte) (names []string) {
+	for a := range attributes(tag) {
+		names = append(names, string(a.name))
+	}
+	return names
+}
+
 // findAttribute returns the attribute with a name. A name without a prefix stands for all prefixes.
 func findAttribute(tag []byte, name string) (attribute, bool) {
 	for a := range attributes(tag) {

@@ -40,10 +40,13 @@ type tree struct {
 func New(files []*zip.File, damaged func(error) error) *Archive {
 	a := &Archive{files: map[string]*zip.File{}, order: files, changed: map[string][]byte{}, trees: map[string]tree{}, damaged: damaged}
 	for _, f := range files {
-		a.files[strings.TrimPrefix(f.Name, "/")] = f
+		a.files[nameOf(f)] = f
 	}
 	return a
 }
+
+// nameOf returns the name of a file without what some programs make of it.
+func nameOf(f *zip.File) string { return strings.TrimPrefix(strings.ReplaceAll(f.Name, `\`, "/"), "/") }
 
 // Fail keeps an error, unless there is one already.
 func (a *Archive) Fail(err error) {
@@ -63,6 +66,9 @@ func (a *Archive) Put(name string, text []byte) {
 	a.changed[name] = text
 	delete(a.trees, name)
 }
+
+// Has reports whether a file is there, or has been.
+func (a *Archive) Has(name string) bool { return a.files[name] != nil || a.changed[name] != nil }
 
 // Names returns those of the files whose names begin so, ascending.
 func (a *Archive) Names(prefix string) []string {
@@ -134,7 +140,7 @@ func (a *Archive) WriteParts(w *zip.Writer) error {
 
 	for _, f := range a.order {
 		var err error
-		if text, isChanged := a.changed[strings.TrimPrefix(f.Name, "/")]; !isChanged {
+		if text, isChanged := a.changed[nameOf(f)]; !isChanged {
 			err = w.Copy(f)
 		} else if text != nil {
 			err = add(w, &zip.FileHeader{Name: f.Name, Method: zip.Deflate, Modified: f.Modified}, text)

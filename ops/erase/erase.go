@@ -62,8 +62,8 @@ const maxReasonBytes = 200
 // Erase removes the earlier values of a row's fields from the whole history, but not those that they have now
 // on the checked out branch. A signed record keeps the hash of each value, and the reason.
 //
-// In the turn of a delegate it makes the record only: every node erases the values itself once the record is
-// final.
+// It then erases the same values from the forms of workbooks. In the turn of a delegate it makes the row's
+// record only: every node erases the values itself once the record is final.
 func Erase(ctx context.Context, r *plumbing.Repository, req Request) (Result, error) {
 	var out Result
 	if n := len(req.Reason); n == 0 || n > maxReasonBytes || !utf8.ValidString(req.Reason) ||
@@ -78,19 +78,40 @@ func Erase(ctx context.Context, r *plumbing.Repository, req Request) (Result, er
 	case r.Boundary() != nil:
 		return out, fmt.Errorf("erase: some of the history is %w", plumbing.ErrBeyond)
 	}
+	out, found, err := eraseRow(ctx, r, req.Reason, func(ctx context.Context, r *plumbing.Repository) (Target, error) {
+		return resolveTarget(ctx, r, req)
+	})
+	if errors.Is(err, errNoValues) {
+		err = hint.With(fmt.Errorf("erase: %w: row %s of table %s has no earlier value", plumbing.ErrNothing, req.Key, req.Table),
+			"current values are never erased: change the row with aergo put, or delete it, run aergo commit, and then erase")
+	}
+	if err == nil && r.Lower == nil {
+		err = out.eraseFromForms(ctx, r, req.Reason, found)
+	}
+	return out, err
+}
+
+// errNoValues says that no block has a value of a target.
+var errNoValues = errors.New("nothing to erase")
+
+// targetResolver finds a target, once the repository is locked.
+type targetResolver func(context.Context, *plumbing.Repository) (Target, error)
+
+// eraseRow makes one erasure.
+func eraseRow(ctx context.Context, r *plumbing.Repository, reason string, resolve targetResolver) (out Result, found Findings, err error) {
 	if r.Lower != nil {
 		err := r.Update(ctx, "erase", func(c *plumbing.Change) error {
-			found, err := findAndRewrite(ctx, c, req)
+			found, err = findAndRewrite(ctx, c, resolve)
 			if err != nil {
 				return err
 			}
-			return out.sign(ctx, c, req.Reason, found.Record)
+			return out.sign(ctx, c, reason, found.Record)
 		})
-		return out, err
+		return out, found, err
 	}
 	unlock, err := AcquireAll(ctx, r)
 	if err != nil {
-		return out, err
+		return out, found, err
 	}
 	defer unlock()
 
@@ -102,7 +123,7 @@ func Erase(ctx context.Context, r *plumbing.Repository, req Request) (Result, er
 		if err := emptyPools(c); err != nil {
 			return err
 		}
-		found, err := findAndRewrite(ctx, c, req)
+		found, err = findAndRewrite(ctx, c, resolve)
 		if err != nil {
 			return err
 		}
@@ -114,15 +135,15 @@ func Erase(ctx context.Context, r *plumbing.Repository, req Request) (Result, er
 			return err
 		}
 		out.Here = hasNetwork(c.Ledger.Directory)
-		return out.sign(ctx, c, req.Reason, found.Record)
+		return out.sign(ctx, c, reason, found.Record)
 	})
 	switch {
 	case err == nil:
-		return out, Purge(ctx, r)
+		return out, found, Purge(ctx, r)
 	case wasInterrupted: // the mark is that of an earlier erasure, whose values are still stored
-		return out, err
+		return out, found, err
 	}
-	return out, errors.Join(err, unmarkErasing(r))
+	return out, found, errors.Join(err, unmarkErasing(r))
 }
 
 // eraseTypedValues takes what was found out of what people have typed: the arguments in the operation log,
@@ -165,8 +186,8 @@ func AcquireAll(ctx context.Context, r *plumbing.Repository) (unlock func(), err
 }
 
 // findAndRewrite looks for what is to be erased, and rewrites the objects that hold it.
-func findAndRewrite(ctx context.Context, c *plumbing.Change, req Request) (Findings, error) {
-	want, err := resolveTarget(ctx, c.Repo, req)
+func findAndRewrite(ctx context.Context, c *plumbing.Change, resolve targetResolver) (Findings, error) {
+	want, err := resolve(ctx, c.Repo)
 	if err != nil {
 		return Findings{}, err
 	}
@@ -176,8 +197,7 @@ func findAndRewrite(ctx context.Context, c *plumbing.Change, req Request) (Findi
 	}
 	found, err := RewriteRow(ctx, c.Repo, l, w, c.Repo.Erasures(), want)
 	if err == nil && len(found.Record.Values) == 0 {
-		err = hint.With(fmt.Errorf("erase: %w: row %s of table %s has no earlier value", plumbing.ErrNothing, req.Key, req.Table),
-			"current values are never erased: change the row with aergo put, or delete it, run aergo commit, and then erase")
+		err = errNoValues
 	}
 	return found, err
 }

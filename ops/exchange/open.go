@@ -60,6 +60,8 @@ type Version struct {
 	// Edited are the fields in which a row differs from the row that the other side has deleted. A field that
 	// the edit has removed has the absent value.
 	Edited []value.Field `json:",omitempty"`
+	// Words describe a Value that people cannot read, such as a workbook or a chart.
+	Words string `json:",omitempty"`
 	// Delta says that Value is added to a number (table.Incr), or appended to or removed from a list;
 	// otherwise it is table.Put.
 	Delta table.Code

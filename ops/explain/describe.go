@@ -92,6 +92,7 @@ func (d *describer) describeCell(ctx context.Context, o *OpenRecord, to *exchang
 	}
 
 	to.Field = d.names.fieldName(to.Table, o.Field)
+	d.setWords(ctx, o, to)
 	for _, v := range versionsOf(to) {
 		v.Fields = d.names.renameFields(to.Table, v.Fields)
 		v.Edited = d.names.renameFields(to.Table, v.Edited)

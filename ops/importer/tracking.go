@@ -2,17 +2,17 @@ package importer
 
 import (
 	"aergo/format/form"
+	"aergo/ops/query"
 	"aergo/repo/editions"
 	"aergo/repo/state/key"
 	"aergo/table"
 	"aergo/table/value"
 )
 
-// TrackedFilesTable has a row for each working file, keyed by path. The row names the file's table in
-// TrackedTableField, and holds its form (see package form).
+// The table of working files, and its field that names a file's table.
 const (
-	TrackedFilesTable = "aergo-files"
-	TrackedTableField = "table"
+	TrackedFilesTable = query.TrackedFilesTable
+	TrackedTableField = query.TrackedTableField
 )
 
 // FormPut returns the put that stores a file's form in its row of TrackedFilesTable. row is nil if there is

@@ -46,12 +46,32 @@ changed too.`,
 }
 
 func (a Commands) restore(ctx context.Context, r repo.API, req repo.RestoreRequest) error {
-	done, err := a.dropEdited(ctx, r, req)
+	done, err := a.dropEditedInFile(ctx, r, req)
 	if err != nil {
 		return err
 	}
 	return a.UI.Result(RestoredJSON{string(done.Branch), done.Dropped, done.Pending},
 		"Discarded %s on %s (%s)\n", cli.Changes(done.Dropped), done.Branch, cli.Uncommitted(done.Pending))
+}
+
+// dropEditedInFile is dropEdited for each table that a name stands for. A workbook may have several.
+func (a Commands) dropEditedInFile(ctx context.Context, r repo.API, req repo.RestoreRequest) (repo.RestoreResult, error) {
+	others, err := tables.New(a.App).OtherTablesOf(ctx, r, req.Table)
+	if err != nil {
+		return repo.RestoreResult{}, err
+	}
+	all, nothing := a.dropEdited(ctx, r, req)
+	for _, req.Table = range others {
+		if req.Key != "" || nothing != nil && !errors.Is(nothing, repo.ErrNothing) {
+			break
+		}
+		done, err := a.dropEdited(ctx, r, req)
+		if !errors.Is(err, repo.ErrNothing) {
+			done.Dropped += all.Dropped
+			all, nothing = done, err
+		}
+	}
+	return all, nothing
 }
 
 // dropEdited drops pending transactions, and with them what was edited in the working files of the same

@@ -121,6 +121,8 @@ func versionText(v repo.Version, field string) string {
 		return "(no row)"
 	case !v.Exists:
 		return "(no value)"
+	case v.Words != "":
+		return v.Words
 	case len(v.Edited) > 0:
 		return editedText(v.Edited)
 	}

@@ -22,6 +22,9 @@ const contextRunes = 20
 // their first difference. A text is quoted if it has white space at an end, or reads like another value, as
 // the text "7" does beside the number 7.
 func contrastText(c repo.OpenCell, x repo.Claim, columns int) (string, bool) {
+	if x.Words != "" {
+		return ui.Truncate(x.Words, walkTextMax), true
+	}
 	if !isFieldValue(c, x) {
 		return "", false
 	}

@@ -29,7 +29,8 @@ func (a Commands) Add() *cobra.Command {
 		Long: `Add your edits to a file to the next commit. The first time, aergo creates a
 table from the file and tracks it as a working file: commit, pull, merge and
 checkout keep it up to date, and preserve edits that you have not added yet. The
-file can be CSV, JSON, JSON lines, or a workbook with the table on one sheet.
+file can be CSV, JSON, JSON lines, or a workbook. To create a table from another
+sheet too, add the workbook again with --sheet.
 
 Given a folder, add reads your edits to the working files in it, and starts
 tracking all other CSV, TSV and XLSX files.
@@ -72,7 +73,7 @@ deleted.`,
 		"use `COLUMN,...` as the key of a new table (default: a column named like a key, or the first unique one)")
 	f.BoolVar(&req.AsIs, "as-is", false, "accept the file even if it undoes others' changes or has lost most rows")
 	f.BoolVar(&req.TakeOver, "take-over", false, "move the file from another clone to this one")
-	f.BoolVar(&untrack, "untrack", false, "stop tracking a file that is outside the folder or belongs to another clone")
+	f.BoolVar(&untrack, "untrack", false, "stop tracking a file outside the folder, another clone's file, or a sheet (FILE:TABLE)")
 	f.StringVar((*string)(&req.Form), "form", "",
 		"say `WHOSE` titles, formulas and formatting win: mine or theirs (default: the side that changed them)")
 	f.StringVar(&reading.Delimiter, "delimiter", "", "split cells at `CHARACTER` (default: detected)")
@@ -400,6 +401,11 @@ func (a Commands) diffFiles(ctx context.Context, r repo.API, tableName string) (
 			if err != nil {
 				return err
 			}
+			hasNewForm, err := a.diffForm(ctx, t, e.Path)
+			if err != nil {
+				return err
+			}
+			differ = differ || hasNewForm
 		}
 		return nil
 	})

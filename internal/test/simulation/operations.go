@@ -22,7 +22,7 @@ func families() []family {
 		workingFileFamily(), strayFileFamily(), takeOverFamily(), sheetFamily(), storedFileFamily(), layoutFamily(),
 		rewriteFamily(), stashFamily(), revertFamily(), branchFamily(),
 		peerFamily(), cloneFamily(), proposalFamily(), daemonFamily(),
-		maintenanceFamily(), upgradeFamily(), eraseFamily(), crashFamily(), rivalFamily(), formulaFamily(),
+		maintenanceFamily(), upgradeFamily(), eraseFamily(), crashFamily(), rivalFamily(), formulaFamily(), workbookFamily(),
 	}
 }
 

@@ -110,6 +110,8 @@ func sideOf(name, means string, side repo.Version, field string) Side {
 		item.Cell = cells.Cell{Text: "no row", Kind: "absent"}
 	case !side.Exists:
 		item.Cell = cells.Cell{Text: "no value", Kind: "absent"}
+	case side.Words != "":
+		item.Cell = cells.Cell{Text: cells.Line(side.Words), Kind: "text"}
 	case field == "":
 		item.Cell = cells.Cell{Text: cells.Line(string(value.AppendJSONObject(nil, side.Fields))), Kind: "record"}
 	default:

@@ -1,0 +1,71 @@
+package tables
+
+import (
+	"context"
+	"slices"
+
+	"aergo/format/form"
+	"aergo/repo"
+	"aergo/repo/state/key"
+	"aergo/table/value"
+	"aergo/worktree"
+)
+
+// describeForms returns a difference with the parts of a workbook's form in words.
+func describeForms(d repo.Difference) repo.Difference {
+	if d.Table != repo.TrackedFilesTable {
+		return d
+	}
+	d.Fields = slices.Clone(d.Fields)
+	for i := range d.Fields {
+		f := &d.Fields[i]
+		if words, ok := form.Describe(f.Name, f.Old); ok {
+			f.Old = value.AppendText(nil, words)
+		}
+		words, ok := form.Describe(f.Name, f.New)
+		if ok {
+			f.New = value.AppendText(nil, words)
+		}
+		if ok && f.Name == form.WorkbookField { // whose words say how it differs
+			f.Old = nil
+		}
+		f.Name = form.FieldName(f.Name)
+	}
+	return d
+}
+
+// diffForm shows the user's changes to a workbook besides its tables, and reports whether there are any.
+func (a Commands) diffForm(ctx context.Context, t *worktree.Tree, name string) (bool, error) {
+	changes, err := t.FormChanges(ctx, name)
+	if err != nil || len(changes) == 0 {
+		return false, err
+	}
+	d := repo.Difference{Table: repo.TrackedFilesTable, Key: []key.Component{key.Text(name)}, Kind: repo.Changed}
+	for _, c := range changes {
+		f := repo.FieldDifference{Name: value.JoinPath(c.Name)}
+		if c.Old != "" {
+			f.Old = value.AppendText(nil, c.Old)
+		}
+		if c.New != "" {
+			f.New = value.AppendText(nil, c.New)
+		}
+		d.Fields = append(d.Fields, f)
+	}
+	return true, a.PrintDifference(d)
+}
+
+// OtherTablesOf returns the tables that a workbook shows besides its main one, and none for another name.
+func (a Commands) OtherTablesOf(ctx context.Context, r repo.API, typed string) (names []string, err error) {
+	if !worktree.IsFileName(typed) {
+		return nil, nil
+	}
+	at, err := a.Path(typed)
+	if err != nil {
+		return nil, err
+	}
+	err = a.withFiles(r, func(t *worktree.Tree) error {
+		names, err = t.OtherTablesOf(ctx, at)
+		return err
+	})
+	return names, err
+}

@@ -1,0 +1,131 @@
+package form
+
+import (
+	"slices"
+
+	"aergo/format"
+	"aergo/format/formats"
+	"aergo/format/keyless"
+	"aergo/format/workbook"
+	"aergo/table"
+)
+
+// Book is one version of a workbook, read once for each of its tables. The main table comes first.
+type Book []File
+
+func (b Book) sources() (all []workbook.Source) {
+	for _, file := range b {
+		all = append(all, workbook.Source{Rows: file.Rows, Options: file.workbookOptions()})
+	}
+	return all
+}
+
+// Strip returns the workbook without the values of its tables.
+func (b Book) Strip() (workbook.Form, error) {
+	f, err := formats.Workbook(b[0].Format)
+	if err != nil {
+		return workbook.Form{}, err
+	}
+	return f.Form(b[0].Data, b.sources()...)
+}
+
+// Update returns the workbook with its outline and some details changed, and nothing else.
+func (b Book) Update(u workbook.Update) (workbook.UpdateResult, error) {
+	f, err := formats.Workbook(b[0].Format)
+	if err != nil {
+		return workbook.UpdateResult{}, err
+	}
+	return f.Update(b[0].Data, b.sources(), u)
+}
+
+// WithoutLinks returns the workbook without the links in its tables that some details hold. Such a link may
+// contain a value that is erased later, which a detail can lose and a stored workbook cannot.
+func (b Book) WithoutLinks(o workbook.Outline, details Details) (Book, error) {
+	links := Details{}
+	for a, text := range details {
+		if a.Aspect == workbook.Link && a.IsInTable() && text != "" {
+			links[a] = ""
+		}
+	}
+	if len(links) == 0 {
+		return b, nil
+	}
+	done, err := b.Update(workbook.Update{From: o, To: o, Details: links})
+	b = slices.Clone(b)
+	for i := range b {
+		b[i].Data = done.Data
+	}
+	return b, err
+}
+
+// FromBook is FromFile for a workbook whose tables have these schemas. m names the other tables; FromBook
+// adds how they are read.
+func FromBook(b Book, schemas []*table.Schema, m workbook.Manifest) (f Form, err error) {
+	stripped, err := b.Strip()
+	if err != nil {
+		return f, err
+	}
+	m.Tables = slices.Clone(m.Tables)
+	for i, file := range b {
+		l, err := file.sheetLayout(schemas[i])
+		if err != nil {
+			return f, err
+		}
+		if i == 0 {
+			f.Layout = l
+			continue
+		}
+		t := &m.Tables[i-1]
+		t.Sheet, t.HeaderRow, t.Below, t.Fields = stripped.TableSheets[i], l.HeaderRow, l.Below, l.Fields
+	}
+
+	f.Workbook = stripped.Data
+	if m.Outline != nil {
+		f.Workbook, err = workbook.WithManifest(f.Workbook, m)
+	}
+	return f, err
+}
+
+// sheetLayout returns where a workbook has its table.
+func (file File) sheetLayout(schema *table.Schema) (Layout, error) {
+	opt := file.Options
+	l := Layout{Sheet: opt.Sheet, HeaderRow: opt.HeaderRow, Fields: renamedFields(schema)}
+	if opt.LastRow == 0 {
+		return l, nil
+	}
+	last, err := formats.LastLine(file.Format, opt.Sheet, file.Data)
+	l.Below = max(last-opt.LastRow, 0)
+	return l, err
+}
+
+// FollowSheet returns the name that the sheet of the file's table has in a later version of the workbook.
+func (file File) FollowSheet(later []byte) (string, error) {
+	f, err := formats.Workbook(file.Format)
+	if err != nil {
+		return "", err
+	}
+	return f.FollowSheet(file.Data, file.workbookOptions(), later)
+}
+
+// Manifest returns what the stored workbook of a form says of itself.
+func (f *Form) Manifest(formatName string) (workbook.Manifest, error) {
+	kind, err := formats.Workbook(formatName)
+	if err != nil || f.Workbook == nil {
+		return workbook.Manifest{}, err
+	}
+	return kind.ReadManifest(f.Workbook)
+}
+
+// NextTable returns the form for another table of a workbook. data has the tables before it.
+func NextTable(data []byte, t workbook.TableSheet) Form {
+	return Form{Workbook: data, Layout: Layout{Sheet: t.Sheet, HeaderRow: t.HeaderRow, Below: t.Below, Fields: t.Fields}}
+}
+
+// workbookOptions returns the options by which the table is found on its sheet.
+func (file File) workbookOptions() format.Options {
+	opt := file.Options
+	if keyless.Is(opt.Key) && file.Rows.Columns()[0].Position < 0 {
+		opt, _ = keyless.Options(file.Format, file.Data, opt)
+	}
+	return opt
+}

@@ -1,0 +1,73 @@
+package form
+
+import (
+	"slices"
+
+	"aergo/format/formats"
+	"aergo/format/workbook"
+	"aergo/table/value"
+)
+
+// Search finds values of one row in the fields of a workbook's form. A form holds no values of its tables,
+// with two exceptions: a link that has kept a value which its row no longer has, and the cells of a sheet
+// from before it became a table.
+type Search struct {
+	kind    workbook.Format
+	current *Form
+	sheet   string // the ID of the table's sheet
+	key     string
+	values  []string
+}
+
+// NewSearch returns a search for some values of the row with an encoded key, or nil if the workbook does not
+// show that table. main is its main table.
+func NewSearch(path string, current *Form, main, tableName string, tuple []byte, values []string) *Search {
+	named := formats.ByFileName(path)
+	kind, isWorkbook := named.(workbook.Format)
+	if !isWorkbook || current.Workbook == nil {
+		return nil
+	}
+	m, err := kind.ReadManifest(current.Workbook)
+	i := slices.IndexFunc(m.Tables, func(t workbook.TableSheet) bool { return t.Table == tableName })
+	if err != nil || i < 0 && main != tableName {
+		return nil
+	}
+	key, _ := workbook.KeyName(tuple) // a damaged key has no links
+	return &Search{kind: kind, current: current, sheet: m.Outline.SheetID(m.TableSheets()[i+1]), key: key, values: values}
+}
+
+// IsRowLink reports whether a field is that of a link in the row.
+func (s *Search) IsRowLink(field string) bool {
+	a, ok := addressOf(field)
+	return ok && a.Aspect == workbook.Link && a.Sheet == s.sheet && a.Key == s.key
+}
+
+// Matches reports whether a field's whole value has one of the values.
+func (s *Search) Matches(field string, enc []byte) bool {
+	if data, ok := value.AsBytes(enc); ok && field == WorkbookField {
+		return s.kind.HasPlainCell(data, s.sheet, s.values)
+	}
+	text, _ := value.AsText(enc)
+	a, ok := addressOf(field)
+	switch {
+	case !ok || a.Sheet != s.sheet || a.IsInTable() && a.Key != s.key:
+		return false
+	case a.Aspect == workbook.Link:
+		return workbook.LinkHasValue(string(text), s.values)
+	default:
+		return a.Aspect == workbook.Content &&
+			slices.ContainsFunc(s.values, func(v string) bool { return string(text) == v || string(text) == workbook.QuoteInput(v) })
+	}
+}
+
+// RemainsElsewhere reports whether the current form has one of the texts where a person has put it, such as
+// in a note or on another sheet.
+func (s *Search) RemainsElsewhere() bool {
+	texts := slices.DeleteFunc(slices.Clone(s.values), func(v string) bool { return workbook.KindOfInput(v) != workbook.TextInput })
+	for a, text := range s.current.Details {
+		if a.Aspect == workbook.Content && slices.Contains(texts, text) {
+			return true
+		}
+	}
+	return workbook.HasText(s.current.Workbook, texts)
+}

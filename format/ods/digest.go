@@ -1,0 +1,272 @@
+package ods
+
+import (
+	"cmp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"aergo/format/formula"
+	"aergo/format/workbook"
+	"aergo/format/xmledit"
+)
+
+// digester reads and writes what people have made of a spreadsheet besides the rows of its tables. It names
+// styles by what they are, since their names change each time that LibreOffice saves the file.
+type digester struct {
+	*contents
+	*workbook.Digester
+	tables  []*placedTable
+	styles  map[string]*xmledit.Node // the automatic ones, by name
+	looks   map[string]workbook.Look
+	formats map[string]string // the results of formatText
+	touched formula.CellSet   // by SetDetails
+	budget  int               // how many repeated cells may still become details
+}
+
+// placedTable is one table of a digester.
+type placedTable struct {
+	*patch
+	gap    *workbook.Gap
+	extent *workbook.Extent
+}
+
+func (b *document) newDigester(tables []workbook.Placement) (*digester, error) {
+	c, err := b.readContents()
+	if err != nil {
+		return nil, err
+	}
+	d := &digester{
+		contents: c, Digester: workbook.NewDigester(b.sheets), looks: looksOf(c.root), budget: maxRepeatedCells,
+		styles: map[string]*xmledit.Node{}, formats: map[string]string{}, touched: formula.CellSet{},
+	}
+	for _, e := range c.root.Find("automatic-styles").Elements() {
+		d.styles[e.Get("name")] = e
+	}
+	for _, t := range tables {
+		p, err := b.newPatch(t.Edits)
+		if err != nil {
+			return nil, err
+		}
+		d.tables = append(d.tables, &placedTable{p, t.Gap, d.AddTable(t.Gap, &p.Patch)})
+	}
+	return d, nil
+}
+
+// tableIn returns the table on a sheet, or nil.
+func (d *digester) tableIn(sheet *xmledit.Node) *placedTable {
+	for _, t := range d.tables {
+		if t.own == sheet {
+			return t
+		}
+	}
+	return nil
+}
+
+// digest returns the form of a spreadsheet from which the tables' values have been taken.
+func (d *digester) digest() workbook.Form {
+	for _, t := range d.tables {
+		for row, r := range rowsIn(t.own) {
+			if row > t.Last && slices.ContainsFunc(r.Elements(), func(c *xmledit.Node) bool { return !isBlank(c) }) {
+				t.extent.Below = row
+				break
+			}
+		}
+	}
+	for _, t := range d.tables {
+		d.addTableBody(t)
+	}
+	for _, sheet := range d.all {
+		d.addSheet(sheet)
+		d.addDrawings(sheet)
+		d.addNames(sheet)
+	}
+	d.addNames(d.body)
+	d.addRules()
+	for _, name := range d.book.Names("Basic/") {
+		d.Look("", workbook.Attachments, d.book.File(name).CRC32)
+	}
+	return d.Form(d.book.Tree("meta.xml").Find("generator").Text())
+}
+
+// addRules adds filters, conditional formats and validations.
+func (d *digester) addRules() {
+	for e := range d.root.All("database-range", "conditional-format", "content-validation") {
+		areas, _ := fromAddresses(e.Get("target-range-address"))
+		about := workbook.Formula(d.FormulaGist(areas, "", 0))
+		for _, part := range append(e.Elements(), e) { // whose formulas change with the first cell that they apply to
+			rule := formula.RewriteODF(part.Get("condition")+part.Get("value"), func(r formula.Ref) string { return formula.ColumnName(r.Left.N) })
+			d.Look("", workbook.Rules, e.Name, about, part.Name, part.Get("apply-style-name"), part.Get("class"), rule)
+		}
+	}
+}
+
+// looksOf returns what the styles that the contents define look like, by their names.
+func looksOf(root *xmledit.Node) map[string]workbook.Look {
+	looks := map[string]workbook.Look{"Default": {}}
+	for _, e := range root.Find("automatic-styles").Elements() { // number formats come before the styles that have them
+		look := workbook.Look{Numbers: looks[e.Get("data-style-name")].Rest, Rest: strings.TrimPrefix(e.Get("parent-style-name"), "Default")}
+		for _, part := range e.Elements() {
+			if part.Name != "map" {
+				look.Rest += string(part.Append(nil))
+			}
+		}
+		looks[e.Get("name")] = look
+	}
+	return looks
+}
+
+func (d *digester) look(style string, isFormula bool) string {
+	look, ok := d.looks[style]
+	if !ok {
+		look.Rest = style
+	}
+	return look.Beyond(workbook.Look{}, isFormula)
+}
+
+// formulaGist returns that of a cell's formula, or "".
+func (d *digester) formulaGist(c *xmledit.Node, on string, row int) string {
+	return d.FormulaGist(formula.FromODF(formulaOf(c)), on, row)
+}
+
+// addTableBody adds the formulas, looks and links of a table's cells. A look that differs from most of its
+// column is a detail.
+func (d *digester) addTableBody(t *placedTable) {
+	formulas, looks, usual, name := workbook.ColumnTraits{}, workbook.ColumnTraits{}, workbook.ColumnTraits{}, t.SheetName
+	for column := t.Left; column <= t.Right; column++ {
+		styles, inherited := map[int]string{}, styleOf(t.own, nil, column)
+		for _, row := range t.gap.Rows {
+			c := peekCell(t.rows[row], column)
+			if times(c, matrixRows) > 1 {
+				d.Gist(name, workbook.Arrays, column, workbook.Formula(d.formulaGist(c, name, 0)))
+			} else {
+				formulas.Add(column, d.formulaGist(c, name, row), t.extent.Marks[row])
+			}
+			styles[row] = cmp.Or(c.Get("style-name"), inherited)
+			looks.Add(column, d.look(styles[row], formulaOf(c) != ""), t.extent.Marks[row])
+		}
+
+		most := looks.Most(column)
+		usual.Add(column, most, "")
+		for row, style := range styles {
+			at, ok := d.AddressOf(name, column, row, workbook.CellFormat)
+			if look := d.look(style, formulaOf(peekCell(t.rows[row], column)) != ""); ok && look != "" && look != most {
+				d.Detail(at, d.formatText(style), look)
+			}
+			if link := t.gap.Traits[row][column].Link; ok && link != "" {
+				at.Aspect = workbook.Link
+				d.Detail(at, link, link)
+			}
+		}
+	}
+	d.Columns(name, formulas, usual)
+}
+
+// maxStyledRows is how many rows one element may stand for, and their sizes and formats still be details.
+// LibreOffice describes all rows up to the sheet's end.
+const maxStyledRows = 1000
+
+// addSheet adds the columns, the rows, and the cells that are not a table's.
+func (d *digester) addSheet(sheet *xmledit.Node) {
+	name, t := sheet.Get("name"), d.tableIn(sheet)
+	usual := d.usualWidth(sheet)
+	if millimeters(usual) != millimeters(defaultWidth) {
+		d.Detail(workbook.Address{Sheet: name, Aspect: workbook.ColumnSize}, usual, strconv.Itoa(millimeters(usual)))
+	}
+	var inherited []string // the styles of cells that name none, by column from 0
+	for e := range sheet.All("table-column") {
+		for range min(times(e, columnsRepeated), workbook.SizedColumns-len(inherited)) {
+			inherited = append(inherited, e.Get("default-cell-style-name"))
+			at := workbook.Address{Sheet: name, Column: len(inherited), Aspect: workbook.ColumnSize}
+			d.addSize(at, e, usual)
+			d.addFormat(at, e.Get("default-cell-style-name"), false)
+		}
+	}
+
+	arrays := slices.DeleteFunc(formulasIn([]*xmledit.Node{sheet}), func(c formulaCell) bool { return c.Get(matrixRows) == "" })
+	for first, r := range rowsIn(sheet) {
+		n := times(r, rowsRepeated)
+		if n > maxStyledRows && !slices.ContainsFunc(r.Elements(), func(c *xmledit.Node) bool { return !isBlank(c) }) {
+			continue
+		}
+		for row := first; row < min(first+n, workbook.MaxRows+1) && (row == first || d.budget > 0); row++ {
+			if d.IsFixed(name, row) {
+				d.addSize(workbook.Address{Sheet: name, Row: row, Aspect: workbook.RowSize}, r, "")
+			}
+			d.eachCell(r, row > first, func(column int, c *xmledit.Node) {
+				at, style := workbook.Address{Sheet: name, Column: column, Row: row}, c.Get("style-name")
+				if style == "" && column <= len(inherited) && !isBlank(c) {
+					style = inherited[column-1]
+				}
+				for note := range c.All("annotation") {
+					d.Look(name, workbook.Notes, d.Position(name, column, row), note.Find("p").Text())
+				}
+				if t == nil || row <= t.Header || row > t.Last || !t.Within(column) {
+					d.addCell(at, c, style, inArray(arrays, column, row))
+				}
+			})
+		}
+	}
+}
+
+// eachCell calls fn for each column of a row that has a content, a format or a note.
+func (d *digester) eachCell(r *xmledit.Node, isRepeated bool, fn func(column int, c *xmledit.Node)) {
+	for first, c := range cellsIn(r) {
+		last := min(first+times(c, columnsRepeated)-1, workbook.MaxColumns)
+		if isBlank(c) && len(c.Children) == 0 {
+			if d.look(c.Get("style-name"), false) == "" && mergedArea(c, first, 1) == formula.Cell(first, 1) {
+				continue
+			}
+			last = min(last, workbook.SizedColumns)
+		}
+		for column := first; column <= last && (column == first || d.budget > 0); column++ {
+			if column > first || isRepeated {
+				d.budget--
+			}
+			fn(column, c)
+		}
+	}
+}
+
+// addCell adds a cell that is not a table's: as details if it has a fixed address, else as facts.
+func (d *digester) addCell(at workbook.Address, c *xmledit.Node, style string, isArray bool) {
+	name, place := at.Sheet, d.Position(at.Sheet, at.Column, at.Row)
+	if !d.IsFixed(name, at.Row) {
+		if !isBlank(c) {
+			d.Gist(name, workbook.CellsAround, place, workbook.CellInput(cellValue(c), d.formulaGist(c, name, 0)))
+			d.Look(name, workbook.CellsAround, place, d.look(style, formulaOf(c) != ""), c.Get(spannedColumns), linkOf(c))
+		}
+		return
+	}
+
+	switch text := d.contentText(c, name); {
+	case text == "":
+	case d.IsHeading(name, at.Column, at.Row):
+		d.Gist(name, workbook.Columns, at.Column, at.Row, text)
+	case isArray:
+		d.Gist(name, workbook.Arrays, place, workbook.Formula(d.formulaGist(c, name, 0)))
+	case formulaOf(c) != "" && !formula.IsPortableODF(formulaOf(c)):
+		d.Gist(name, "formulas across sheets or files", place, formulaOf(c))
+	case formulaOf(c) != "":
+		d.Detail(at, text, "="+d.formulaGist(c, name, 0))
+	default:
+		d.Detail(at, text, text)
+	}
+	d.addFormat(at, style, formulaOf(c) != "")
+	for _, p := range c.Elements() {
+		for span := range p.All("span") {
+			if isParagraph(p) {
+				d.Look(name, workbook.Fonts, place, span.Text(), d.look(span.Get("style-name"), false))
+			}
+		}
+	}
+
+	if link := linkOf(c); link != "" {
+		at.Aspect = workbook.Link
+		d.Detail(at, link, link)
+	}
+	if area := mergedArea(c, at.Column, at.Row); area != formula.Cell(at.Column, at.Row) {
+		at.Aspect = workbook.MergedCells
+		d.AddObjects(workbook.Objects{at: {Words: "merged", Formulas: []string{area.String()}}})
+	}
+}

@@ -1,0 +1,254 @@
+package ods
+
+import (
+	"encoding/json"
+	"fmt"
+	"hash/crc32"
+	"maps"
+	"path"
+	"slices"
+	"strconv"
+	"strings"
+
+	"aergo/format/formula"
+	"aergo/format/workbook"
+	"aergo/format/xmledit"
+)
+
+// drawing is the data of a chart, a picture or a shape as a workbook.Object. The object's formulas are the
+// drawing's cell, which is A1 for one that is anchored to the page, and then the ranges of its chart.
+type drawing struct {
+	XML    string            `json:"xml"` // see exportXML
+	OnPage bool              `json:"on_page,omitempty"`
+	Chart  map[string]string `json:"chart,omitempty"` // its files, by name
+	Image  []byte            `json:"image,omitempty"`
+	Suffix string            `json:"suffix,omitempty"` // of the image
+}
+
+// chartFiles are the files of a chart that a drawing holds.
+func chartFiles() []string { return []string{contentPart, "styles.xml", "meta.xml"} }
+
+// eachDrawing calls fn for the drawings of a sheet, with the elements that they stand in.
+func eachDrawing(sheet *xmledit.Node, fn func(parent, e *xmledit.Node, column, row int)) {
+	for _, e := range sheet.Child("shapes").Elements() {
+		fn(sheet.Child("shapes"), e, 1, 1)
+	}
+	for row, r := range rowsIn(sheet) {
+		for column, c := range cellsIn(r) {
+			for _, e := range c.Elements() {
+				if xmledit.Prefix(e.Raw) == "draw:" {
+					fn(c, e, column, row)
+				}
+			}
+		}
+	}
+}
+
+// eachChartRange replaces the lists of addresses that a chart reads.
+func eachChartRange(chart *xmledit.Node, fn func(addresses string) string) {
+	for e := range chart.All() {
+		for _, name := range xmledit.AttributeNames(e.Raw) {
+			if strings.HasSuffix(name, "-address") {
+				e.Set(name, fn(e.Get(name)))
+			}
+		}
+	}
+}
+
+// fromAddresses returns a list of addresses as Excel writes it, and false if that loses anything.
+func fromAddresses(addresses string) (string, bool) {
+	var refs []string
+	formula.RewriteAddresses(addresses, func(r formula.Ref) string {
+		refs = append(refs, formula.QuoteSheet(r.Sheet)+"!"+r.String())
+		return ""
+	})
+	return strings.Join(refs, ","), len(refs) > 0 && !strings.Contains(addresses, "local-table.")
+}
+
+// toAddresses is the reverse of fromAddresses.
+func toAddresses(text string) string {
+	var addresses []string
+	formula.Rewrite(text, func(r formula.Ref) string {
+		sheet := formula.QuoteSheet(r.Sheet) + "."
+		addresses = append(addresses, sheet+strings.Replace(r.String(), ":", ":"+sheet, 1))
+		return ""
+	})
+	return strings.Join(addresses, " ")
+}
+
+func (d *digester) addDrawings(sheet *xmledit.Node) {
+	name, all := sheet.Get("name"), workbook.Objects{}
+	eachDrawing(sheet, func(parent, e *xmledit.Node, column, row int) {
+		at, cell := d.PlaceDrawing(name, column, row)
+		o := workbook.Object{Formulas: []string{cell}}
+		if d.describeDrawing(e, parent.Name == "shapes", &o) {
+			all.Add(at, o)
+		} else {
+			d.Look(name, workbook.Pictures, o.Look, workbook.Formula(d.FormulaGist(strings.Join(o.Formulas, ","), name, 0)))
+		}
+	})
+	d.AddObjects(all)
+}
+
+// describeDrawing completes o. It returns false for a drawing that has other files than a chart or an image.
+func (d *digester) describeDrawing(e *xmledit.Node, isOnPage bool, o *workbook.Object) (ok bool) {
+	e = e.Copy()
+	e.Raw = xmledit.Without(e.Raw, "end-cell-address", "end-x", "end-y", "xml:id", "draw:id", "z-index")
+	data := drawing{OnPage: isOnPage}
+	o.Words, o.Look = "shape", fmt.Sprint(e.Name, millimeters(e.Get("svg:width")), millimeters(e.Get("svg:height")), e.Find("p").Text())
+
+	files := 0
+	ok = e.Name != "control"
+	for part := range e.All("object", "object-ole", "image") {
+		file := strings.Trim(strings.TrimPrefix(part.Get("href"), "./"), "/")
+		part.Raw, files = xmledit.Without(part.Raw, "href", "notify-on-update-of-ranges"), files+1
+		switch {
+		case part.Name == "image" && d.book.Has(file):
+			data.Image, data.Suffix, o.Words = d.book.Part(file), path.Ext(file), "picture"
+			o.Look += fmt.Sprint(crc32.ChecksumIEEE(data.Image))
+		case d.book.Tree(file+"/"+contentPart).Find("chart") != nil:
+			ok = d.describeChart(file, &data, o) && ok
+		default:
+			ok = false
+		}
+	}
+	data.XML = d.exportXML(e)
+	text, _ := json.Marshal(data) // which has only texts and bytes
+	o.Data = string(text)
+	return ok && files <= 1
+}
+
+func (d *digester) describeChart(folder string, data *drawing, o *workbook.Object) (ok bool) {
+	chart := d.book.Tree(folder + "/" + contentPart).Copy()
+	_, kind, _ := strings.Cut(chart.Find("chart").Find("chart").Get("class"), ":")
+	o.Words = strings.TrimSpace(kind + " chart")
+	if title := chart.Find("title").Find("p").Text(); title != "" {
+		o.Words += fmt.Sprintf(" %.40q", title)
+	}
+	o.Look += o.Words
+
+	ok = true
+	eachChartRange(chart, func(addresses string) string {
+		text, isWhole := fromAddresses(addresses)
+		o.Formulas, ok = append(o.Formulas, text), ok && isWhole
+		return ""
+	})
+	data.Chart = map[string]string{}
+	for _, name := range chartFiles() {
+		if text := d.book.Part(folder + "/" + name); text != nil {
+			data.Chart[name] = string(text)
+		}
+	}
+	data.Chart[contentPart] = string(chart.Append(nil))
+	return ok
+}
+
+// setDrawing replaces the drawings that have an address.
+func (d *digester) setDrawing(sheet *xmledit.Node, a workbook.Address, text string) bool {
+	o, ok := d.ResolveObject(text, a.Sheet)
+	var all []drawing
+	for in := json.NewDecoder(strings.NewReader(o.Data)); ok && in.More(); {
+		var data drawing
+		ok = in.Decode(&data) == nil && d.isValidDrawing(&data)
+		all = append(all, data)
+	}
+	if !ok {
+		return false
+	}
+
+	eachDrawing(sheet, func(parent, e *xmledit.Node, column, row int) {
+		if at, _ := d.PlaceDrawing(a.Sheet, column, row); at == a && d.describeDrawing(e, false, &workbook.Object{}) {
+			parent.Remove(func(other *xmledit.Node, _ bool) bool { return other == e })
+			d.removeFilesOf(e)
+		}
+	})
+	for i := range all {
+		at, ok := formula.Parse(o.TakeFormula())
+		if !ok || at.Left.N == 0 || at.Top.N == 0 {
+			at = formula.Cell(a.Column, a.Row)
+		}
+		e := d.importXML(all[i].XML)
+		d.addFilesOf(e, &all[i], &o)
+		if all[i].OnPage {
+			sheet.Ensure("shapes", []string{"title", "desc", "table-source", "dde-source", "scenario", "forms", "shapes"}).Add(e)
+		} else {
+			cellOn(sheet, at.Left.N, at.Top.N).Insert(e, []string{"annotation", e.Name})
+		}
+	}
+	sheet.Children = slices.DeleteFunc(sheet.Children, func(e *xmledit.Node) bool { return e.Name == "shapes" && len(e.Elements()) == 0 })
+	return true
+}
+
+// isValidDrawing reports whether a drawing that came from others can be written.
+func (d *digester) isValidDrawing(data *drawing) bool {
+	for name, text := range data.Chart {
+		if _, err := xmledit.Parse([]byte(text)); err != nil || !slices.Contains(chartFiles(), name) {
+			return false
+		}
+	}
+	e := d.importXML(data.XML)
+	return e != nil && xmledit.Prefix(e.Raw) == "draw:" && !strings.ContainsAny(data.Suffix, `/\`)
+}
+
+// addFilesOf writes the chart or the image of a drawing.
+func (d *digester) addFilesOf(e *xmledit.Node, data *drawing, o *workbook.Object) {
+	part := e.Find("object", "image")
+	if part == nil {
+		return
+	}
+	d.declare("xlink")
+	if part.Name == "image" {
+		name := fmt.Sprintf("Pictures/%08x%s", crc32.ChecksumIEEE(data.Image), data.Suffix)
+		d.addFile(name, part.Get("mime-type"), append([]byte{}, data.Image...))
+		part.Set("xlink:href", name)
+		return
+	}
+
+	folder := ""
+	for n := 1; folder == "" || d.book.Has(folder+"/"+contentPart); n++ {
+		folder = "Object " + strconv.Itoa(n)
+	}
+	var ranges []string
+	for _, name := range slices.Sorted(maps.Keys(data.Chart)) {
+		root, _ := xmledit.Parse([]byte(data.Chart[name]))
+		eachChartRange(root, func(string) string {
+			ranges = append(ranges, toAddresses(o.TakeFormula()))
+			return ranges[len(ranges)-1]
+		})
+		d.addFile(folder+"/"+name, "text/xml", root.Append([]byte{}))
+	}
+	d.addFile(folder+"/", "application/vnd.oasis.opendocument.chart", nil)
+	part.Set("xlink:href", "./"+folder)
+	part.Set("draw:notify-on-update-of-ranges", strings.Join(ranges, " "))
+}
+
+// addFile writes a file, and names it in the manifest. data is nil for a folder.
+func (c *contents) addFile(name, media string, data []byte) {
+	if data != nil {
+		c.book.Put(name, data)
+	}
+	if list := c.book.Tree(manifestPart).Find("manifest"); list != nil {
+		list.Remove(func(e *xmledit.Node, _ bool) bool { return e.Get("full-path") == name })
+		list.Add(list.New("file-entry", "manifest:full-path", name, "manifest:media-type", media))
+	}
+}
+
+// removeFilesOf removes the charts and images of an element that is gone, unless another one shows them.
+func (c *contents) removeFilesOf(gone *xmledit.Node) {
+	used := map[string]bool{}
+	for e := range c.root.All("object", "image") {
+		used[path.Clean(e.Get("href"))] = true
+	}
+	for e := range gone.All("object", "image") {
+		file := path.Clean(e.Get("href"))
+		if used[file] || !strings.HasPrefix(file, "Object") && !strings.HasPrefix(file, "Pictures/") {
+			continue
+		}
+		for _, name := range append(c.book.Names(file+"/"), file) {
+			c.book.Put(name, nil)
+		}
+		c.book.Tree(manifestPart).Remove(func(e *xmledit.Node, _ bool) bool {
+			return strings.HasPrefix(e.Get("full-path")+"/", file+"/")
+		})
+	}
+}

@@ -1,0 +1,192 @@
+package ods
+
+import (
+	"crypto/sha256"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"aergo/format/workbook"
+	"aergo/format/xmledit"
+)
+
+// An element refers to automatic styles by names that mean nothing in another file. In a detail it therefore
+// comes with copies of those styles, which are called s0, s1 and so on. In a file they get names that follow
+// from the text, so that a style is added once.
+
+// namespaceOf returns the namespace that programs give a prefix, or "".
+func namespaceOf(prefix string) string {
+	switch prefix {
+	case "office", "table", "text", "style", "chart":
+		return office + prefix + ":1.0"
+	case "loext":
+		return "urn:org:documentfoundation:names:experimental:office:xmlns:loext:1.0"
+	}
+	return map[string]string{
+		"number": office + "datastyle:1.0", "draw": office + "drawing:1.0", "of": office + "of:1.2",
+		"fo": office + "xsl-fo-compatible:1.0", "svg": office + "svg-compatible:1.0", "xlink": "http://www.w3.org/1999/xlink",
+		"css3t": "http://www.w3.org/TR/css3-text/", "tableooo": "http://openoffice.org/2009/table", "drawooo": "http://openoffice.org/2010/draw",
+	}[prefix]
+}
+
+// declare makes a prefix known to the contents, and reports whether that is possible.
+func (c *contents) declare(prefix string) bool {
+	top := c.root.Find("document-content")
+	if top.Get("xmlns:"+prefix) == "" && namespaceOf(prefix) != "" {
+		top.Set("xmlns:"+prefix, namespaceOf(prefix))
+	}
+	return top.Get("xmlns:"+prefix) != "" || prefix == "xml" || prefix == "xmlns"
+}
+
+// eachStyleName replaces the names of the styles that the elements below root have or refer to.
+func eachStyleName(root *xmledit.Node, fn func(name string) string) {
+	for e := range root.All() {
+		for _, attribute := range xmledit.AttributeNames(e.Raw) {
+			if strings.HasSuffix(attribute, "style-name") || attribute == "style:name" {
+				e.Set(attribute, fn(e.Get(attribute)))
+			}
+		}
+	}
+}
+
+// exportXML returns an element, followed by the automatic styles that it needs.
+func (d *digester) exportXML(e *xmledit.Node) string {
+	var text []byte
+	var names []string
+	for queue := []*xmledit.Node{e}; len(queue) > 0; queue = queue[1:] {
+		root := &xmledit.Node{Children: []*xmledit.Node{queue[0].Copy()}}
+		eachStyleName(root, func(name string) string {
+			if d.styles[name] == nil {
+				return name
+			}
+			if !slices.Contains(names, name) {
+				names = append(names, name)
+				if d.styles[name] != e {
+					queue = append(queue, d.styles[name])
+				}
+			}
+			return "s" + strconv.Itoa(slices.Index(names, name))
+		})
+		text = root.Append(text)
+	}
+	return string(text)
+}
+
+// importXML is the reverse of exportXML. It returns nil for a text that cannot be part of the contents.
+func (d *digester) importXML(text string) *xmledit.Node {
+	root, err := xmledit.Parse([]byte(text))
+	if err != nil || len(root.Elements()) == 0 {
+		return nil
+	}
+	for e := range root.All() {
+		for _, name := range append(xmledit.AttributeNames(e.Raw), xmledit.Prefix(e.Raw)) {
+			if prefix, _, ok := strings.Cut(name, ":"); ok && !d.declare(prefix) {
+				return nil
+			}
+		}
+	}
+
+	styles := slices.DeleteFunc(root.Elements(), func(e *xmledit.Node) bool { return e.Get("style:name") == "" })
+	names, sum := map[string]string{}, sha256.Sum256([]byte(text))
+	for _, e := range styles {
+		names[e.Get("style:name")] = fmt.Sprintf("aergo-%x-%s", sum[:6], e.Get("style:name"))
+	}
+	eachStyleName(root, func(name string) string {
+		if names[name] != "" {
+			return names[name]
+		}
+		return name
+	})
+	for _, e := range slices.Backward(styles) { // each behind those that it refers to
+		if name := e.Get("style:name"); d.styles[name] == nil {
+			d.styles[name] = e
+			automaticStyles(d.root).Add(e)
+		}
+	}
+	return root.Elements()[0]
+}
+
+// newStyle returns a style of a family that has nothing of its own.
+func newStyle(family string) *xmledit.Node {
+	return &xmledit.Node{Name: "style", Raw: []byte(`<style:style style:name="s0" style:family="` + family + `"/>`)}
+}
+
+// formatText describes the style of a cell.
+func (d *digester) formatText(name string) string {
+	if _, ok := d.formats[name]; !ok {
+		style := d.styles[name]
+		if style == nil { // people see it in the list of styles
+			style = newStyle("table-cell")
+			style.Set("style:parent-style-name", name)
+		}
+		d.formats[name] = d.exportXML(style)
+	}
+	return d.formats[name]
+}
+
+func (d *digester) addFormat(at workbook.Address, style string, isFormula bool) {
+	if look := d.look(style, isFormula); look != "" {
+		at.Aspect = workbook.CellFormat
+		d.Detail(at, d.formatText(style), look)
+	}
+}
+
+func (d *digester) setFormat(sheet *xmledit.Node, a workbook.Address, text string) bool {
+	name := "Default"
+	if text != "" {
+		name = d.importXML(text).Get("style:name")
+	} else if a.IsInTable() {
+		name = d.tableIn(sheet).usualStyle(a.Column)
+	}
+	switch {
+	case name == "" || a.Column == 0:
+		return false
+	case a.Row > 0:
+		cellOn(sheet, a.Column, a.Row).Set("table:style-name", name)
+		return true
+	}
+
+	old := styleOf(sheet, nil, a.Column)
+	if old == "" {
+		old = "Default"
+	}
+	for row, r := range rowsIn(sheet) { // cells with contents have details of their own
+		if c := peekCell(r, a.Column); !isBlank(c) && c.Get("style-name") == "" && d.IsFixed(a.Sheet, row) {
+			cellAt(r, a.Column).Set("table:style-name", old)
+		}
+	}
+	columnLines.at(sheet, a.Column).Set("table:default-cell-style-name", name)
+	return true
+}
+
+// usualStyle returns the style that most of the table's cells in a column have.
+func (t *placedTable) usualStyle(column int) string {
+	var votes workbook.Votes[string]
+	for _, row := range t.gap.Rows {
+		votes.Add(styleOf(t.own, peekCell(t.rows[row], column), column))
+	}
+	if style, n := votes.Most(); style != "" && 2*n > len(t.gap.Rows) {
+		return style
+	}
+	return "Default"
+}
+
+// setProperties gives a sheet, a row or a column a style that differs from its own in some attributes: names
+// and values in turn.
+func (d *digester) setProperties(e *xmledit.Node, family string, attributes ...string) bool {
+	style := d.styles[e.Get("style-name")].Copy()
+	if style == nil {
+		style = newStyle(family)
+	}
+	style.Set("style:name", "s0")
+	properties := style.Ensure(family+"-properties", nil)
+	for i := 0; i < len(attributes); i += 2 {
+		properties.Set(attributes[i], attributes[i+1])
+	}
+	style = d.importXML(string(style.Append(nil)))
+	if style != nil {
+		e.Set("table:style-name", style.Get("style:name"))
+	}
+	return style != nil
+}

@@ -1,0 +1,205 @@
+package workbook
+
+import (
+	"slices"
+	"sort"
+	"strings"
+)
+
+// A file does not say which rows its author has inserted, deleted or moved, so align finds them by their
+// contents, as diff finds lines:
+//
+//  1. A line that occurs once in each version is the same line, wherever it stands. So is a line that has
+//     kept most of its cells, among them one that no other line has.
+//  2. The most of these that are in the same order stay. The others have moved.
+//  3. Between two lines that stay, similar lines are paired in order.
+//  4. The remaining lines between two pairs are edited in place if there are as many as before. Otherwise the
+//     old ones are deleted and the new ones inserted, so that a colleague's edit never lands in a line that
+//     is only guessed to be the same. Below the last pair all lines keep their places.
+
+// tokens are the cells of a row or a column, sorted.
+type tokens []string
+
+// common returns how many cells two lines share.
+func (a tokens) common(b tokens) (n int) {
+	for len(a) > 0 && len(b) > 0 {
+		switch order := strings.Compare(a[0], b[0]); {
+		case order < 0:
+			a = a[1:]
+		case order > 0:
+			b = b[1:]
+		default:
+			a, b, n = a[1:], b[1:], n+1
+		}
+	}
+	return n
+}
+
+// alignment pairs the lines of two versions, counted from 0.
+type alignment struct {
+	before, after []tokens
+	from          []int  // for each line of after, its line in before, or -1 if it is inserted
+	moved         []bool // by line of after
+	isPaired      []bool // by line of before; the others are deleted
+}
+
+// align pairs the lines of two versions. It first adds empty lines to one, so that both end with the same.
+func align(before, after []tokens) *alignment {
+	x := &alignment{before: before, after: after, from: slices.Repeat([]int{-1}, len(after)), isPaired: make([]bool, len(before))}
+	for _, line := range slices.Concat(before, after) {
+		slices.Sort(line)
+	}
+	x.pairUnique(func(line tokens) []string { return []string{strings.Join(line, "\x00")} })
+	x.pairUnique(func(line tokens) []string { return line })
+	x.findMoved()
+	x.eachGap(x.pairSimilar)
+	x.eachGap(x.pairInPlace)
+	return x
+}
+
+func (x *alignment) pair(old, now int) { x.from[now], x.isPaired[old] = old, true }
+
+// pairUnique pairs the lines that share a key which no other line has, and most of their cells.
+func (x *alignment) pairUnique(keys func(tokens) []string) {
+	index := func(lines []tokens) map[string]int {
+		at := map[string]int{}
+		for i, line := range lines {
+			for _, key := range keys(line) {
+				if _, twice := at[key]; twice {
+					at[key] = -1
+				} else {
+					at[key] = i
+				}
+			}
+		}
+		return at
+	}
+	inBefore, inAfter := index(x.before), index(x.after)
+	for now, line := range x.after {
+		tried := -1
+		for _, key := range keys(line) {
+			old, ok := inBefore[key]
+			if !ok || old < 0 || old == tried || inAfter[key] != now || x.from[now] >= 0 || x.isPaired[old] {
+				continue
+			}
+			tried = old
+			if 2*line.common(x.before[old]) > min(len(line), len(x.before[old])) {
+				x.pair(old, now)
+			}
+		}
+	}
+}
+
+// findMoved marks the pairs that are not part of a longest ascending sequence.
+func (x *alignment) findMoved() {
+	x.moved = make([]bool, len(x.after))
+	ends, previous := []int{}, make([]int, len(x.after))
+	for now, old := range x.from {
+		if old < 0 {
+			continue
+		}
+		n := sort.Search(len(ends), func(i int) bool { return x.from[ends[i]] > old })
+		x.moved[now], previous[now] = true, -1
+		if n > 0 {
+			previous[now] = ends[n-1]
+		}
+		if n == len(ends) {
+			ends = append(ends, now)
+		}
+		ends[n] = now
+	}
+	if len(ends) > 0 {
+		for now := ends[len(ends)-1]; now >= 0; now = previous[now] {
+			x.moved[now] = false
+		}
+	}
+}
+
+// eachGap calls fn with the unpaired lines between each two pairs that stay, and behind the last.
+func (x *alignment) eachGap(fn func(old, now []int, isLast bool)) {
+	var now []int
+	next := 0
+	unpaired := func(end int) (old []int) {
+		for ; next < end; next++ {
+			if !x.isPaired[next] {
+				old = append(old, next)
+			}
+		}
+		return old
+	}
+	for i := range len(x.from) {
+		if x.from[i] < 0 {
+			now = append(now, i)
+		} else if !x.moved[i] {
+			fn(unpaired(x.from[i]), now, false)
+			now = nil
+		}
+	}
+	fn(unpaired(len(x.before)), now, true)
+}
+
+// maxComparisons bounds the pairs of lines that pairSimilar weighs.
+const maxComparisons = 1 << 20
+
+// pairSimilar pairs lines in order so that most cells are kept, and few lines are inserted or deleted.
+func (x *alignment) pairSimilar(old, now []int, _ bool) {
+	isSame := func(i, j int) bool { return len(x.before[i]) > 0 && slices.Equal(x.before[i], x.after[j]) }
+	for len(old) > 0 && len(now) > 0 && isSame(old[0], now[0]) {
+		x.pair(old[0], now[0])
+		old, now = old[1:], now[1:]
+	}
+	for len(old)*len(now) > maxComparisons && isSame(old[len(old)-1], now[len(now)-1]) {
+		x.pair(old[len(old)-1], now[len(now)-1])
+		old, now = old[:len(old)-1], now[:len(now)-1]
+	}
+	if len(old)*len(now) > maxComparisons {
+		return
+	}
+
+	const cellScore = 4 // an inserted or deleted line costs 1
+	score := func(i, j int) int32 {
+		a, b := x.before[old[i]], x.after[now[j]]
+		if n := a.common(b); 2*n >= min(len(a), len(b)) {
+			return int32(cellScore * n)
+		}
+		return 0
+	}
+	best := make([][]int32, len(old)+1) // of the lines from i and j on
+	for i := len(old); i >= 0; i-- {
+		best[i] = make([]int32, len(now)+1)
+		for j := len(now) - 1; j >= 0 && i < len(old); j-- {
+			best[i][j] = max(best[i+1][j+1]+score(i, j), best[i+1][j]-1, best[i][j+1]-1)
+		}
+	}
+	for i, j := 0, 0; i < len(old) && j < len(now); {
+		switch s := score(i, j); best[i][j] {
+		case best[i+1][j+1] + s:
+			if s > 0 {
+				x.pair(old[i], now[j])
+			}
+			i, j = i+1, j+1
+		case best[i+1][j] - 1:
+			i++
+		default:
+			j++
+		}
+	}
+}
+
+// pairInPlace pairs the lines of a gap by their places where that is no guess.
+func (x *alignment) pairInPlace(old, now []int, isLast bool) {
+	for isLast && len(old) < len(now) {
+		old, x.before, x.isPaired = append(old, len(x.before)), append(x.before, nil), append(x.isPaired, false)
+	}
+	for isLast && len(now) < len(old) {
+		now, x.after, x.from, x.moved = append(now, len(x.after)), append(x.after, nil), append(x.from, -1), append(x.moved, false)
+	}
+	isEmpty := func(i, j int) bool { return len(x.before[old[i]])+len(x.after[now[j]]) == 0 }
+	for len(old) > 0 && len(now) > 0 && (len(old) == len(now) || isEmpty(0, 0)) {
+		x.pair(old[0], now[0])
+		old, now = old[1:], now[1:]
+	}
+	for i, j := len(old)-1, len(now)-1; i >= 0 && j >= 0 && isEmpty(i, j); i, j = i-1, j-1 {
+		x.pair(old[i], now[j])
+	}
+}

@@ -1,0 +1,217 @@
+package workbook
+
+import (
+	"cmp"
+	"crypto/sha256"
+	"encoding/binary"
+	"slices"
+	"strings"
+)
+
+// Snapshot is a form whose details have their shared addresses (see Outline). It can be stored as JSON, to be
+// compared with a later one.
+type Snapshot struct {
+	Outline Outline
+	Details map[Address]Detail
+	Program string
+	Headers map[string]Header             // by the ID of the sheet
+	Topics  map[string]map[string]Digests // likewise, and by topic
+
+	form   *Form       // nil in a stored snapshot
+	toFile *translator // see InFile
+}
+
+// Digests sum up the facts of a topic: those that all programs write alike, and the others.
+type Digests struct{ Gist, Looks uint64 }
+
+// Snapshot returns the form of a file that has an outline. A nil outline is the plain one.
+func (f *Form) Snapshot(o Outline) *Snapshot {
+	if o == nil {
+		o = PlainOutline(f.Sheets)
+	}
+	s := &Snapshot{Outline: o, Details: f.Details, Program: f.Program, form: f, Headers: map[string]Header{}}
+	t := o.compile().translator(false)
+	for name, h := range f.headers {
+		s.Headers[t.idOf(name)] = h
+	}
+	if t.pattern != nil {
+		s.Details = make(map[Address]Detail, len(f.Details))
+		for a, d := range f.Details {
+			s.Details[t.identify(a)] = Detail{Text: t.text(a, d.Text), Gist: t.text(a, d.Gist)}
+		}
+	}
+	s.sumFacts(t)
+	return s
+}
+
+func (s *Snapshot) sumFacts(t *translator) {
+	facts := map[fact]bool{}
+	for f := range s.form.facts {
+		f.formulas = NormalizeFormula(t.text(Address{Sheet: f.sheet}, "="+f.formulas))
+		facts[f] = true
+	}
+
+	s.Topics = map[string]map[string]Digests{}
+	for f := range facts {
+		id, sum := t.idOf(f.sheet), sha256.Sum256(append(f.sum[:], f.formulas...))
+		if s.Topics[id] == nil {
+			s.Topics[id] = map[string]Digests{}
+		}
+		d := s.Topics[id][f.topic]
+		if f.isLook {
+			d.Looks += binary.BigEndian.Uint64(sum[:])
+		} else {
+			d.Gist += binary.BigEndian.Uint64(sum[:])
+		}
+		s.Topics[id][f.topic] = d
+	}
+}
+
+// Text returns the text of a detail.
+func (s *Snapshot) Text(a Address) string {
+	if a.IsOutline() {
+		return s.Outline[a]
+	}
+	return s.Details[a].Text
+}
+
+// InFile returns the address and the text of a detail as the file has them, and false if it lacks the place.
+func (s *Snapshot) InFile(a Address) (at Address, text string, ok bool) {
+	if s.toFile == nil {
+		s.toFile = s.Outline.compile().translator(true)
+	}
+	at, ok = s.toFile.locate(a)
+	return at, s.toFile.text(a, s.Text(a)), ok
+}
+
+// ChangesSince returns the details that differ from those of an earlier snapshot, except those in removed
+// sheets, rows and columns.
+//
+// Each program describes formats, sizes and drawings in its own way. If another one has saved the earlier
+// version, they count only where they are surely new.
+func (s *Snapshot) ChangesSince(before *Snapshot) Changes {
+	changes := Changes{}
+	for a, text := range s.Outline {
+		if text != before.Outline[a] && !s.movesTable(a) {
+			changes[a] = text
+		}
+	}
+	isNew := func(a Address) bool {
+		return slices.ContainsFunc(a.containers(), func(c Address) bool { return changes[c] == added || changes[c] == inserted })
+	}
+
+	m, earlier, drawings := s.Outline.compile(), before.Outline.compile(), map[string]int{} // how many more each sheet has
+	for sign, details := range map[int]map[Address]Detail{1: s.Details, -1: before.Details} {
+		for a := range details {
+			if a.Aspect == Drawing {
+				drawings[a.Sheet] += sign
+			}
+		}
+	}
+	for _, details := range []map[Address]Detail{s.Details, before.Details} {
+		for a := range details {
+			now, old := s.Details[a], before.Details[a]
+			if now.Text == old.Text || normalizeGist(a, now.Gist) == normalizeGist(a, old.Gist) || !m.has(a) {
+				continue
+			}
+			if m.isBeyondSizes(a) || earlier.isBeyondSizes(a) {
+				continue
+			}
+			if a.IsInTable() && !s.form.keys[Address{Sheet: m.nameOf(a.Sheet), Key: a.Key}] { // its row is gone
+				continue
+			}
+			if s.Program == before.Program || isAlikeEverywhere(a) || isNew(a) || a.Aspect == Drawing && old.Text == "" && drawings[a.Sheet] > 0 {
+				changes[a] = now.Text
+			}
+		}
+	}
+	return changes
+}
+
+// isBeyondSizes reports whether a detail is that of a whole column which stands behind SizedColumns.
+func (m *sheetMap) isBeyondSizes(a Address) bool {
+	at, ok := m.locate(a)
+	return ok && at.Row == 0 && !at.IsInTable() && at.Column > SizedColumns
+}
+
+// movesTable reports whether a detail is the state of a row or a column on the sheet of a table.
+func (s *Snapshot) movesTable(a Address) bool {
+	_, isTable := s.Headers[a.Sheet]
+	return isTable && (a.Aspect == RowState || a.Aspect == ColumnState)
+}
+
+// isAlikeEverywhere reports whether all programs give a detail the same gist.
+func isAlikeEverywhere(a Address) bool {
+	isOwnName := a.Aspect == NamedRange && !strings.HasPrefix(a.Key, "_xlnm") // such as the area to print
+	return isOwnName || slices.Contains([]Aspect{Content, Link, Visibility, MergedCells}, a.Aspect)
+}
+
+func normalizeGist(a Address, gist string) string {
+	if isFormula(a, gist) {
+		return NormalizeFormula(gist)
+	}
+	if !a.Aspect.IsObject() || gist == "" {
+		return gist
+	}
+	o := ParseObject(gist)
+	for i, f := range o.Formulas {
+		o.Formulas[i] = NormalizeFormula(f)
+	}
+	return o.String()
+}
+
+// OtherChanges names the changes since an earlier snapshot that are no details, such as "other notes on sheet
+// Plan".
+func (s *Snapshot) OtherChanges(before *Snapshot) (words []string) {
+	m := s.Outline.compile()
+	for id, topics := range s.Topics {
+		for topic := range topics {
+			words = append(words, s.describeTopic(before, m, id, topic))
+		}
+	}
+	for id, topics := range before.Topics {
+		for topic := range topics {
+			words = append(words, s.describeTopic(before, m, id, topic))
+		}
+	}
+	for a, text := range s.Outline {
+		if text != before.Outline[a] && s.movesTable(a) && a.Aspect == RowState {
+			words = append(words, "moved rows on sheet "+m.nameOf(a.Sheet))
+		} else if text != before.Outline[a] && s.movesTable(a) {
+			words = append(words, describeColumns(before.Headers[a.Sheet], s.Headers[a.Sheet])+" on sheet "+m.nameOf(a.Sheet))
+		}
+	}
+	slices.Sort(words)
+	return slices.DeleteFunc(slices.Compact(words), func(w string) bool { return w == "" })
+}
+
+// describeTopic returns "" for a topic that is unchanged, or whose sheet is gone.
+func (s *Snapshot) describeTopic(before *Snapshot, m *sheetMap, id, topic string) string {
+	now, old := s.Topics[id][topic], before.Topics[id][topic]
+	isNew := id != "" && before.Outline[Address{Sheet: id, Aspect: SheetPlace}] == ""
+	switch {
+	case id != "" && m.byID[id] == nil, now == old, now.Gist == old.Gist && s.Program != before.Program && !isNew:
+		return ""
+	case id == "":
+		return "other " + topic
+	case topic == Columns:
+		return describeColumns(before.Headers[id], s.Headers[id]) + " on sheet " + m.nameOf(id)
+	}
+	return "other " + topic + " on sheet " + m.nameOf(id)
+}
+
+// describeColumns says how the header of a table has changed.
+func describeColumns(was, now Header) string {
+	var words []string
+	for _, side := range []struct {
+		verb      string
+		has, lack []string
+	}{{"new", now.Names, was.Names}, {"no", was.Names, now.Names}} {
+		for _, name := range side.has {
+			if name != "" && !slices.Contains(side.lack, name) {
+				words = append(words, side.verb+" column "+name)
+			}
+		}
+	}
+	return cmp.Or(strings.Join(words, ", "), "moved columns")
+}

@@ -1,0 +1,102 @@
+package workbook
+
+import (
+	"cmp"
+	"regexp"
+	"strings"
+
+	"aergo/format/formula"
+)
+
+// refPattern matches a reference whose lines may be inserted ones, and whose rows may be anchored to a table.
+func refPattern() *regexp.Regexp {
+	const column, row = `\$?(?:[A-Z]{1,3}|_)(?:\.[a-j]+)?`, `\$?(?:\d+(?:\.\d+)?|\{[^{}]*\})`
+	return regexp.MustCompile(`^(?:` + column + row + `(?::` + column + row + `)?|` + column + `:` + column + `|` + row + `:` + row + `)`)
+}
+
+// isFormula reports whether the text of a detail has references.
+func isFormula(a Address, text string) bool {
+	return (a.Aspect == Content || a.Aspect == NamedRange) && strings.HasPrefix(text, "=") || a.Aspect == Link && strings.HasPrefix(text, "#")
+}
+
+// translator rewrites the references in the texts of details, from a file's to the shared ones or back.
+type translator struct {
+	*sheetMap
+	toFile  bool
+	pattern *regexp.Regexp // nil if nothing changes
+}
+
+func (m *sheetMap) translator(toFile bool) *translator {
+	t := &translator{sheetMap: m, toFile: toFile}
+	if !m.isPlain() {
+		t.pattern = refPattern()
+	}
+	return t
+}
+
+// text translates the text or the gist of a detail. The address is in the same terms as the text.
+func (t *translator) text(a Address, text string) string {
+	switch {
+	case t.pattern == nil:
+	case isFormula(a, text):
+		return t.formula(text, a.Sheet)
+	case a.Aspect.IsObject() && text != "":
+		o := ParseObject(text)
+		for i, f := range o.Formulas {
+			o.Formulas[i] = t.formula(f, a.Sheet)
+		}
+		return o.String()
+	}
+	return text
+}
+
+func (t *translator) formula(text, on string) string {
+	rename, find := t.idOf, t.named
+	if t.toFile {
+		rename, find = t.nameOf, func(id string) *sheetLines { return t.byID[id] }
+	}
+	return formula.Replace(text, t.pattern, rename, func(sheet, ref string) string {
+		s := find(cmp.Or(sheet, on))
+		if s == nil {
+			return ref
+		}
+		return t.ref(s, ref)
+	})
+}
+
+// ref translates a reference. A range whose first or last line is gone shrinks, as in a spreadsheet.
+func (t *translator) ref(s *sheetLines, text string) string {
+	corners := strings.Split(text, ":")
+	var numbers [2][2]int // by axis and corner
+	for i, corner := range corners {
+		split := strings.IndexAny(corner+"0", "0123456789{")
+		split = len(strings.TrimSuffix(corner[:split], "$"))
+		corners[i] = ""
+		for j, part := range []string{corner[:split], corner[split:]} {
+			x, parse, format := &s.columns, parseColumn, Line.letters
+			if j == 1 {
+				x, parse, format = &s.rows, parseRow, Line.String
+			}
+			name := strings.TrimPrefix(part, "$")
+			l := parse(name)
+			if l == (Line{}) || l.N == [2]int{MaxColumns, MaxRows}[j] { // there is none, an anchor, or the sheet's end
+				corners[i] += part
+				continue
+			}
+			if !t.toFile {
+				corners[i] += part[:len(part)-len(name)] + format(x.line(l.N))
+				continue
+			}
+			n, ok := x.number(l)
+			if !ok && i == 0 {
+				n++
+			}
+			if !ok && len(corners) == 1 || !ok && i == 1 && n < max(numbers[j][0], 1) {
+				return formula.Invalid
+			}
+			numbers[j][i] = n
+			corners[i] += part[:len(part)-len(name)] + format(Line{N: n})
+		}
+	}
+	return strings.Join(corners, ":")
+}

@@ -1,0 +1,202 @@
+package workbook
+
+import (
+	"bytes"
+	"cmp"
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+	"unicode"
+
+	"aergo/format"
+	"aergo/format/formula"
+)
+
+// Update is what changes in a workbook besides its tables.
+type Update struct {
+	From, To Outline // the outline that the file has, and the one that it gets
+	Details  Changes // by their shared addresses
+}
+
+// DropCopies returns a workbook without the copies of values that no cell shows, which may be erased ones.
+func (f Format) DropCopies(file []byte) ([]byte, error) {
+	b, err := f.OpenBytes(file)
+	if err != nil {
+		return nil, err
+	}
+	b.DropCopies()
+	var out bytes.Buffer
+	err = b.Write(&out)
+	return out.Bytes(), err
+}
+
+// UpdateResult is a workbook after an Update.
+type UpdateResult struct {
+	Data        []byte
+	TableSheets []string // in the order of the tables
+	Notes       []string // on the details that the workbook has no place for
+}
+
+// Update returns a workbook with its outline and some details changed. Everything else stays as it is.
+func (f Format) Update(file []byte, tables []Source, u Update) (out UpdateResult, err error) {
+	to := u.To.compile()
+	if r := rearrange(u.From.compile(), to); r != nil {
+		if file, tables, err = f.rearrange(file, tables, r); err != nil {
+			return out, err
+		}
+	}
+	b, placed, err := f.openTables(file, tables)
+	if err != nil {
+		return out, err
+	}
+
+	changes, t := Changes{}, to.translator(true)
+	var skipped []Address
+	for _, a := range u.Details.Addresses() {
+		switch at, ok := to.locate(a); {
+		case a.IsOutline() || u.To.removes(a):
+		case ok:
+			changes[at] = t.text(a, u.Details[a])
+		default:
+			skipped = append(skipped, a)
+		}
+	}
+	for _, at := range b.SetDetails(placed, changes) {
+		skipped = append(skipped, to.identify(at))
+	}
+	// Nothing is lost by a default, nor by the details of a deleted row.
+	skipped = slices.DeleteFunc(skipped, func(a Address) bool { return u.Details[a] == "" || a.IsInTable() })
+	if len(skipped) > 0 {
+		out.Notes = append(out.Notes, fmt.Sprintf("it has no place for %d of the shared cells and formats, such as %s = %.80q",
+			len(skipped), skipped[0], skipped[0].Describe(u.Details[skipped[0]])))
+	}
+
+	for _, p := range placed {
+		out.TableSheets = append(out.TableSheets, p.Gap.Sheet)
+	}
+	var data bytes.Buffer
+	err = b.Write(&data)
+	out.Data = data.Bytes()
+	return out, err
+}
+
+// rearrange returns a workbook with other sheets, rows and columns, and its tables under their sheets' new
+// names.
+func (f Format) rearrange(file []byte, tables []Source, r *Rearrangement) ([]byte, []Source, error) {
+	b, err := f.OpenBytes(file)
+	if err != nil {
+		return nil, nil, err
+	}
+	names := sheetNames(b.Sheets())
+	for _, s := range r.Sheets {
+		if s.Name != s.Old && (s.Name != f.SheetName(s.Name) || !IsSheetName(s.Name)) {
+			return nil, nil, format.NewError(format.ErrSheet, "no sheet can be called %q", s.Name)
+		}
+		if s.Old != "" && !slices.Contains(names, s.Old) {
+			return nil, nil, format.NewError(format.ErrSheet, "no sheet is called %q", s.Old)
+		}
+	}
+
+	tables = slices.Clone(tables)
+	for i := range tables {
+		chosen, err := Choose(b.Sheets(), tables[i].Options)
+		if err != nil {
+			return nil, nil, err
+		}
+		s := r.Of(names[chosen])
+		if s == nil || s.Moves() {
+			return nil, nil, format.NewError(format.ErrSheet, "sheet %q has a table, which would lose its place", names[chosen])
+		}
+		tables[i].Options.Sheet = s.Name
+	}
+	if err := b.Rearrange(r); err != nil {
+		return nil, nil, err
+	}
+	var out bytes.Buffer
+	err = b.Write(&out)
+	return out.Bytes(), tables, err
+}
+
+// IsSheetName reports whether spreadsheets accept a name for a sheet.
+func IsSheetName(name string) bool {
+	return name != "" && !strings.ContainsAny(name, `:\/?*[]`) && name[0] != '\'' && name[len(name)-1] != '\'' &&
+		!strings.ContainsFunc(name, unicode.IsControl)
+}
+
+// Rearrangement says which sheets a workbook is to have, and where their rows and columns go.
+type Rearrangement struct {
+	Sheets []SheetChange // in their new order; the others are removed
+
+	pattern *regexp.Regexp
+}
+
+// SheetChange is one sheet of a Rearrangement.
+type SheetChange struct {
+	Old, Name     string // Old is empty for a new sheet
+	Rows, Columns Shift
+}
+
+// Moves reports whether any row or column of the sheet does.
+func (s *SheetChange) Moves() bool { return !s.Rows.IsNone() || !s.Columns.IsNone() }
+
+// Deletes reports whether a cell of the sheet is deleted with its row or its column.
+func (s *SheetChange) Deletes(column, row int) bool {
+	return s == nil || s.Columns.Line(column) == 0 || s.Rows.Line(row) == 0
+}
+
+// Area returns where some cells of the sheet go. The result is empty if all are deleted.
+func (s *SheetChange) Area(r formula.Ref) formula.Ref {
+	r.Top.N, r.Bottom.N = s.Rows.Span(r.Top.N, r.Bottom.N)
+	r.Left.N, r.Right.N = s.Columns.Span(r.Left.N, r.Right.N)
+	return r
+}
+
+// rearrange returns the way from one outline to another, or nil if both describe the same workbook.
+func rearrange(from, to *sheetMap) *Rearrangement {
+	r, changes := &Rearrangement{pattern: refPattern()}, len(from.sheets) != len(to.sheets)
+	for i, s := range to.sheets {
+		c := SheetChange{Name: s.name}
+		if old := from.byID[s.id]; old != nil {
+			c.Old, c.Rows, c.Columns = old.name, shiftBetween(&old.rows, &s.rows, MaxRows), shiftBetween(&old.columns, &s.columns, MaxColumns)
+		}
+		changes = changes || c.Old != c.Name || c.Moves() || from.sheets[i].id != s.id
+		r.Sheets = append(r.Sheets, c)
+	}
+	if !changes {
+		return nil
+	}
+	return r
+}
+
+// Of returns the change of the sheet with an old name, or nil if that is removed.
+func (r *Rearrangement) Of(old string) *SheetChange {
+	for i := range r.Sheets {
+		if old != "" && strings.EqualFold(r.Sheets[i].Old, old) {
+			return &r.Sheets[i]
+		}
+	}
+	return nil
+}
+
+// Name returns the new name of a sheet.
+func (r *Rearrangement) Name(old string) string {
+	if s := r.Of(old); s != nil && s.Name != s.Old {
+		return s.Name
+	}
+	return old
+}
+
+// Ref returns a reference afterwards, without its sheet. on is the old name of the sheet that it stands on.
+func (r *Rearrangement) Ref(ref formula.Ref, on string) string {
+	if s := r.Of(cmp.Or(ref.Sheet, on)); s != nil {
+		ref = s.Area(ref)
+	}
+	return ref.String()
+}
+
+// Formula returns a formula of Excel afterwards.
+func (r *Rearrangement) Formula(text, on string) string {
+	text = formula.Rewrite(text, func(ref formula.Ref) string { return r.Ref(ref, on) })
+	return formula.Replace(text, r.pattern, r.Name, func(_, ref string) string { return ref })
+}

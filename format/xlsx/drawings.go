@@ -1,0 +1,299 @@
+package xlsx
+
+import (
+	"encoding/json"
+	"fmt"
+	"hash/crc32"
+	"path"
+	"slices"
+	"strconv"
+	"strings"
+
+	"aergo/format/formula"
+	sheets "aergo/format/workbook"
+	"aergo/format/xmledit"
+)
+
+// A drawing is a chart, a picture or a shape, held to a cell by an anchor. As a workbook.Object it has a
+// drawingPart in JSON for data. Its formulas are that cell, and then the references of its charts. The
+// anchor's corners are stored as distances from the cell.
+
+const drawingSpace = "http://schemas.openxmlformats.org/drawingml/2006/spreadsheetDrawing"
+
+// drawingPart is an anchor, or a file that belongs to one.
+type drawingPart struct {
+	XML    string `json:"xml,omitempty"`
+	Data   []byte `json:"data,omitempty"` // of a picture
+	URL    string `json:"url,omitempty"`
+	Suffix string `json:"suffix,omitempty"`
+	Media  string `json:"media,omitempty"`
+
+	ID    string        `json:"id,omitempty"` // of the link that leads to it
+	Type  string        `json:"type,omitempty"`
+	Links []drawingPart `json:"links,omitempty"`
+}
+
+// maxPartDepth is how many links lead from an anchor to a file at most.
+const maxPartDepth = 3
+
+// partPattern returns how the files of a kind are named, or "" if no drawing in a detail may have them.
+func partPattern(kind string) string {
+	return map[string]string{
+		"chart": "xl/charts/chart#", "chartStyle": "xl/charts/style#", "chartColorStyle": "xl/charts/colors#", "image": "xl/media/image#",
+		"chartUserShapes": "xl/drawings/drawing#", "themeOverride": "xl/theme/themeOverride#",
+	}[kind]
+}
+
+// drawingFile returns the file with the drawings of a sheet, or "".
+func (g *grid) drawingFile() string {
+	for _, l := range g.book.links(g.file) {
+		if l.kind == "drawing" && g.book.Tree(l.file).Find("wsDr") != nil {
+			return l.file
+		}
+	}
+	return ""
+}
+
+// eachLinkID replaces the IDs of links in an anchor.
+func eachLinkID(anchor *xmledit.Node, fn func(id string) string) {
+	for e := range anchor.All() {
+		for _, name := range xmledit.AttributeNames(e.Raw) {
+			prefix, local, _ := strings.Cut(name, ":")
+			if prefix != "xmlns" && slices.Contains([]string{"id", "embed", "link"}, local) && e.Get(name) != "" {
+				e.Set(name, fn(e.Get(name)))
+			}
+		}
+	}
+}
+
+// shiftAnchor moves the corners of an anchor.
+func shiftAnchor(anchor *xmledit.Node, columns, rows int) {
+	for corner := range anchor.All("from", "to") {
+		for name, by := range map[string]int{"col": columns, "row": rows} {
+			if e := corner.Child(name); e != nil {
+				e.SetText(strconv.Itoa(max(number(e)+by, 0)))
+			}
+		}
+	}
+}
+
+// anchorCell returns the cell in which a drawing begins.
+func anchorCell(anchor *xmledit.Node) (column, row int) {
+	return min(max(number(anchor.Find("from").Find("col"))+1, 1), sheets.MaxColumns), min(max(anchorRow(anchor, "from"), 1), sheets.MaxRows)
+}
+
+func (d *digester) addDrawings(g *grid) {
+	file, all := g.drawingFile(), sheets.Objects{}
+	for _, anchor := range d.book.Tree(file).Find("wsDr").Elements() {
+		if a, o, ok := d.describeDrawing(g, file, anchor); ok {
+			all.Add(a, o)
+		} else {
+			d.addDrawingFacts(g.name, file, anchor)
+		}
+	}
+	d.AddObjects(all)
+}
+
+// addDrawingFacts adds drawings that cannot be details.
+func (d *digester) addDrawingFacts(sheet, file string, anchors *xmledit.Node) {
+	var o sheets.Object
+	d.readPart(file, anchors.Copy(), &o, 0)
+	d.Look(sheet, sheets.Pictures, o.Look, sheets.Formula(d.FormulaGist(strings.Join(o.Formulas, ","), sheet, 0)))
+}
+
+// describeDrawing returns false for a drawing that needs files of other kinds, such as a slicer or a control.
+func (d *digester) describeDrawing(g *grid, file string, anchor *xmledit.Node) (sheets.Address, sheets.Object, bool) {
+	column, row := anchorCell(anchor)
+	a, cell := d.PlaceDrawing(g.name, column, row)
+	o := sheets.Object{Formulas: []string{cell}}
+
+	anchor = anchor.Copy()
+	shiftAnchor(anchor, 1-column, 1-row)
+	root := d.book.Tree(file).Find("wsDr")
+	for _, name := range xmledit.AttributeNames(root.Raw) {
+		if strings.HasPrefix(name, "xmlns") {
+			anchor.Set(name, root.Get(name))
+		}
+	}
+	part, ok := d.readPart(file, anchor, &o, 0)
+	data, _ := json.Marshal(part) // which has only texts and bytes
+	o.Data = string(data)
+	if o.Words == "" {
+		o.Words = strings.TrimSpace("shape " + quoteTitle(anchor))
+	}
+	return a, o, ok && strings.HasSuffix(anchor.Name, "Anchor") && anchor.Find("AlternateContent") == nil
+}
+
+func quoteTitle(e *xmledit.Node) string {
+	if text := richText(e.Append(nil)); text != "" {
+		return fmt.Sprintf("%.40q", text)
+	}
+	return ""
+}
+
+// readPart returns some XML of a file with the files that it links to, and adds its words, its formulas and
+// its look to o. It changes root.
+func (d *digester) readPart(file string, root *xmledit.Node, o *sheets.Object, depth int) (part drawingPart, ok bool) {
+	for e := range root.All() {
+		switch {
+		case e.Name == "f":
+			o.Formulas, e.Children = append(o.Formulas, e.Text()), nil
+		case e.Name == "t":
+			o.Look += e.Text()
+		case e.Name == "cNvPr":
+			e.Set("id", "0")
+		case strings.HasSuffix(e.Name, "Chart"):
+			o.Look += e.Name
+			o.Words = strings.TrimSpace(strings.TrimSuffix(e.Name, "Chart") + " chart " + quoteTitle(root.Find("chart").Child("title")))
+		}
+	}
+
+	links := d.book.Tree(linksOf(file)).Find("Relationships").Elements()
+	used := map[string]bool{}
+	eachLinkID(root, func(id string) string {
+		used[id] = true
+		return id
+	})
+	ok = true
+	for i, l := range d.book.links(file) {
+		if depth == 0 && !used[l.id] || i >= len(links) {
+			continue
+		}
+		linked, isKnown := d.readLinkedPart(l, o, depth+1)
+		linked.ID, linked.Type = l.id, links[i].Get("Type")
+		part.Links, ok = append(part.Links, linked), ok && isKnown
+	}
+	part.XML = string(root.Append(nil))
+	return part, ok
+}
+
+func (d *digester) readLinkedPart(l link, o *sheets.Object, depth int) (part drawingPart, ok bool) {
+	switch {
+	case l.isExternal:
+		o.Look += l.file
+		return drawingPart{URL: l.file}, l.kind == "hyperlink"
+	case partPattern(l.kind) == "" || depth > maxPartDepth || !d.book.Has(l.file):
+		return part, false
+	case l.kind == "image":
+		part, ok = drawingPart{Data: d.book.Part(l.file)}, true
+		o.Look += fmt.Sprint(crc32.ChecksumIEEE(part.Data))
+		o.Words = "picture"
+	default:
+		part, ok = d.readPart(l.file, d.book.Tree(l.file).Copy(), o, depth)
+	}
+	part.Suffix, part.Media = path.Ext(l.file), d.book.contentType(l.file)
+	return part, ok
+}
+
+// isValid reports whether a part that came from others can be written.
+func (part *drawingPart) isValid(depth int) bool {
+	root, err := xmledit.Parse([]byte(part.XML))
+	switch kind := path.Base(part.Type); {
+	case err != nil || depth > maxPartDepth:
+		return false
+	case depth == 0:
+		if len(root.Elements()) != 1 || !strings.HasSuffix(root.Elements()[0].Name, "Anchor") {
+			return false
+		}
+	case part.URL != "":
+		return kind == "hyperlink"
+	case partPattern(kind) == "" || !strings.HasPrefix(part.Suffix, ".") || strings.ContainsAny(part.Suffix[1:], `./\`):
+		return false
+	}
+	return !slices.ContainsFunc(part.Links, func(l drawingPart) bool { return !l.isValid(depth + 1) })
+}
+
+// setDrawing replaces the drawings that have an address.
+func (d *digester) setDrawing(g *grid, a sheets.Address, text string) bool {
+	o, ok := d.ResolveObject(text, g.name)
+	var parts []drawingPart
+	for in := json.NewDecoder(strings.NewReader(o.Data)); ok && in.More(); {
+		var part drawingPart
+		ok = in.Decode(&part) == nil && part.isValid(0)
+		parts = append(parts, part)
+	}
+	if !ok {
+		return false
+	}
+
+	d.removeDrawings(g, a)
+	for i := range parts {
+		file := g.ensureDrawingFile()
+		at, ok := formula.Parse(o.TakeFormula())
+		if !ok || at.Left.N == 0 || at.Top.N == 0 {
+			at = formula.Cell(a.Column, a.Row)
+		}
+		anchor, list := d.writePart(file, &parts[i], &o, true).Elements()[0], d.book.Tree(file).Find("wsDr")
+		shiftAnchor(anchor, at.Left.N-1, at.Top.N-1)
+		id := 1
+		for e := range list.All("cNvPr") {
+			id = max(id, e.Int("id"))
+		}
+		for e := range anchor.All("cNvPr") {
+			id++
+			e.Set("id", strconv.Itoa(id))
+		}
+		list.Add(anchor)
+	}
+	return true
+}
+
+func (d *digester) removeDrawings(g *grid, a sheets.Address) {
+	file := g.drawingFile()
+	list := d.book.Tree(file).Find("wsDr")
+	var gone, used []string
+	for _, anchor := range list.Elements() {
+		column, row := anchorCell(anchor)
+		at, _ := d.PlaceDrawing(g.name, column, row)
+		ids := &used
+		if at == a {
+			if _, _, ok := d.describeDrawing(g, file, anchor); ok {
+				ids, list.Children = &gone, slices.DeleteFunc(list.Children, func(e *xmledit.Node) bool { return e == anchor })
+			}
+		}
+		eachLinkID(anchor, func(id string) string {
+			*ids = append(*ids, id)
+			return id
+		})
+	}
+	d.book.removeLinks(file, slices.DeleteFunc(gone, func(id string) bool { return slices.Contains(used, id) })...)
+}
+
+func (g *grid) ensureDrawingFile() string {
+	if file := g.drawingFile(); file != "" {
+		return file
+	}
+	file := g.book.addPart("xl/drawings/drawing#.xml", "application/vnd.openxmlformats-officedocument.drawing+xml",
+		[]byte(xmlHead+`<xdr:wsDr xmlns:xdr="`+drawingSpace+`"/>`))
+	e := g.element("drawing")
+	e.Set("xmlns:r", linkSpace)
+	e.Set("r:id", g.book.addLink(g.file, "", linkSpace+"/drawing", file, false))
+	return file
+}
+
+// writePart is the reverse of readPart for a valid part. The links of an anchor get new IDs, since its file
+// has other anchors too.
+func (d *digester) writePart(file string, part *drawingPart, o *sheets.Object, isAnchor bool) *xmledit.Node {
+	root, _ := xmledit.Parse([]byte(part.XML))
+	for f := range root.All("f") {
+		f.SetText(o.TakeFormula())
+	}
+
+	ids := map[string]string{}
+	for i := range part.Links {
+		l := &part.Links[i]
+		target, id := l.URL, l.ID
+		if l.URL == "" {
+			target = d.book.addPart(partPattern(path.Base(l.Type))+l.Suffix, l.Media, append([]byte{}, l.Data...))
+		}
+		if l.URL == "" && l.XML != "" {
+			d.book.Put(target, d.writePart(target, l, o, false).Append(nil))
+		}
+		if isAnchor {
+			id = ""
+		}
+		ids[l.ID] = d.book.addLink(file, id, l.Type, target, l.URL != "")
+	}
+	eachLinkID(root, func(id string) string { return ids[id] })
+	return root
+}

@@ -1,0 +1,239 @@
+package xlsx
+
+import (
+	"cmp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"aergo/format/formula"
+	sheets "aergo/format/workbook"
+	"aergo/format/xmledit"
+)
+
+// Rearrange implements workbook.Book.
+func (b *document) Rearrange(r *sheets.Rearrangement) error {
+	s := b.readGrids()
+	deleted := formula.CellSet{}
+	for _, g := range s.grids {
+		change := r.Of(g.name)
+		for i := 0; i < len(g.rows) && (change == nil || change.Moves()); i++ {
+			for _, c := range g.peek(g.rows[i]) {
+				if change.Deletes(c.column, g.rows[i].number) && !c.isBlank() {
+					deleted.Add(g.name, c.column, g.rows[i].number)
+				}
+			}
+		}
+	}
+	s.touchDependents(deleted)
+	s.dropResults(deleted)
+
+	s.rewriteFormulas(r)
+	for _, g := range s.grids {
+		if change := r.Of(g.name); change != nil && change.Moves() {
+			g.shiftCells(change)
+			g.shiftColumns(change.Columns)
+			g.shiftAreas(change)
+			g.shiftDrawings(change)
+		}
+	}
+	s.fitColumnNames()
+	s.store()
+	return b.arrangeSheets(r)
+}
+
+// rewriteFormulas makes all references follow the sheets, rows and columns.
+func (s *gridSet) rewriteFormulas(r *sheets.Rearrangement) {
+	b := s.book
+	rewrite := func(root *xmledit.Node, on string, names ...string) {
+		for e := range root.All(names...) {
+			e.SetText(r.Formula(e.Text(), on))
+		}
+	}
+	for _, g := range s.grids {
+		for _, c := range g.calculatedCells() {
+			if c.f == nil {
+				continue
+			}
+			text := r.Formula(c.f.text, g.name)
+			g.changed = g.changed || text != c.f.text
+			c.f.text = text
+		}
+		rewrite(g.root, g.name, ruleTexts()...)
+		for _, table := range b.nativeTables(g.sheet) {
+			rewrite(table, g.name, "totalsRowFormula", "calculatedColumnFormula")
+		}
+		for link := range g.root.All("hyperlink") {
+			if place := link.Get("location"); place != "" && link.Get("id") == "" {
+				link.Set("location", r.Formula(place, g.name))
+			}
+		}
+	}
+
+	rewrite(b.Tree(bookPart), "", "definedName")
+	for _, name := range b.Names("xl/charts/chart") {
+		rewrite(b.Tree(name), "", "f")
+	}
+	for _, name := range b.Names("xl/pivotCache/pivotCacheDefinition") {
+		if e := b.Tree(name).Find("worksheetSource"); e.Get("sheet") != "" && e.Get("id") == "" {
+			shiftArea(e, r.Of(e.Get("sheet")))
+			e.Set("sheet", r.Name(e.Get("sheet")))
+		}
+	}
+}
+
+func (g *grid) shiftCells(s *sheets.SheetChange) {
+	g.changed = true
+	g.rows = slices.DeleteFunc(g.rows, func(r *row) bool { return s.Rows.Line(r.number) == 0 })
+	for _, r := range g.rows {
+		if !s.Columns.IsNone() {
+			r.cells = slices.DeleteFunc(g.cells(r), func(c cell) bool { return s.Columns.Line(c.column) == 0 })
+		}
+		for i := range r.cells {
+			c := &r.cells[i]
+			c.column = s.Columns.Line(c.column)
+			if c.f != nil && c.f.isArray() {
+				c.f.area = s.Area(c.f.area)
+				c.f.open = xmledit.Set(c.f.open, "ref", c.f.area.String())
+			}
+		}
+		slices.SortFunc(r.cells, func(a, b cell) int { return a.column - b.column })
+		r.number = s.Rows.Line(r.number)
+	}
+	slices.SortFunc(g.rows, func(a, b *row) int { return a.number - b.number })
+}
+
+func (g *grid) shiftColumns(s sheets.Shift) {
+	if s.IsNone() || g.root.Find("cols") == nil {
+		return
+	}
+	var cols []*xmledit.Node
+	for _, col := range g.root.Find("cols").Elements() {
+		first, last := max(col.Int("min"), 1), min(col.Int("max"), sheets.MaxColumns)
+		for ; first <= last && first < s.Extent(); first++ {
+			if to := s.Line(first); to > 0 {
+				cols = append(cols, spanColumns(col, to, to))
+			}
+		}
+		first, last = s.Span(first, last)
+		if first <= last {
+			cols = append(cols, spanColumns(col, first, last))
+		}
+	}
+	g.setColumns(cols)
+}
+
+// shiftArea moves the cells that an element applies to, and reports whether any is left. s may be nil.
+func shiftArea(e *xmledit.Node, s *sheets.SheetChange) bool {
+	var moved []string
+	areas := areasOf(e)
+	if len(areas) == 0 || s == nil {
+		return true
+	}
+	for _, r := range areas {
+		r = s.Area(r)
+		if !r.IsEmpty() && (e.Name != "mergeCell" || r.Top != r.Bottom || r.Left != r.Right) {
+			moved = append(moved, r.String())
+		}
+	}
+	switch text := strings.Join(moved, " "); {
+	case text == "":
+		return false
+	case e.Child("sqref") != nil:
+		e.Child("sqref").SetText(text)
+	case e.Get("ref") != "":
+		e.Set("ref", text)
+	default:
+		e.Set("sqref", text)
+	}
+	return true
+}
+
+// shiftAreas moves the settings, links, notes and tables of a sheet, and takes out those that have lost their
+// cells.
+func (g *grid) shiftAreas(s *sheets.SheetChange) {
+	b := g.book
+	for _, root := range slices.Concat(b.linked(g.file, "comments"), b.linked(g.file, "threadedComment"), []*xmledit.Node{g.root}) {
+		root.Remove(func(e *xmledit.Node, emptied bool) bool {
+			switch e.Name {
+			case "selection", "worksheet", "comments", "commentList", "ThreadedComments":
+				return false
+			case "sparklineGroup":
+				return e.Find("sparkline") == nil
+			}
+			return !shiftArea(e, s) || emptied
+		})
+	}
+	for list, shift := range map[string]sheets.Shift{"rowBreaks": s.Rows, "colBreaks": s.Columns} {
+		for e := range g.root.Find(list).All("brk") {
+			e.Set("id", strconv.Itoa(shift.Nearest(e.Int("id")+1)-1))
+		}
+	}
+	for _, pivot := range b.linked(g.file, "pivotTable") {
+		shiftArea(pivot.Find("location"), s)
+	}
+	for _, table := range b.nativeTables(g.sheet) {
+		shiftNativeTable(table, s)
+	}
+}
+
+// shiftNativeTable keeps one element tableColumn for each column. fitColumnNames names the new ones.
+func shiftNativeTable(table *xmledit.Node, s *sheets.SheetChange) {
+	old, list := describeTable(table).Area, table.Find("tableColumns")
+	area := s.Area(old)
+	if area.IsEmpty() || list == nil {
+		return
+	}
+	area.Bottom.N = max(area.Bottom.N, area.Top.N+1)
+	table.Set("ref", area.String())
+	table.Remove(func(e *xmledit.Node, _ bool) bool {
+		return !shiftArea(e, s) || !s.Columns.IsNone() && (e.Name == "filterColumn" || e.Name == "sortState")
+	})
+
+	byColumn, id := map[int]*xmledit.Node{}, 0
+	for i, e := range list.Elements() {
+		byColumn[s.Columns.Line(old.Left.N+i)], id = e, max(id, e.Int("id"))
+	}
+	list.Children = nil
+	for column := area.Left.N; column <= area.Right.N; column++ {
+		id++
+		list.Add(cmp.Or(byColumn[column], list.New("tableColumn", "id", strconv.Itoa(id), "name", "Column"+strconv.Itoa(id))))
+	}
+}
+
+// fitColumnNames has the spreadsheet's own tables call their columns as the cells above them do: else Excel
+// takes the workbook for damaged.
+func (s *gridSet) fitColumnNames() {
+	for _, g := range s.grids {
+		for _, table := range s.book.nativeTables(g.sheet) {
+			area, columns := describeTable(table).Area, table.Find("tableColumns").Elements()
+			for _, c := range g.peek(g.find(area.Top.N)) {
+				read, _ := s.book.readCell(&c) // a damaged cell names nothing
+				i := c.column - area.Left.N
+				if table.Get("headerRowCount") != "0" && i >= 0 && i < len(columns) && read.Text != "" && unescape(columns[i].Get("name")) != read.Text {
+					columns[i].Set("name", columnName(read.Text))
+				}
+			}
+		}
+	}
+}
+
+// shiftDrawings moves drawings and the boxes of notes with their first cells. They keep their sizes.
+func (g *grid) shiftDrawings(s *sheets.SheetChange) {
+	for _, anchor := range g.book.Tree(g.drawingFile()).Find("wsDr").Elements() {
+		column, row := anchorCell(anchor)
+		shiftAnchor(anchor, s.Columns.Nearest(column)-column, s.Rows.Nearest(row)-row)
+	}
+	for _, drawing := range g.book.linked(g.file, "vmlDrawing") {
+		drawing.Remove(func(e *xmledit.Node, _ bool) bool {
+			if e.Name != "shape" || e.Find("Row") == nil || e.Find("Column") == nil {
+				return false
+			}
+			column, row := number(e.Find("Column"))+1, number(e.Find("Row"))+1
+			e.Find("Column").SetText(strconv.Itoa(s.Columns.Nearest(column) - 1))
+			e.Find("Row").SetText(strconv.Itoa(s.Rows.Nearest(row) - 1))
+			shiftNoteBox(e, s.Rows.Nearest(row)-row)
+			return s.Deletes(column, row)
+		})
+	}
+}

@@ -1,0 +1,265 @@
+package xlsx
+
+import (
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"aergo/format/formula"
+	sheets "aergo/format/workbook"
+	"aergo/format/xmledit"
+)
+
+// The settings of a sheet stand around its rows. As a workbook.Object each has its elements for data. Their
+// areas and formulas are taken out, in the order of the text, and a rule has its look in place of its number.
+
+// sheetOrder lists the children of a sheet in the order that Excel demands.
+func sheetOrder() []string {
+	return strings.Fields(`sheetPr dimension sheetViews sheetFormatPr cols sheetData sheetCalcPr sheetProtection protectedRanges
+		scenarios autoFilter sortState dataConsolidate customSheetViews mergeCells phoneticPr conditionalFormatting dataValidations
+		hyperlinks printOptions pageMargins pageSetup headerFooter rowBreaks colBreaks customProperties cellWatches ignoredErrors
+		smartTags drawing`)
+}
+
+// element returns a child of the sheet, which it adds if there is none.
+func (g *grid) element(name string) *xmledit.Node {
+	return g.root.Find("worksheet").Ensure(name, sheetOrder())
+}
+
+// settingKind says where the elements of an aspect stand.
+type settingKind struct {
+	aspect   sheets.Aspect
+	parent   string // a child of the sheet, or empty for the sheet itself
+	names    []string
+	words    string
+	isInCell bool // each element has the address of its first cell
+}
+
+func settingKinds() []settingKind {
+	return []settingKind{
+		{sheets.MergedCells, "mergeCells", []string{"mergeCell"}, "merged", true},
+		{sheets.ConditionalFormats, "", []string{"conditionalFormatting"}, "conditional format", true},
+		{sheets.Validations, "dataValidations", []string{"dataValidation"}, "validation", true},
+		{sheets.Filter, "", []string{"autoFilter"}, "filter", false},
+		{sheets.View, "", []string{"sheetViews", "sheetFormatPr"}, "view", false},
+		{sheets.PageSetup, "", []string{"printOptions", "pageMargins", "pageSetup", "headerFooter"}, "page setup", false},
+		{sheets.TabColor, "sheetPr", []string{"tabColor"}, "color", false},
+		{sheets.Protection, "", []string{"sheetProtection"}, "protected", false},
+	}
+}
+
+// elementsIn returns the elements of the kind that a sheet has.
+func (k *settingKind) elementsIn(g *grid) []*xmledit.Node {
+	parent := g.root.Find("worksheet")
+	if k.parent != "" {
+		parent = parent.Child(k.parent)
+	}
+	return slices.DeleteFunc(parent.Elements(), func(e *xmledit.Node) bool { return !slices.Contains(k.names, e.Name) })
+}
+
+// areasOf returns the cells that an element applies to.
+func areasOf(e *xmledit.Node) (areas []formula.Ref) {
+	for text := range strings.FieldsSeq(e.Get("ref") + e.Get("sqref") + e.Child("sqref").Text()) {
+		if r, ok := formula.Parse(text); ok {
+			areas = append(areas, r)
+		}
+	}
+	return areas
+}
+
+// settingAddress returns false for an element that moves with the rows of a table.
+func (d *digester) settingAddress(g *grid, k *settingKind, e *xmledit.Node) (sheets.Address, bool) {
+	a, areas := sheets.Address{Sheet: g.name, Aspect: k.aspect}, areasOf(e)
+	if k.isInCell && len(areas) > 0 {
+		a.Column, a.Row = max(areas[0].Left.N, 1), max(areas[0].Top.N, 1)
+	}
+	moves := slices.ContainsFunc(areas, func(r formula.Ref) bool {
+		return !d.IsFixed(g.name, r.Bottom.N) || d.tableIn(g) != nil && (r.Top.N == 0 || k.aspect == sheets.Filter)
+	})
+	return a, !moves && (!k.isInCell || len(areas) > 0)
+}
+
+// addSettings adds what stands around the rows of a sheet.
+func (d *digester) addSettings(g *grid) {
+	for col := range g.root.Find("cols").All("col") {
+		d.addColumns(g, col)
+	}
+	for e := range g.root.Find("worksheet").Child("extLst").All("conditionalFormatting", "dataValidation", "sparkline") {
+		d.addRuleFact(g, sheets.Rules, e)
+	}
+
+	all := sheets.Objects{}
+	for _, k := range settingKinds() {
+		for _, e := range k.elementsIn(g) {
+			if a, ok := d.settingAddress(g, &k, e); ok {
+				all.Add(a, d.describeSetting(&k, e))
+			} else {
+				d.addRuleFact(g, strings.TrimSuffix(string(k.aspect), "s")+"s", e)
+			}
+		}
+	}
+	for a, o := range all {
+		if a.Column == 0 {
+			o.Words, _, _ = strings.Cut(o.Words, ",")
+		}
+		if o.Look == "" { // programs write their defaults
+			delete(all, a)
+		}
+	}
+	d.AddObjects(all)
+}
+
+// addRuleFact adds an element that applies to some cells, and is no detail.
+func (d *digester) addRuleFact(g *grid, topic string, e *xmledit.Node) {
+	var named []string
+	top := sheets.MaxRows
+	for _, r := range areasOf(e) {
+		r.IsRange = true
+		named, top = append(named, d.Ref(r, g.name, 0)), min(top, r.Top.N)
+	}
+	if d.tableIn(g) == nil {
+		top = 0
+	}
+	slices.Sort(named)
+	named = slices.Compact(named)
+	for f := range e.All(ruleTexts()...) {
+		named = append(named, d.FormulaGist(f.Text(), g.name, top))
+	}
+	d.Look(g.name, topic, d.settingLook(e), sheets.Formula(strings.Join(named, ",")))
+}
+
+// settingLook returns what can be seen of a setting besides its formulas, and "" for a default.
+func (d *digester) settingLook(e *xmledit.Node) string {
+	switch e.Name {
+	case "mergeCell", "autoFilter":
+		return e.Name
+	case "sheetViews":
+		view, pane := e.Find("sheetView"), e.Find("pane")
+		isPlain := view.Get("showGridLines") == "" || isTrue(view.Get("showGridLines"))
+		if isPlain && pane == nil && !isTrue(view.Get("rightToLeft")) {
+			return ""
+		}
+		return fmt.Sprint(isPlain, isTrue(view.Get("rightToLeft")), pane.Int("xSplit"), pane.Int("ySplit"))
+	case "sheetFormatPr", "printOptions", "pageMargins":
+		return ""
+	case "pageSetup":
+		return e.Get("orientation") + e.Get("paperSize") + e.Get("scale")
+	case "headerFooter":
+		return e.Find("oddHeader").Text() + e.Find("oddFooter").Text()
+	case "tabColor", "sheetProtection":
+		return portableXML(e)
+	}
+	look := fmt.Sprintln(e.Name, e.Get("type"), e.Get("operator"), e.Get("prompt"), e.Get("error"))
+	for part := range e.All() {
+		look += fmt.Sprintln(part.Name, part.Get("type"), part.Get("operator"), part.Get("rgb"), visibleAttributes(d.ruleLook(part)))
+	}
+	return look
+}
+
+// ruleLook returns what a conditional format makes cells look like, or nil.
+func (d *digester) ruleLook(rule *xmledit.Node) *xmledit.Node {
+	looks := d.book.Tree(stylesPart).Find("dxfs").Elements()
+	if n := rule.Int("dxfId"); rule.Get("dxfId") != "" && n >= 0 && n < len(looks) {
+		return looks[n]
+	}
+	return nil
+}
+
+// areaAttribute returns the name of the attribute with the cells of a setting, or "".
+func areaAttribute(e *xmledit.Node) string {
+	switch e.Name {
+	case "mergeCell", "autoFilter":
+		return "ref"
+	case "conditionalFormatting", "dataValidation":
+		return "sqref"
+	}
+	return ""
+}
+
+func (d *digester) describeSetting(k *settingKind, e *xmledit.Node) sheets.Object {
+	o := sheets.Object{Words: k.words, Look: d.settingLook(e)}
+	e = e.Copy()
+	e.Remove(func(part *xmledit.Node, _ bool) bool { // what a person has selected or filtered is no setting
+		return slices.Contains([]string{"extLst", "selection", "filterColumn", "sortState"}, part.Name)
+	})
+	if name := areaAttribute(e); name != "" {
+		o.Formulas = append(o.Formulas, e.Get(name))
+		e.Raw = xmledit.Without(e.Raw, name)
+	}
+	for part := range e.All() {
+		part.Raw = xmledit.Without(part.Raw, "tabSelected")
+		if slices.Contains(ruleTexts(), part.Name) {
+			o.Formulas, part.Children = append(o.Formulas, part.Text()), nil
+		}
+		if look := d.ruleLook(part); look != nil {
+			part.Raw, part.Children = xmledit.Without(part.Raw, "dxfId"), append(part.Children, look.Copy())
+		}
+	}
+	o.Data = portableXML(e)
+	return o
+}
+
+// setSetting replaces the settings that have an address.
+func (d *digester) setSetting(g *grid, a sheets.Address, text string) bool {
+	kinds := settingKinds()
+	i := slices.IndexFunc(kinds, func(k settingKind) bool { return k.aspect == a.Aspect })
+	o, isResolved := d.ResolveObject(text, g.name)
+	root, isParsed := parsePortableXML(o.Data, g.prefix)
+	if i < 0 || !isResolved || !isParsed {
+		return false
+	}
+	k := &kinds[i]
+	for _, e := range root.Elements() {
+		if !slices.Contains(k.names, e.Name) || !d.restoreSetting(e, &o) {
+			return false
+		}
+	}
+
+	old := slices.DeleteFunc(k.elementsIn(g), func(e *xmledit.Node) bool {
+		at, ok := d.settingAddress(g, k, e)
+		return !ok || at != a
+	})
+	g.root.Remove(func(e *xmledit.Node, emptied bool) bool {
+		return slices.Contains(old, e) || emptied && k.isInCell && e.Name == k.parent
+	})
+	for _, e := range root.Elements() {
+		switch {
+		case k.parent == "":
+			g.root.Find("worksheet").Insert(e, sheetOrder())
+		case k.isInCell:
+			g.element(k.parent).Add(e)
+		default:
+			g.element(k.parent).Insert(e, k.names)
+		}
+	}
+	return true
+}
+
+// restoreSetting is the reverse of describeSetting. It returns false if an area is none.
+func (d *digester) restoreSetting(e *xmledit.Node, o *sheets.Object) bool {
+	if name := areaAttribute(e); name != "" {
+		e.Set(name, strings.Join(strings.Fields(strings.ReplaceAll(o.TakeFormula(), formula.Invalid, "")), " "))
+		if n := len(areasOf(e)); n == 0 || n != len(strings.Fields(e.Get(name))) {
+			return false
+		}
+	}
+	for f := range e.All(ruleTexts()...) {
+		f.SetText(o.TakeFormula())
+	}
+	for rule := range e.All("cfRule") {
+		look := rule.Child("dxf")
+		if look == nil {
+			continue
+		}
+		styles := d.book.styleSheet()
+		if styles == nil {
+			return false
+		}
+		rule.Remove(func(part *xmledit.Node, _ bool) bool { return part == look })
+		setPrefix(&xmledit.Node{Children: []*xmledit.Node{look}}, xmledit.Prefix(styles.Raw))
+		order := strings.Fields("numFmts fonts fills borders cellStyleXfs cellXfs cellStyles dxfs")
+		rule.Set("dxfId", strconv.Itoa(findOrAdd(styles.Ensure("dxfs", order), look)))
+	}
+	return true
+}

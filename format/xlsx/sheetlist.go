@@ -1,0 +1,153 @@
+package xlsx
+
+import (
+	"slices"
+	"strconv"
+	"strings"
+
+	sheets "aergo/format/workbook"
+	"aergo/format/xmledit"
+)
+
+// bookOrder lists the children of a workbook in the order that Excel demands.
+func bookOrder() []string {
+	return strings.Fields(`fileVersion fileSharing workbookPr AlternateContent revisionPtr workbookProtection bookViews sheets
+		functionGroups externalReferences definedNames calcPr`)
+}
+
+// sheetEntries returns the list of sheets, those of charts among them. Other elements name a sheet by its
+// place in that list.
+func (b *document) sheetEntries() []*xmledit.Node { return b.Tree(bookPart).Find("sheets").Elements() }
+
+func (b *document) sheetPlace(name string) int {
+	return slices.IndexFunc(b.sheetEntries(), func(e *xmledit.Node) bool { return e.Get("name") == name })
+}
+
+// nameAddress returns the address of an element definedName.
+func (b *document) nameAddress(e *xmledit.Node) sheets.Address {
+	a := sheets.Address{Key: e.Get("name"), Aspect: sheets.NamedRange}
+	if all, n := b.sheetEntries(), e.Int("localSheetId"); e.Get("localSheetId") != "" && n >= 0 && n < len(all) {
+		a.Sheet = all[n].Get("name")
+	}
+	return a
+}
+
+// addNames adds the named ranges, but for those that a spreadsheet keeps for itself.
+func (d *digester) addNames() {
+	for e := range d.book.Tree(bookPart).All("definedName") {
+		a := d.book.nameAddress(e)
+		if a.Key != "" && !strings.Contains(a.Key, "_FilterDatabase") && !strings.HasPrefix(a.Key, "_xlfn.") {
+			d.Detail(a, "="+d.AnchorFormula(e.Text(), a.Sheet), "="+d.FormulaGist(e.Text(), a.Sheet, 0))
+		}
+	}
+}
+
+func (d *digester) setName(a sheets.Address, text string) bool {
+	top, place := d.book.Tree(bookPart).Find("workbook"), d.book.sheetPlace(a.Sheet)
+	resolved, ok := d.ResolveFormula(strings.TrimPrefix(text, "="), a.Sheet)
+	if !ok || top == nil || a.Sheet != "" && place < 0 {
+		return false
+	}
+	top.Remove(func(e *xmledit.Node, emptied bool) bool {
+		other := d.book.nameAddress(e)
+		return e.Name == "definedName" && other.Sheet == a.Sheet && strings.EqualFold(other.Key, a.Key) && (other.Key == a.Key || text != "") ||
+			e.Name == "definedNames" && emptied
+	})
+	d.touchReaders(a.Key)
+	if text == "" {
+		return true
+	}
+
+	e := top.New("definedName", "name", a.Key)
+	if a.Sheet != "" {
+		e.Set("localSheetId", strconv.Itoa(place))
+	}
+	e.SetText(resolved)
+	top.Ensure("definedNames", bookOrder()).Add(e)
+	return true
+}
+
+// touchReaders marks the formulas that may read a name.
+func (d *digester) touchReaders(name string) {
+	for _, g := range d.grids {
+		for r, c := range g.calculatedCells() {
+			if c.f != nil && strings.Contains(strings.ToLower(c.f.text), strings.ToLower(name)) {
+				d.touched.Add(g.name, c.column, r.number)
+			}
+		}
+	}
+}
+
+func (b *document) setVisibility(name, text string) bool {
+	place := b.sheetPlace(name)
+	if place < 0 || text != "" && text != sheets.Hidden {
+		return false
+	}
+	e := b.sheetEntries()[place]
+	e.Raw = xmledit.Without(e.Raw, "state")
+	if text != "" {
+		e.Set("state", text)
+	}
+	return true
+}
+
+// fitActiveSheet has the workbook open on a sheet that is shown. Two people may have hidden all between them.
+func (b *document) fitActiveSheet() {
+	all := b.sheetEntries()
+	isShown := func(e *xmledit.Node) bool { return e.Get("state") == "" || e.Get("state") == "visible" }
+	if len(all) > 0 && !slices.ContainsFunc(all, isShown) {
+		all[0].Set("state", "visible")
+	}
+	for view := range b.Tree(bookPart).All("workbookView") {
+		if n := view.Int("activeTab"); n < 0 || n >= len(all) || !isShown(all[n]) {
+			view.Raw = xmledit.Without(view.Raw, "firstSheet")
+			view.Set("activeTab", strconv.Itoa(slices.IndexFunc(all, isShown)))
+		}
+	}
+}
+
+// arrangeSheets adds, removes, renames and orders sheets. The sheets of charts stay behind their neighbours.
+func (b *document) arrangeSheets(r *sheets.Rearrangement) error {
+	list, before := b.Tree(bookPart).Find("sheets"), b.sheetEntries()
+	var after []*xmledit.Node
+	var gone []string
+	for _, s := range r.Sheets {
+		if s.Old != "" {
+			after = append(after, before[b.sheetPlace(s.Old)])
+			continue
+		}
+		file, err := b.registerSheet(s.Name)
+		if err != nil {
+			return err
+		}
+		b.Put(file, []byte(xmlHead+`<worksheet xmlns="`+mainSpace+`"><sheetData/></worksheet>`))
+		after = append(after, list.Children[len(list.Children)-1])
+	}
+	next := 0
+	for _, e := range before {
+		isWorksheet := slices.ContainsFunc(b.sheets, func(s sheet) bool { return s.name == e.Get("name") })
+		switch at := slices.Index(after, e); {
+		case at >= 0:
+			next = at + 1
+			e.Set("name", r.Name(e.Get("name")))
+		case isWorksheet:
+			gone = append(gone, e.Get("id"))
+		default:
+			after, next = slices.Insert(after, next, e), next+1
+		}
+	}
+	list.Children = after
+
+	b.Tree(bookPart).Remove(func(e *xmledit.Node, emptied bool) bool {
+		for _, name := range []string{"localSheetId", "activeTab"} {
+			if n := e.Int(name); (e.Get(name) != "" || e.Name == "workbookView" && name == "activeTab") && n >= 0 && n < len(before) {
+				e.Set(name, strconv.Itoa(slices.Index(after, before[n])))
+			}
+		}
+		e.Raw = xmledit.Without(e.Raw, "firstSheet")
+		return e.Int("localSheetId") < 0 || e.Name == "definedNames" && emptied
+	})
+	b.removeLinks(bookPart, gone...)
+	b.fitActiveSheet()
+	return nil
+}

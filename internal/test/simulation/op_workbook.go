@@ -1,0 +1,78 @@
+package simulation
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"aergo/format/formula"
+	"aergo/internal/test/office"
+	"aergo/repo/editions"
+)
+
+// The plan is a workbook with a table, and a sheet of notes whose last row begins with totalLabel.
+const (
+	planFile   = "plan.xlsx"
+	totalLabel = "total"
+)
+
+// workbookFamily edits a sheet that is no table.
+func workbookFamily() family {
+	return family{setup: (*actor).createPlan, operations: []operation{
+		{"edit-other-sheet", 2, (*actor).editOtherSheet},
+	}}
+}
+
+func (a *actor) createPlan() {
+	if editions.Of(a.plan.Edition).LongValues { // else no form is shared
+		a.editWorkbook("Plan set A1 id|goal north|more", "Notes set A1 title "+totalLabel)
+		a.prepare("add " + planFile + " --sheet Plan")
+	}
+}
+
+// editWorkbook leaves a comment in the script, which has no spreadsheet.
+func (a *actor) editWorkbook(commands ...string) {
+	if a.violation == nil {
+		a.script.add(fmt.Sprintf("# in %s/%s: %s", a.folder, planFile, strings.Join(commands, "; ")))
+		a.check(office.Edit(a.path(a.folder, planFile), commands...))
+	}
+}
+
+// readNotes returns the rows of the sheet, followed by its widths.
+func (a *actor) readNotes() []string {
+	text, err := office.Print(a.path(a.folder, planFile))
+	a.check(err)
+	_, notes, _ := strings.Cut(strings.TrimSpace(text), "Notes: ")
+	return strings.Split(notes, " ")
+}
+
+func isTotalRow(row string) bool { return strings.HasPrefix(row, totalLabel) }
+
+// editOtherSheet inserts a row above the total, while a colleague writes beside the total and widens that
+// column. The column is new each time, so nothing conflicts, and both must get both edits in their rows.
+func (a *actor) editOtherSheet() bool {
+	other, column := a.colleague(), 2+a.nextSerial()
+	if other == nil || column > 250 || !editions.Of(a.plan.Edition).LongValues || !a.sync() || !other.sync() {
+		return false
+	}
+	inserted, written, name := a.newWord("row"), a.newWord("cell"), formula.ColumnName(column)
+	change := edit{kind: remark, cell: cell{table: "aergo-files"}}
+
+	a.editWorkbook("Notes insert-row 2", "Notes set A2 "+inserted)
+	a.must("add "+planFile, a.stage(change))
+	row := slices.IndexFunc(other.readNotes(), isTotalRow) + 1
+	other.editWorkbook(fmt.Sprintf("Notes set %s%d %s", name, row, written), "Notes width "+name+" 33")
+	other.must("add "+planFile, other.stage(change))
+	if !a.sync() || !other.sync() || !a.sync() {
+		return false
+	}
+
+	for _, person := range []*actor{a, other} {
+		notes := person.readNotes()
+		total := strings.Split(notes[max(slices.IndexFunc(notes, isTotalRow), 0)], "|")
+		if slices.Index(total, written) != column-1 || !slices.Contains(notes, inserted) || !slices.Contains(notes, name+"=33") {
+			a.report(violationf("files", "false", "%s: %s lacks %s, %s or the width of %s: %q", person.name, planFile, inserted, written, name, notes))
+		}
+	}
+	return true
+}

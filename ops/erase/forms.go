@@ -1,0 +1,80 @@
+package erase
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"aergo/format/form"
+	"aergo/ops/plumbing"
+	"aergo/ops/query"
+	rowkey "aergo/repo/state/key"
+	"aergo/table"
+	"aergo/table/value"
+)
+
+// eraseFromForms erases the values that were found from the forms of the workbooks that show their table: see
+// form.Search. Each workbook takes an erasure of its own.
+func (out *Result) eraseFromForms(ctx context.Context, r *plumbing.Repository, reason string, found Findings) error {
+	targets, err := formTargets(ctx, r, reason, found)
+	if err != nil {
+		return err
+	}
+	for _, want := range targets {
+		done, _, err := eraseRow(ctx, r, reason, func(context.Context, *plumbing.Repository) (Target, error) { return want, nil })
+		if err != nil && !errors.Is(err, errNoValues) {
+			return fmt.Errorf("the row is erased, but not the form of its workbook: %w", err)
+		}
+		out.Tags, out.Values, out.Blocks = append(out.Tags, done.Tags...), out.Values+done.Values, max(out.Blocks, done.Blocks)
+	}
+	return nil
+}
+
+func formTargets(ctx context.Context, r *plumbing.Repository, reason string, found Findings) (targets []Target, err error) {
+	erased := found.Record.Values[0]
+	whole := func(enc []byte) ([]byte, error) { return query.ReadValue(ctx, r, enc) }
+	err = query.Rows(ctx, r, query.TrackedFilesTable, "HEAD", func(row query.Row) error {
+		enc, _ := table.Lookup(row.Data, query.TrackedTableField)
+		main, _ := value.AsText(enc)
+		path, _ := rowkey.Decode(row.Tuple)
+		current, damage := form.FromRow(row.Data, whole)
+		if damage != nil || len(path) != 1 {
+			return nil //nolint:nilerr // no file is written in such a form
+		}
+		search := form.NewSearch(path[0].String(), &current, string(main), erased.Table, []byte(erased.Key), found.Words)
+		if search == nil {
+			return nil
+		}
+		if search.RemainsElsewhere() {
+			r.Opts.Note(fmt.Sprintf("%[1]s has an erased value outside its table too; remove it there, "+
+				"run aergo add %[1]s --form mine, commit, and erase %[2]s %[1]s", path[0], query.TrackedFilesTable))
+		}
+
+		data := append([]byte{}, row.Data...)
+		is := func(field string, enc []byte) bool {
+			if now, _ := table.Lookup(data, field); value.Same(now, enc) && !search.IsRowLink(field) {
+				return false
+			}
+			enc, err := whole(enc)
+			return err == nil && search.Matches(field, enc)
+		}
+		targets = append(targets, Target{Table: query.TrackedFilesTable, Tuple: append([]byte{}, row.Tuple...), Is: memoize(is), Reason: reason})
+		return nil
+	})
+	if errors.Is(err, query.ErrNoTable) || errors.Is(err, plumbing.ErrOtherTable) {
+		err = nil
+	}
+	return targets, err
+}
+
+// memoize spares opening a stored workbook again for each block that has it.
+func memoize(is func(field string, enc []byte) bool) func(string, []byte) bool {
+	known := map[[2]string]bool{}
+	return func(field string, enc []byte) bool {
+		asked := [2]string{field, string(enc)}
+		if _, ok := known[asked]; !ok {
+			known[asked] = is(field, enc)
+		}
+		return known[asked]
+	}
+}

@@ -1,0 +1,29 @@
+package explain
+
+import (
+	"context"
+
+	"aergo/format/form"
+	"aergo/ops/exchange"
+	"aergo/ops/query"
+	"aergo/table/value"
+)
+
+// setWords describes the sides of a cell in the form of a working file, and says where the cell is there.
+func (d *describer) setWords(ctx context.Context, o *OpenRecord, c *exchange.OpenCell) {
+	if c.Table != query.TrackedFilesTable {
+		return
+	}
+	whole := func(enc []byte) ([]byte, error) { return value.Whole(ctx, d.ledger.Objects, enc) }
+	if f, err := form.FromRow(o.Fields, whole); err == nil {
+		if at := f.Locate(c.Key[0].String(), o.Field); at != "" {
+			c.Summary = "in the file, that is " + at
+		}
+	}
+	for _, v := range versionsOf(c) {
+		enc, err := whole(v.Value)
+		if words, ok := form.Describe(o.Field, enc); ok && err == nil { // a partial clone may lack the value
+			v.Words = words
+		}
+	}
+}

@@ -1,0 +1,349 @@
+package worktree
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+
+	"aergo/format/docversion"
+	"aergo/format/form"
+	"aergo/format/formats"
+	"aergo/format/workbook"
+	"aergo/ops/importer"
+	"aergo/repo"
+)
+
+// bookDraft is a workbook that is about to be written, with the records that its tables get.
+type bookDraft struct {
+	tables  []draftTable // the main table first
+	outline workbook.Outline
+	notes   []string
+}
+
+// draftTable is one table of a bookDraft.
+type draftTable struct {
+	name  string
+	state *fileState
+	shown *importer.Table
+	file  importer.File
+}
+
+func (d *bookDraft) data() []byte { return d.tables[0].file.Data }
+
+func (d *bookDraft) book() (book form.Book) {
+	for _, table := range d.tables {
+		book = append(book, table.file.File)
+	}
+	return book
+}
+
+// describeOthers returns the notes of a new workbook, which name its other tables.
+func (d *bookDraft) describeOthers() []string {
+	notes := d.notes
+	for _, table := range d.tables[1:] {
+		notes = append(notes, fmt.Sprintf("its sheet %q shows table %s", table.state.Reading.Sheet, table.state.Table))
+	}
+	return notes
+}
+
+// reread reads all tables from other bytes, in which they are on the given sheets; nil for the same ones.
+func (d *bookDraft) reread(data []byte, sheets []string) (err error) {
+	for i := range d.tables {
+		table := &d.tables[i]
+		if sheets != nil {
+			table.file.Reading.Sheet, table.file.Options.Sheet, table.state.Reading.Sheet = sheets[i], sheets[i], sheets[i]
+		}
+		if table.file, err = table.file.Reread(data); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// update gives the workbook an outline, and changes some details.
+func (d *bookDraft) update(to workbook.Outline, details form.Details) error {
+	done, err := d.book().Update(workbook.Update{From: d.outline, To: to, Details: details})
+	if err != nil {
+		return err
+	}
+	d.outline, d.notes = to, append(d.notes, done.Notes...)
+	return d.reread(done.Data, done.TableSheets)
+}
+
+// describeOverruled returns notes on the removals that do not hold, where that is news to a file.
+func describeOverruled(o workbook.Outline, overruled []workbook.Address, newer form.Details) (notes []string) {
+	for _, a := range overruled {
+		at, ok := o.Locate(a)
+		if ok && slices.ContainsFunc(newer.Addresses(), func(b workbook.Address) bool { return a == b || a.Contains(b) }) {
+			notes = append(notes, fmt.Sprintf("%s stays: one person has removed it, and another has edited a cell in it", at))
+		}
+	}
+	return notes
+}
+
+// buildBook returns a workbook as a new clone gets it: the stored one, with its tables and the shared
+// details. w is the record that the main table gets.
+func (t *Tree) buildBook(ctx context.Context, name string, w *fileState, shown *importer.Table) (*bookDraft, error) {
+	f, err := t.formOf(ctx, name)
+	if err != nil {
+		return nil, err
+	}
+	m, err := f.Manifest(w.Reading.Format)
+	if err != nil {
+		return nil, err
+	}
+	f.Sheet = m.MainSheet
+	file, err := t.fill(ctx, w, shown, f, nil)
+	if err != nil {
+		return nil, err
+	}
+
+	d := &bookDraft{tables: []draftTable{{name, w, shown, file}}, outline: m.Outline}
+	data := file.Data
+	for _, sheet := range m.Tables {
+		if data, err = t.fillOtherTable(ctx, d, sheet, data); err != nil {
+			return nil, fmt.Errorf("table %s: %w", sheet.Table, err)
+		}
+	}
+	if len(m.Tables) > 0 {
+		err = d.reread(data, nil)
+	}
+	if err != nil || len(f.Details) == 0 {
+		return d, err
+	}
+	to, _ := m.Outline.With(f.Details, m.TableSheets())
+	return d, d.update(to, f.Details)
+}
+
+// fillOtherTable adds a table to a draft, and returns the workbook with its rows. The sheet of a table that
+// is gone stays empty.
+func (t *Tree) fillOtherTable(ctx context.Context, d *bookDraft, sheet workbook.TableSheet, data []byte) ([]byte, error) {
+	name := d.tables[0].name + tableSeparator + sheet.Table
+	shown, w, err := t.newFileState(ctx, name, sheet.Table)
+	if errors.Is(err, repo.ErrNoTable) || errors.Is(err, ErrKey) {
+		kind, _ := formats.Workbook(formatOf(name)) // whose manifest has been read
+		return kind.SkipGap(data)
+	}
+	if err != nil {
+		return nil, err
+	}
+	if old := t.record.Files[name]; old != nil {
+		at := w.Shows
+		*w = *old
+		w.Shows = at
+	}
+	file, err := t.fill(ctx, w, shown, form.NextTable(data, sheet), nil)
+	d.tables = append(d.tables, draftTable{name, w, shown, file})
+	return file.Data, err
+}
+
+// share records that the draft has a shared form.
+func (d *bookDraft) share(sharedForm string, details form.Details) {
+	state := bookState{Details: details, Outline: d.outline}
+	for i, table := range d.tables {
+		table.state.Past = nil // which have the old form
+		if i > 0 {
+			state.Tables = append(state.Tables, table.state.Table)
+		}
+	}
+	slices.Sort(state.Tables)
+	d.tables[0].state.Form.Shared, d.tables[0].state.Form.bookState = sharedForm, state
+}
+
+// recordDraft makes a draft's records those of the workbook's tables, once the file has its bytes.
+func (t *Tree) recordDraft(d *bookDraft) error {
+	main := d.tables[0]
+	old := t.record.Files[main.name]
+	t.forget(main.name)
+	for _, table := range d.tables {
+		if err := t.recordCopy(table.name, table.state, d.data()); err != nil {
+			return err
+		}
+		t.record.Files[table.name] = table.state
+	}
+	if old != nil { // which callers hold
+		*old, t.record.Files[main.name] = *main.state, old
+	}
+	return nil
+}
+
+// applySharedBook is applySharedForm for a workbook. It patches the details that others have changed, and
+// builds the file anew only if they have stored another workbook.
+func (t *Tree) applySharedBook(ctx context.Context, out *WriteResult, w *fileState) error {
+	if !hasTrackingRow(out.Path) {
+		return nil
+	}
+	shared, err := t.sharedDetails(ctx, out.Path)
+	isWhole := t.hasNewerForm(out.Path, w)
+	if err != nil || !isWhole && maps.Equal(shared, w.Form.Details) {
+		return err
+	}
+	e, err := t.edits(ctx, out.Path)
+	if err == nil {
+		err = t.readCopy(ctx, w, e)
+	}
+	if err != nil {
+		return err
+	}
+	others, err := t.openOtherTables(ctx, out.Path)
+	switch {
+	case err != nil:
+		return err
+	case w.Form.Shared == "" || isWhole && e.book != nil && len(e.book.own.words) > 0:
+		out.Notes = append(out.Notes, keepsOwnForm)
+		return nil
+	case e.hasEdits(w) || e.hasOldForm || slices.ContainsFunc(others, func(o sheetTable) bool { return o.edits.hasEdits(o.state) }):
+		out.Notes = append(out.Notes, waitsForEdits)
+		return nil
+	}
+
+	before, err := e.latestBook(others).Strip()
+	if err != nil {
+		return err
+	}
+	d := &bookDraft{outline: before.Snapshot(w.Form.Outline).Outline}
+	for _, table := range append([]sheetTable{{out.Path, w, e}}, others...) {
+		state := *table.state // the record stays as it is unless the file is written
+		d.tables = append(d.tables, draftTable{table.name, &state, table.edits.Table, table.edits.latestFile()})
+	}
+	if isWhole {
+		d, err = t.buildBook(ctx, out.Path, d.tables[0].state, e.Table)
+	} else {
+		d, err = t.patchBook(ctx, d, shared)
+	}
+	if err != nil {
+		w.Form.Shared, w.Form.Details = t.sharedForm(out.Path), shared // so that it is said once
+		out.Notes = append(out.Notes, fmt.Sprintf(formDoesNotFit, err))
+		return ctx.Err()
+	}
+	return t.writeDraft(out, d, before.Snapshot(w.Form.Outline), e.latestFile().Data, shared)
+}
+
+// patchBook returns a workbook with the details that others have changed. Everything else stays as the user
+// saved it, unless a sheet, row or column comes back whose contents the file no longer has.
+func (t *Tree) patchBook(ctx context.Context, d *bookDraft, shared form.Details) (*bookDraft, error) {
+	main := d.tables[0]
+	f, err := t.formOf(ctx, main.name)
+	if err != nil {
+		return nil, err
+	}
+	m, err := f.Manifest(main.state.Reading.Format)
+	if err != nil {
+		return nil, err
+	}
+	to, overruled := m.Outline.With(shared, m.TableSheets())
+	newer, gone := main.state.Form.newerDetails(shared)
+	d.notes = describeOverruled(to, overruled, newer)
+	if len(gone) == 0 && !d.outline.Restores(to) {
+		return d, d.update(to, newer)
+	}
+
+	// As after an undo or a checkout, the details are what a new clone has.
+	state := *main.state
+	built, err := t.buildBook(ctx, main.name, &state, main.shown)
+	if err != nil {
+		return nil, err
+	}
+	if d.outline.Restores(to) {
+		built.notes = append(built.notes, d.notes...)
+		return built, nil
+	}
+	stored, err := built.book().Strip()
+	if err != nil {
+		return nil, err
+	}
+	texts := stored.Snapshot(to)
+	for a := range gone {
+		if _, isThere := to.Locate(a); isThere {
+			newer[a] = texts.Text(a)
+		}
+	}
+	return d, d.update(to, newer)
+}
+
+// writeDraft writes a workbook over an earlier version, which it remembers.
+func (t *Tree) writeDraft(out *WriteResult, d *bookDraft, before *workbook.Snapshot, old []byte, shared form.Details) error {
+	data, err := docversion.Renew(d.data())
+	if err != nil {
+		return err
+	}
+	d.tables[0].file.Data = data
+	state := &d.tables[0].state.Form
+	earlier := earlierForm{bookState: state.bookState, Shared: state.Shared, Version: docversion.Read(old), Next: docversion.Read(data)}
+	d.share(t.sharedForm(out.Path), shared)
+	// The user may make a discarded form again. A form with other tables cannot be compared.
+	if t.Own || earlier.Shared == outdated || !slices.Equal(earlier.Tables, state.Tables) {
+		state.Earlier = nil
+	} else {
+		snapshot, err := json.Marshal(before)
+		if err == nil {
+			earlier.Snapshot, err = t.storeContent(snapshot)
+		}
+		if err != nil {
+			return err
+		}
+		state.Earlier = append(slices.Clone(state.Earlier), earlier)
+	}
+	if len(state.Earlier) > maxEarlierForms {
+		state.Earlier = slices.Delete(state.Earlier, 1, 2)
+	}
+
+	if err := t.putDraft(d, earlier.Version, earlier.Next); err != nil {
+		return err
+	}
+	out.Notes = append(append(out.Notes, d.notes...), hasSharedForm)
+	return nil
+}
+
+// putDraft replaces a workbook, which had one version and gets another, and the records of its tables.
+func (t *Tree) putDraft(d *bookDraft, oldVersion, version string) error {
+	main := d.tables[0]
+	id, err := t.storeContent(d.data())
+	if err != nil {
+		return err
+	}
+	when := &intent{Then: main.state, File: id, Others: map[string]*fileState{}}
+	for _, table := range d.tables {
+		table.state.Copy, table.state.Bytes, table.state.Time = id, 0, 0
+		table.state.addAlias(oldVersion, version)
+		when.Others[table.name] = table.state
+	}
+	delete(when.Others, main.name)
+
+	w := t.record.Files[main.name]
+	w.Intent = when
+	err = t.writeRecord()
+	if err == nil {
+		err = t.put(main.name, d.data())
+	}
+	w.Intent = nil
+	if err != nil {
+		return err
+	}
+	return t.recordDraft(d)
+}
+
+// dropErasedCopies removes what a workbook still holds of erased values, in texts that no cell shows and in
+// previews. It waits while the file differs from its copy.
+func (t *Tree) dropErasedCopies(name string) error {
+	w := t.record.Files[name]
+	if w == nil || !w.MayHoldErased {
+		return nil
+	}
+	if _, isEdited, err := t.file(name, w); err != nil || isEdited {
+		return err
+	}
+	kind, _ := formats.Workbook(formatOf(name)) // which NoticeErasures has checked
+	data, err := t.loadContent(w.Copy)
+	if err == nil {
+		data, err = kind.DropCopies(data)
+	}
+	if err == nil {
+		err = t.store(name, w, data, data)
+	}
+	w.MayHoldErased = err != nil
+	return err
+}
