@@ -5,9 +5,12 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"sync"
 
 	"aergo/ops/plumbing"
+	"aergo/repo/object"
 	"aergo/repo/store"
+	"aergo/table"
 	"aergo/table/derived"
 )
 
@@ -20,39 +23,78 @@ func StaleResults(ctx context.Context, r *plumbing.Repository, tableName, at str
 	return t.StaleResults(ctx, func(string) bool { return true })
 }
 
+// staleCache keeps the latest answer for each table, so that a server reads a table once for each state and
+// not for each query.
+type staleCache struct {
+	mu      sync.Mutex
+	byTable map[string]staleAnswer
+}
+
+// staleAnswer has the derived fields of a table in a state. stale is nil until a query reads one of them.
+type staleAnswer struct {
+	state  object.Hash
+	fields []string
+	stale  map[string]derived.Stale
+}
+
+func (c *staleCache) get(tableID string) staleAnswer {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.byTable[tableID]
+}
+
+func (c *staleCache) put(tableID string, a staleAnswer) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.byTable[tableID] = a
+}
+
 // StaleResults returns the stale results of formulas in the columns that isWanted accepts by name. It reads
 // the table's rows only if one of them is derived.
 func (t *TableReader) StaleResults(ctx context.Context, isWanted func(column string) bool) (all []derived.Stale, err error) {
 	if t.Schema == nil {
 		return nil, nil
 	}
-	record := derived.NewRecord(t.id)
-	err = record.Load(ctx, t.tree)
-	if plumbing.IsLacking(err) || errors.Is(err, store.ErrNotFound) && t.in.IsFiltered() {
-		return nil, nil // a clone of some tables cannot tell
-	}
-	if err != nil {
-		return nil, err
+	wanted := slices.DeleteFunc(slices.Clone(t.Schema.Columns), func(c table.Column) bool { return !isWanted(c.Name) })
+	needsRows := func(fields []string) bool {
+		return slices.ContainsFunc(wanted, func(c table.Column) bool { return slices.Contains(fields, c.Field()) })
 	}
 
-	var rows []derived.Row
-	fields := record.Fields()
-	for _, c := range t.Schema.Columns {
-		if !slices.Contains(fields, c.Field()) || !isWanted(c.Name) {
-			continue
+	cache := plumbing.Shared(t.in, func(*plumbing.Repository) *staleCache { return &staleCache{byTable: map[string]staleAnswer{}} })
+	answer := cache.get(t.id)
+	if answer.state != t.tree.Root() || answer.stale == nil && needsRows(answer.fields) {
+		if answer, err = t.findStale(ctx, needsRows); err != nil {
+			return nil, err
 		}
-		if rows == nil {
-			if rows, err = t.derivedRows(ctx); err != nil {
-				return nil, err
-			}
-		}
-		s := record.FindStale(rows, c.Field())
+		cache.put(t.id, answer)
+	}
+	for _, c := range wanted {
+		s := answer.stale[c.Field()]
 		if s.Count > 0 {
 			s.Table, s.Column = t.Name, c.Name
 			all = append(all, s)
 		}
 	}
 	return all, nil
+}
+
+func (t *TableReader) findStale(ctx context.Context, needsRows func(fields []string) bool) (staleAnswer, error) {
+	answer, record := staleAnswer{state: t.tree.Root()}, derived.NewRecord(t.id)
+	err := record.Load(ctx, t.tree)
+	if plumbing.IsLacking(err) || errors.Is(err, store.ErrNotFound) && t.in.IsFiltered() {
+		return staleAnswer{}, nil // a clone of some tables cannot tell
+	}
+	answer.fields = record.Fields()
+	if err != nil || !needsRows(answer.fields) {
+		return answer, err
+	}
+
+	rows, err := t.derivedRows(ctx)
+	answer.stale = map[string]derived.Stale{}
+	for _, field := range answer.fields {
+		answer.stale[field] = record.FindStale(rows, field)
+	}
+	return answer, err
 }
 
 func (t *TableReader) derivedRows(ctx context.Context) (rows []derived.Row, err error) {
