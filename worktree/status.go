@@ -95,6 +95,22 @@ func (t *Tree) status(ctx context.Context) ([]FileStatus, error) {
 	return out, nil
 }
 
+// DamagedFile is a file in which a spreadsheet has damaged values. The damage is no edit.
+type DamagedFile struct {
+	Path  string   `json:"file"`
+	Notes []string `json:"notes"`
+}
+
+// DamagedFiles returns the damaged files among those that the last call of Status has read, by path.
+func (t *Tree) DamagedFiles() (out []DamagedFile) {
+	for _, name := range sortedPaths(t.found) {
+		if notes := t.found[name].DamageNotes(); len(notes) > 0 {
+			out = append(out, DamagedFile{name, notes})
+		}
+	}
+	return out
+}
+
 // isDropped reports whether a table has been dropped: what is left of it has no key. Its files stay as they
 // are.
 func (t *Tree) isDropped(ctx context.Context, tableName string) (bool, error) {

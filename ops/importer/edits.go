@@ -193,6 +193,9 @@ func (e *Edits) Merge(ctx context.Context, since TableChanges, add change.Counte
 	return m, err
 }
 
+// DamageNotes returns the notes on changes that only a spreadsheet has made, and that are no edits.
+func (e *Edits) DamageNotes() []string { return e.notes }
+
 // Notes returns notes for the user on how the edits were found.
 func (e *Edits) Notes() []string {
 	notes := slices.Concat(e.notesOnEdits(), e.notesOnDates(), e.File.styles(), e.notes)

@@ -44,6 +44,8 @@ type StatusJSON struct {
 	Stale   string                `json:"stale,omitempty"`        // why the pending transactions no longer apply
 	Remotes []repo.Distance       `json:"remotes,omitempty"`      // whose branch of this name is elsewhere, as last seen
 	Missing bool                  `json:"missing,omitempty"`      // the block at head is not here, and no more than its name is known
+	// files in which a spreadsheet has damaged values
+	Damaged []worktree.DamagedFile `json:"files_damaged,omitempty"`
 	// new files and conflicted copies
 	Untracked []worktree.UntrackedFile `json:"untracked,omitempty"`
 	// where file contents are stored, if not in the repository's own folder alone
@@ -67,11 +69,12 @@ func (a Commands) status(ctx context.Context, r repo.API, _ []string) error {
 	if err != nil {
 		return err
 	}
-	files, behind, stale := tables.New(a.App).EditedFiles(ctx, r)
+	files, stale := tables.New(a.App).ReportFiles(ctx, r)
 	if stale != nil && !errors.Is(stale, repo.ErrStale) {
 		return stale
 	}
-	out := StatusJSON{Status: shape.OfStatus(st), Files: files, Behind: behind, Volumes: st.Volumes, Away: st.Away, Values: st.Values}
+	out := StatusJSON{Status: shape.OfStatus(st), Volumes: st.Volumes, Away: st.Away, Values: st.Values}
+	out.Files, out.Behind, out.Damaged = files.Edited, files.Behind, files.Damaged
 	out.Network = netStatus
 	if out.Remotes, err = r.Distances(ctx); err != nil {
 		return err
@@ -93,8 +96,9 @@ func (a Commands) status(ctx context.Context, r repo.API, _ []string) error {
 	}
 	a.printStatus(st, out)
 	a.printNetworkStatus(st, netStatus)
-	tables.New(a.App).PrintFiles(files)
-	tables.New(a.App).PrintBehind(behind, string(st.Branch))
+	tables.New(a.App).PrintFiles(files.Edited)
+	tables.New(a.App).PrintBehind(files.Behind, string(st.Branch))
+	tables.New(a.App).NoteDamage(files.Damaged)
 	if err := drafts.Mention(ctx, a.App); err != nil {
 		return err
 	}

@@ -1,0 +1,40 @@
+package tables
+
+import (
+	"context"
+	"slices"
+
+	"aergo/cmd/aergo/ui"
+	"aergo/repo"
+	"aergo/worktree"
+)
+
+// FileReport is the state of the working files.
+type FileReport struct {
+	Edited  []worktree.FileStatus
+	Behind  []worktree.StaleFile
+	Damaged []worktree.DamagedFile
+}
+
+// ReportFiles reads the working files. After an error the report has the parts that were found before it.
+func (a Commands) ReportFiles(ctx context.Context, r repo.API) (report FileReport, err error) {
+	err = a.withFiles(r, func(t *worktree.Tree) error {
+		if report.Edited, err = t.Status(ctx); err != nil {
+			return err
+		}
+		report.Edited = slices.DeleteFunc(report.Edited, func(e worktree.FileStatus) bool { return e.Respelled })
+		report.Damaged = t.DamagedFiles()
+		report.Behind, err = t.StaleFiles(ctx)
+		return err
+	})
+	return report, err
+}
+
+// NoteDamage says which values a spreadsheet has damaged in working files.
+func (a Commands) NoteDamage(damaged []worktree.DamagedFile) {
+	for _, file := range damaged {
+		for _, note := range file.Notes {
+			a.UI.Note("%s: %s", ui.Clean(file.Path), note)
+		}
+	}
+}
