@@ -14,12 +14,17 @@ import (
 //
 // If sync has written such a step and now reads the file, the edits that replace its values become conflicts.
 // If the user has typed either command, they count as in git, and a note names both values.
+//
+// A workbook that may be from before its first version is outdated by that alone, unless its program drops
+// properties. So there every edit that replaces an unproven step is a conflict, and so is every value that
+// goes back, whatever else the file shows.
 func (e *edits) findDoubts(steps []step, own, unseen change.List, isUnattended bool) {
 	edited, later := own.ByKey(), unseen.ByKey()
+	mayPredate, isProven := e.firstVersionStep(steps) >= 0, false
 	for _, s := range steps {
 		var replaced change.List
 		isSeen := false
-		for _, wrote := range e.File.Within(s.Changes) {
+		for _, wrote := range e.WithoutResults(e.File.Within(s.Changes)) {
 			over, shows := compareWithWrite(&wrote, edited[string(wrote.Tuple)])
 			isSeen = isSeen || shows
 			if change.HasEffect(&over) {
@@ -27,14 +32,18 @@ func (e *edits) findDoubts(steps []step, own, unseen change.List, isUnattended b
 			}
 		}
 
-		if !isSeen && !s.Local {
+		isProven = isProven || isSeen
+		if isProven && mayPredate && !s.Local {
+			replaced = changesGoingBack(s.Changes, replaced)
+		}
+		if (!isProven || mayPredate) && !s.Local {
 			replaced = replaced.Where(func(c *format.Change, f *format.FieldChange) bool {
 				if now := change.FieldIn(later[string(c.Tuple)], f.Name); now != nil {
 					f.Before = now.After // the conflict is with the table's present value
 				}
 				return !normalize.SamePlain(f.Before, f.After)
 			})
-			if s.Unattended && isUnattended || len(unseen) > 0 {
+			if s.Unattended && isUnattended || len(unseen) > 0 || mayPredate {
 				e.disputed = editedCells(replaced).With(e.disputed)
 			} else {
 				e.replaced = editedCells(replaced).With(e.replaced)
@@ -42,10 +51,19 @@ func (e *edits) findDoubts(steps []step, own, unseen change.List, isUnattended b
 		} else if back := cellsGoingBack(s.Changes, replaced); len(back) > 0 {
 			e.returned = back[0]
 		}
-		if isSeen {
+		if isProven && !mayPredate {
 			return
 		}
 	}
+}
+
+// firstVersionStep returns the index of the step that gave a workbook its first version, if the file was
+// saved without any. Otherwise it returns -1.
+func (e *edits) firstVersionStep(steps []step) int {
+	if !e.File.IsWorkbook() || e.version() != "" {
+		return -1
+	}
+	return slices.IndexFunc(steps, func(s step) bool { return s.From == "" })
 }
 
 // compareWithWrite returns the part of a row's edit that replaces what aergo wrote, and reports whether the
@@ -70,14 +88,18 @@ func compareWithWrite(wrote, edit *format.Change) (over format.Change, shows boo
 	return over, kept > 0
 }
 
-// cellsGoingBack returns the edited cells that have the values again that a write has replaced.
-func cellsGoingBack(wrote, edited change.List) change.Cells {
+// changesGoingBack returns the edits that restore the values and rows which a write has replaced.
+func changesGoingBack(wrote, edited change.List) change.List {
 	written := wrote.ByKey()
-	cells := editedCells(edited.Where(func(c *format.Change, f *format.FieldChange) bool {
+	return edited.Where(func(c *format.Change, f *format.FieldChange) bool {
 		was := change.FieldIn(written[string(c.Tuple)], f.Name)
 		return was != nil && normalize.SamePlain(was.Before, f.After)
-	}))
-	return slices.DeleteFunc(cells, func(c change.Cell) bool { return c.Field == "" })
+	})
+}
+
+// cellsGoingBack is like changesGoingBack, but returns cells, and no whole rows.
+func cellsGoingBack(wrote, edited change.List) change.Cells {
+	return slices.DeleteFunc(editedCells(changesGoingBack(wrote, edited)), func(c change.Cell) bool { return c.Field == "" })
 }
 
 // editedCells returns the cells and rows of a file's edits, each with both values.

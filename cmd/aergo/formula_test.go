@@ -167,3 +167,51 @@ func TestRecalculatedRowStaysDeleted(t *testing.T) {
 		l.says("a conflicts", "no conflicts")
 	})
 }
+
+func TestResultsMergeIntoProtectedBranches(t *testing.T) {
+	eachItemList(t, func(l itemList) {
+		l.commit("a", quantity(3))
+		l.commit("b", price(12))
+		key := strings.TrimSpace(l.must("-C", "a", "directory", "key", "ben"))
+		l.do("a directory add ben --grant write --key "+key, "a proposals rule master --approvals 1", "b propose")
+		l.do("a proposals approve 1 --as ben", "a proposals merge 1", "a verify")
+		l.says("a conflicts", "no conflicts")
+		l.says("a export items", "ink,3,12,30\n", staleInk)
+	})
+}
+
+// saveOverPull opens a's workbook, which has no version yet, and saves it after a pull of some puts.
+func (l itemList) saveOverPull(puts []string, change func(b *spreadsheet.Book)) {
+	l.t.Helper()
+	open := l.open("a")
+	for _, put := range puts {
+		l.do("b put items " + put)
+	}
+	l.do("b commit -m Edit", "a pull ../b")
+	change(open)
+	l.save("a", open)
+}
+
+func TestWorkbookWithoutVersionIsNotGuessedAt(t *testing.T) {
+	t.Run("third value", func(t *testing.T) {
+		eachItemList(t, func(l itemList) {
+			l.saveOverPull([]string{"ink price=11 total=22"}, func(b *spreadsheet.Book) { b.Item("ink").Price = 12 })
+			l.says("a commit -a -m Edit", `ink price is "12" in the file and "11" in the table`)
+			l.do("a add " + l.file)
+			l.says("a export items", "ink,2,12,24\n")
+		})
+	})
+	t.Run("same edit and old value", func(t *testing.T) {
+		eachItemList(t, func(l itemList) {
+			l.saveOverPull([]string{"ink price=11", "pen price=4"}, func(b *spreadsheet.Book) { b.Item("ink").Price = 11 })
+			l.says("a commit -a -m Edit", `pen price is "3" in the file and "4" in the table`)
+		})
+	})
+	t.Run("results are no sign", func(t *testing.T) {
+		eachItemList(t, func(l itemList) {
+			l.saveOverPull([]string{"ink price=11 total=22"}, func(b *spreadsheet.Book) { b.Item("pen").Price = 9 })
+			l.says("a commit -a -m Edit", `ink price is "10" in the file and "11" in the table`)
+			l.says("a export items", "ink,2,11,22\n")
+		})
+	})
+}

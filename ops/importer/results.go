@@ -66,6 +66,12 @@ func (e *Edits) splitResults(all change.List) (typed, results change.List) {
 	return typed, results
 }
 
+// WithoutResults returns changes without the cells in which the file has formulas.
+func (e *Edits) WithoutResults(all change.List) change.List {
+	typed, _ := e.splitResults(all)
+	return typed
+}
+
 // SeparateResults returns the edits, followed by the results as changes of their own, which a pick or a stash
 // can leave out. A new row keeps its results, and so do all rows if a rule may compare them with their
 // inputs. The list is not sorted.
