@@ -24,11 +24,9 @@ contents:
   - src: aergo-evm
     dst: /usr/bin/aergo-evm
     file_info: {mode: 0755}
-  - src: NOTICE
-    dst: /usr/share/doc/aergo/NOTICE
-  - src: aergo-s3
-    dst: /usr/bin/aergo-s3
-    file_info: {mode: 0755}
+  - src: doc
+    dst: /usr/share/doc/aergo
+    type: tree
   - src: man1/*
     dst: /usr/share/man/man1/
   - src: man7/*
@@ -50,5 +48,3 @@ contents:
   - src: daemon.toml
     dst: /etc/aergo/daemon.toml
     type: config|noreplace
-  - src: LICENSE
-    dst: /usr/share/doc/aergo/copyright

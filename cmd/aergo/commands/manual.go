@@ -4,6 +4,7 @@ package commands
 
 import (
 	"bytes"
+	"cmp"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -63,12 +64,10 @@ func writePages(c *cobra.Command, dir string) error {
 		section = "7"
 	}
 	c.InitDefaultHelpFlag()
-	c.Flags().Lookup("help").Hidden = true
 	c.DisableFlagsInUseLine = true
-	hide := func(f *pflag.Flag) { f.Hidden = section == "7" }
-	c.InheritedFlags().VisitAll(hide)
-	defer c.InheritedFlags().VisitAll(func(f *pflag.Flag) { f.Hidden = false })
-	c.Long = toMarkdown(c.Long)
+	c.Long = toMarkdown(describe(c))
+	defer hideFlags(c)()
+
 	var page bytes.Buffer
 	if err := doc.GenMan(c, &doc.GenManHeader{Section: section, Source: "aergo " + cli.Version(), Manual: "aergo"}, &page); err != nil {
 		return err
@@ -78,7 +77,35 @@ func writePages(c *cobra.Command, dir string) error {
 	return os.WriteFile(filepath.Join(dir, "man"+section, name), text, 0o644)
 }
 
-// toMarkdown is a text of the help as the generator of pages reads it: lines with columns stay as they are.
+// describe returns a command's description, followed by its options as the help prints them.
+func describe(c *cobra.Command) string {
+	var text strings.Builder
+	text.WriteString(cmp.Or(c.Long, c.Short+".") + "\n")
+	if !c.IsAdditionalHelpTopicCommand() {
+		printOptions(&text, "# OPTIONS", c.LocalFlags())
+		printOptions(&text, "# GLOBAL OPTIONS", c.InheritedFlags())
+	}
+	return text.String()
+}
+
+// hideFlags keeps cobra from listing a command's options in its own format, as in --all[=false]. The global
+// options are shared with other commands, so the returned function shows them again.
+func hideFlags(c *cobra.Command) (restore func()) {
+	var hidden []*pflag.Flag
+	c.Flags().VisitAll(func(f *pflag.Flag) {
+		if !f.Hidden {
+			f.Hidden = true
+			hidden = append(hidden, f)
+		}
+	})
+	return func() {
+		for _, f := range hidden {
+			f.Hidden = false
+		}
+	}
+}
+
+// toMarkdown converts a help text for the generator of man pages. Lines with columns keep their layout.
 func toMarkdown(text string) string {
 	special := regexp.MustCompile("[\\\\*_<>`\\[\\]]")
 	var out strings.Builder
