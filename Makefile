@@ -10,10 +10,10 @@ TAGS = browser,long,netns,node,office,clients,proxies,signin,disk,idle,manual,et
 # The slowest packages start first, so that none is left to run alone at the end.
 PACKAGES = ./cmd/aergo ./repo ./net/transfer ./net/replica ./... ./.ci/tests
 
-.PHONY: build quick test long stress interop bench lint dist pictures clean help
+.PHONY: build quick test long stress interop bench lint dist reference pictures clean help
 
 build: ## build aergo and its helper programs into bin/
-	$(GO) build -o bin/ ./cmd/aergo ./cmd/aergo-evm ./cmd/aergo-s3
+	$(GO) build -o bin/ ./cmd/aergo ./cmd/aergo-evm
 
 quick: $(LINTER) ## test with -short and lint what has changed since BASE (default: the branch point from main)
 	@.ci/quick $(BASE)
@@ -40,6 +40,9 @@ lint: $(LINTER) ## run gofmt, go vet and golangci-lint
 
 dist: ## build programs, packages and checksums for all systems into dist/ (see docs/start/install.md)
 	contrib/package/build dist
+
+reference: ## rewrite docs/reference/commands.md from the program's help
+	$(GO) test ./cmd/aergo -run '^TestCommandReference$$' -update-readme
 
 pictures: ## draw the README's pictures into docs/pictures; needs chromium and Graphviz
 	dot -Tsvg -o docs/pictures/design.svg docs/pictures/design.dot
