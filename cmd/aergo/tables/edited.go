@@ -65,11 +65,11 @@ func (a Commands) StageToDrop(ctx context.Context, r repo.API, tableName string)
 		taken, err := t.Stage(ctx, names, worktree.Request{AsIs: true, Drops: true})
 		for i := range taken {
 			if n := taken[i].Dropped; n > 0 { // an undo would take back what others have changed
-				a.UI.Note("%s gets the table's value where both had changed it, in %s; aergo undo does not bring that edit back",
-					taken[i].Path, cli.Count(n, "place", ""))
+				a.UI.Note("%s now has the table's value in %s that others also changed; aergo undo will not restore your edits there",
+					taken[i].Path, cli.Count(n, "cell", ""))
 			}
 			if taken[i].FormDropped {
-				a.UI.Note("%s gets the shared form again; aergo undo does not bring its own back", taken[i].Path)
+				a.UI.Note("%s has the committed layout again; aergo undo will not restore your layout", taken[i].Path)
 			}
 			found.Taken, found.Anew = found.Taken || taken[i].Transactions > 0, found.Anew || taken[i].Dropped > 0 || taken[i].FormDropped
 		}
@@ -77,7 +77,7 @@ func (a Commands) StageToDrop(ctx context.Context, r repo.API, tableName string)
 	})
 	var unread *worktree.ReadError
 	if errors.As(err, &unread) {
-		err = cli.WithHint("delete the file, and this writes it again: aergo restore "+ui.Clean(unread.Path), err)
+		err = cli.WithHint("to write the file again, delete it and run aergo restore "+ui.Clean(unread.Path), err)
 	}
 	return found, err
 }
