@@ -4,14 +4,17 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
 	"strings"
 
+	"aergo/format"
 	"aergo/format/docversion"
 	"aergo/format/form"
 	"aergo/format/workbook"
+	"aergo/internal/hint"
 	"aergo/ops/importer"
 	"aergo/table"
 )
@@ -66,6 +69,17 @@ type bookChange struct {
 }
 
 func (c *bookChange) size() int { return len(c.details) + len(c.words) }
+
+// explainsBetter reports whether a file more likely descends from the form of c than from a later one: it has
+// fewer changes then. If it has as many, and replaces a detail that came with the later form, nothing shows
+// that the user has seen that detail. The earlier form wins, and so the two texts conflict.
+func (c *bookChange) explainsBetter(later *bookChange) bool {
+	if c.before.Program != c.now.Program && later.before.Program == c.now.Program { // c overlooks formats
+		return false
+	}
+	isReplaced := func(a workbook.Address) bool { return c.before.Text(a) != later.before.Text(a) }
+	return c.size() < later.size() || c.size() == later.size() && slices.ContainsFunc(c.details.Addresses(), isReplaced)
+}
 
 func newBookChange(base earlierForm, before *workbook.Snapshot, now *workbook.Form) bookChange {
 	c := bookChange{earlierForm: base, before: before, now: before.Follow(now)}
@@ -143,6 +157,10 @@ func (t *Tree) openBook(ctx context.Context, name string, e *edits) error {
 	}
 	others, err := t.openOtherTables(ctx, name)
 	for _, other := range others {
+		if errors.Is(other.edits.fault, format.ErrSheet) {
+			return hint.With(format.NewError(format.ErrSheet, "it lacks the sheet of table %s", other.state.Table),
+				"bring the sheet back, or stop tracking it: aergo add --untrack "+other.name)
+		}
 		if other.edits.fault != nil {
 			return fmt.Errorf("%s: %w", other.name, other.edits.fault)
 		}
@@ -179,8 +197,7 @@ func (e *edits) compareBooks(w *fileState, then importer.File) error {
 }
 
 // findEarlierForm finds the form that a saved workbook descends from. The version that it carries names it.
-// If that is unknown, it is the form from which the file differs least, and of two such the earlier: a cell
-// that both sides have changed is then a conflict.
+// If that is unknown, it is the form that explains the file best.
 func (e *edits) findEarlierForm(w *fileState, now *workbook.Form, version string) error {
 	candidates := w.Form.Earlier
 	if i := slices.IndexFunc(candidates, func(f earlierForm) bool { return f.Version == version }); i >= 0 && version != "" {
@@ -198,7 +215,8 @@ func (e *edits) findEarlierForm(w *fileState, now *workbook.Form, version string
 		if err != nil {
 			return err
 		}
-		if c := newBookChange(f, &before, now); version != "" && f.Version == version || c.size() <= e.book.own.size() {
+		c := newBookChange(f, &before, now)
+		if version != "" && f.Version == version || c.explainsBetter(&e.book.own) {
 			e.book.own, e.hasOldForm = c, true
 		}
 	}

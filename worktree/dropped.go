@@ -47,10 +47,11 @@ func (e *edits) droppedColumns(name, tableName string) *DroppedError {
 }
 
 // droppedTable returns the conflict if the file of a dropped table has edits, or nil. Without the table's
-// columns the rows cannot be compared, so any change of the bytes counts.
+// columns the rows cannot be compared, so any change of the bytes counts. The sheet of a workbook's other
+// table has become an ordinary one, whose edits are changes of the form.
 func (t *Tree) droppedTable(name string) *DroppedError {
 	w := t.record.Files[name]
-	if errors.Is(t.checkOwner(name), ErrOwned) {
+	if isOtherTable(name) || errors.Is(t.checkOwner(name), ErrOwned) {
 		return nil
 	}
 	if _, edited, _ := t.file(name, w); !edited { // a missing file has no edits

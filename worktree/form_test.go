@@ -9,6 +9,7 @@ import (
 
 	"github.com/xuri/excelize/v2"
 
+	"aergo/format/docversion"
 	"aergo/internal/test/must"
 	"aergo/repo"
 	"aergo/repo/local"
@@ -197,6 +198,27 @@ func TestOtherSheetsMergeByCell(t *testing.T) {
 	}
 	ada.writeWorkbook()
 	ada.has("Sums", map[string]string{"B1": "", "B3": "8"})
+}
+
+// Some programs drop the property with the version, so the cells have to tell what a file descends from.
+func TestAWorkbookWithoutItsVersion(t *testing.T) {
+	ada, ben := twoWithWorkbook(t, []any{"name", "sku", "price"}, []any{"tea", "T", 2})
+	set := func(c *clone, cell, text string) error {
+		t.Helper()
+		c.editWorkbook(func(b *excelize.File) error {
+			return errors.Join(b.SetCellStr("Sums", cell, text), b.SetCustomProps(excelize.CustomProperty{Name: docversion.Property}))
+		})
+		_, err := c.commitWorkbook("")
+		return err
+	}
+
+	must.Do(t, set(ben, "B1", "Ben's"))
+	ada.pullWorkbook(ben)
+	must.Do(t, set(ada, "B2", "Ada's")) // beside Ben's cell, which she has seen
+	ben.pullWorkbook(ada)
+	if err := set(ben, "B2", "Ben's"); !errors.Is(err, worktree.ErrForm) {
+		t.Errorf("a cell is replaced with no sign that it was seen: %v", err)
+	}
 }
 
 func TestAWorkbookWithoutAKeyHasAForm(t *testing.T) {
