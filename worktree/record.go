@@ -67,6 +67,9 @@ type fileState struct {
 	Aliases map[string]string `json:"aliases,omitempty"`
 	// MayHoldErased is set for a workbook from an erasure until its copies of values are dropped.
 	MayHoldErased bool `json:"may_hold_erased,omitempty"`
+	// Marked names the marks of conflicts and the state of the file when they were last checked (marks.go).
+	// It is empty if the file has never had any.
+	Marked string `json:"marked,omitempty"`
 	// RenamedFrom is the name that the repository still has for a file that was renamed here (rename.go).
 	RenamedFrom string `json:"renamed_from,omitempty"`
 	// Intent is nil unless a table or a file is being changed.

@@ -1,6 +1,10 @@
 package main
 
 import (
+	"archive/zip"
+	"bytes"
+	"html"
+	"io/fs"
 	"os"
 	"path/filepath"
 	"slices"
@@ -213,5 +217,57 @@ func TestWorkbookWithoutVersionIsNotGuessedAt(t *testing.T) {
 			l.says("a commit -a -m Edit", `ink price is "10" in the file and "11" in the table`)
 			l.says("a export items", "ink,2,11,22\n")
 		})
+	})
+}
+
+// notes returns the parts of a workbook that hold its notes.
+func (l itemList) notes(folder string) (text string) {
+	data := l.read(folder)
+	archive, err := zip.NewReader(bytes.NewReader(data), int64(len(data)))
+	must.Do(l.t, err)
+	for _, name := range []string{"xl/comments1.xml", "content.xml"} {
+		part, _ := fs.ReadFile(archive, name) // each format has one of them at most
+		text += html.UnescapeString(string(part))
+	}
+	return text
+}
+
+func TestConflictsAreMarkedInWorkbooks(t *testing.T) {
+	eachItemList(t, func(l itemList) {
+		wantMarks := func(n int, text string) {
+			l.t.Helper()
+			if notes := l.notes("a"); strings.Count(notes, "aergo conflict: ") != n || !strings.Contains(notes, text) {
+				l.t.Fatalf("want %d marks with %q in %s", n, text, notes)
+			}
+		}
+		l.commit("a", price(11))
+		l.commit("b", price(12))
+		l.do("a pull ../b")
+		wantMarks(1, `this branch has "11", ada has "12"`)
+		l.says("a status", "!items."+l.format)
+		marked := l.read("a")
+
+		// A save that drops the mark is no change of the form, and the mark comes back.
+		l.commit("a", quantity(3))
+		l.says("a diff HEAD~1 HEAD", "!aergo-files")
+		wantMarks(1, "")
+		l.do("a resolve items ink price --ours")
+		wantMarks(0, "")
+
+		// So does an outdated copy lose its mark.
+		must.Do(l.t, os.WriteFile(filepath.Join(l.folder, "a", l.file), marked, 0o644))
+		l.says("a status", "!another form")
+		l.do("a commit -a -m Again")
+		wantMarks(0, "")
+
+		// A cell that differs between the file and its table is marked until the file is added.
+		l.do("b pull")
+		l.commit("b", price(13))
+		l.edit("a", price(14))
+		l.do("a pull ../b")
+		wantMarks(1, `the table has "13"`)
+		l.do("a add " + l.file)
+		wantMarks(0, "")
+		l.says("a get items ink price", "14")
 	})
 }

@@ -236,16 +236,12 @@ type FormulaNotes struct {
 }
 
 // Add notes a formula's cell unless it holds the table's value. valid says that a spreadsheet has calculated
-// it.
+// it; if not, the table's value is most likely the result that a colleague's spreadsheet has calculated.
 func (k *FormulaNotes) Add(column string, place formula.Ref, c Cell, valid bool, enc []byte) {
-	if c.NoResult || c.Holds(enc) {
+	if !valid || c.NoResult || c.Holds(enc) {
 		return
 	}
-	note := place.String() + " keeps its formula"
-	if valid {
-		note += fmt.Sprintf(", whose result is %q", c.Text)
-	}
-	note += fmt.Sprintf("; the table has %q", value.AppendPlain(nil, enc))
+	note := fmt.Sprintf("%s keeps its formula, whose result is %q; the table has %q", place, c.Text, value.AppendPlain(nil, enc))
 
 	i := slices.Index(k.columns, column)
 	if i < 0 {

@@ -158,6 +158,7 @@ func (f Format) Form(file []byte, tables ...Source) (Form, error) {
 	if err != nil {
 		return Form{}, err
 	}
+	clearMarks(b)
 	form, err := b.Strip(placed)
 	if err != nil {
 		return Form{}, err

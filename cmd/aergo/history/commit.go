@@ -111,7 +111,8 @@ func (a Commands) commit(ctx context.Context, all, skipEmpty bool, seal func(con
 // --skip-empty it fails if only -a was missing, since a script would otherwise never commit its edits.
 func (a Commands) nothingToCommit(ctx context.Context, r repo.API, all, skipEmpty bool, err error) error {
 	if !all {
-		files, _, fault := tables.New(a.App).EditedFiles(ctx, r)
+		report, fault := tables.New(a.App).ReportFiles(ctx, r)
+		files := report.Edited
 		if fault == nil && len(files) > 0 && files[0].NotOwned == "" && !files[0].TableDropped {
 			return cli.WithHint("to commit your edits to "+ui.Clean(files[0].Path)+", run aergo commit -a -m MESSAGE", err)
 		}

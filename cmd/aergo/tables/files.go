@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -240,7 +239,7 @@ func withErasures(ctx context.Context, r repo.API, t *worktree.Tree, write func(
 }
 
 func (a Commands) write(ctx context.Context, t *worktree.Tree) error {
-	done, err := t.Write(ctx)
+	done, err := t.WriteAndMark(ctx)
 	for i := range done {
 		a.noteWritten(&done[i])
 	}
@@ -284,17 +283,6 @@ func (a Commands) noteWritten(f *worktree.WriteResult) {
 // moreDisputed stands for the cells in dispute that are not named.
 func moreDisputed(n int) string {
 	return "and " + cli.Number(n) + " more; aergo status --json lists them all"
-}
-
-// EditedFiles returns the working files that somebody has edited.
-func (a Commands) EditedFiles(ctx context.Context, r repo.API) (edited []worktree.FileStatus, behind []worktree.StaleFile, err error) {
-	err = a.withFiles(r, func(t *worktree.Tree) error {
-		if edited, err = t.Status(ctx); err == nil {
-			behind, err = t.StaleFiles(ctx)
-		}
-		return err
-	})
-	return slices.DeleteFunc(edited, func(e worktree.FileStatus) bool { return e.Respelled }), behind, err
 }
 
 // PrintBehind lists the files that do not yet show what others have changed on a branch.

@@ -77,7 +77,7 @@ func (a Commands) PrintTaken(done *worktree.StageResult) error { return a.printT
 func (a Commands) WriteEach(ctx context.Context, r repo.API) (written []string, troubles []error) {
 	write := func(t *worktree.Tree) error {
 		t.Unattended = true
-		done, err := t.Write(ctx)
+		done, err := t.WriteAndMark(ctx)
 		for i := range done {
 			if f := &done[i]; f.Left != nil {
 				troubles = append(troubles, explainFile(fmt.Errorf("%s was not updated: %w", f.Path, f.Left)))

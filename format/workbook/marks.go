@@ -1,0 +1,75 @@
+package workbook
+
+import (
+	"bytes"
+
+	"aergo/format"
+)
+
+// A cell in conflict is marked by a line at the beginning of its note, which spreadsheets show and keep. The
+// line is told from the user's own text by MarkPrefix. It is no part of the table or of the form.
+
+// MarkPrefix begins the line of a mark.
+const MarkPrefix = "aergo conflict: "
+
+// Marks are the lines of marks without their prefix, by column and row.
+type Marks map[[2]int]string
+
+// Marker is a Book that can mark cells.
+type Marker interface {
+	// MayHaveMarks is a quick test. If it returns false, no sheet has a mark.
+	MayHaveMarks() bool
+	// SetMarks replaces the marks on a sheet, and reports whether that has changed anything.
+	SetMarks(sheet int, marks Marks) (changed bool)
+}
+
+// Mark is a conflict about a cell of a table.
+type Mark struct {
+	Row    int    // index in the table's rows
+	Column string // empty for the whole row, which is marked in its first cell
+	Text   string // one line
+}
+
+// SetMarks returns a workbook whose table has some marks and no others. It returns file itself if that is so
+// already. The other arguments are as for Edit.
+func (f Format) SetMarks(file []byte, rows *format.Table, marks []Mark, opt format.Options) ([]byte, error) {
+	b, e, err := f.openTable(file, rows, opt)
+	marker, ok := b.(Marker)
+	if err != nil || !ok {
+		return file, err
+	}
+	places, columns := Marks{}, e.columnsByName()
+	first, _ := e.span()
+	for _, m := range marks {
+		column := first
+		if m.Column != "" {
+			column = columns[m.Column]
+		}
+		if column > 0 {
+			places[[2]int{column, rows.Line(m.Row)}] = m.Text
+		}
+	}
+	if !marker.SetMarks(e.Sheet, places) {
+		return file, b.Err()
+	}
+
+	var out bytes.Buffer
+	err = b.Write(&out)
+	return out.Bytes(), err
+}
+
+// MayHaveMarks reports whether a workbook may have marks, without reading its cells.
+func (f Format) MayHaveMarks(file []byte) bool {
+	b, err := f.OpenBytes(file)
+	marker, ok := b.(Marker)
+	return err == nil && ok && marker.MayHaveMarks()
+}
+
+// clearMarks removes the marks from all sheets.
+func clearMarks(b Book) {
+	if marker, ok := b.(Marker); ok && marker.MayHaveMarks() {
+		for sheet := range b.Sheets() {
+			marker.SetMarks(sheet, nil)
+		}
+	}
+}

@@ -1,0 +1,191 @@
+package worktree
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"aergo/format"
+	"aergo/format/formats"
+	"aergo/format/workbook"
+	"aergo/ops/exchange"
+	"aergo/ops/importer"
+	"aergo/ops/importer/change"
+	"aergo/repo"
+	"aergo/repo/state/key"
+	"aergo/repo/words"
+)
+
+// A workbook's cells are marked while they are in conflict: in the table, or between the table and the file.
+// The marks are notes (see workbook.Mark). They follow from the conflicts alone, so a mark that the user
+// deletes or an outdated copy brings back is corrected by the next write.
+
+// maxMarks bounds the notes in a workbook, since spreadsheets get slow with thousands of them.
+const maxMarks = 500
+
+// conflictMark is a mark by the table's key and name of the column.
+type conflictMark struct {
+	Tuple      []byte // nil for a dispute, which has Key
+	Key, Field string
+	Text       string
+}
+
+// WriteAndMark is like Write, and also marks the conflicts in workbooks.
+func (t *Tree) WriteAndMark(ctx context.Context) ([]WriteResult, error) {
+	out, err := t.Write(ctx)
+	if err != nil || !slices.ContainsFunc(sortedPaths(t.record.Files), isWorkbook) {
+		return out, err
+	}
+	err = t.update(ctx, func() error {
+		for _, name := range sortedPaths(t.record.Files) {
+			isLeft := slices.ContainsFunc(out, func(w WriteResult) bool { return pathOf(w.Path) == pathOf(name) && w.Left != nil })
+			if isLeft || !isWorkbook(name) || t.record.Claims[pathOf(name)].Untracked {
+				continue
+			}
+			if err := t.applyMarks(ctx, name); err != nil {
+				out = append(out, WriteResult{Path: name, Table: t.record.Files[name].Table, Left: err})
+			}
+		}
+		return ctx.Err()
+	})
+	return out, err
+}
+
+// applyMarks gives a workbook the marks of its present conflicts.
+func (t *Tree) applyMarks(ctx context.Context, name string) error {
+	w := t.record.Files[name]
+	marks, err := t.conflictMarks(ctx, w)
+	if err != nil || len(marks) == 0 && w.Marked == "" || w.Marked == t.markedState(name, marks) {
+		return err
+	}
+	if data, err := t.read(name); len(marks) > 0 || err == nil && formats.MayHaveMarks(formatOf(name), data) {
+		if err := t.writeMarks(ctx, name, w, marks); err != nil {
+			return err
+		}
+	}
+	w.Marked = t.markedState(name, marks)
+	return nil
+}
+
+// markedState returns a hash of some marks and of the file's size and time.
+func (t *Tree) markedState(name string, marks []conflictMark) string {
+	stamp, _ := t.stamp(name) // zero for a missing file
+	text, _ := json.Marshal([]any{stamp, marks})
+	return nameOf(text)[:16]
+}
+
+func (t *Tree) writeMarks(ctx context.Context, name string, w *fileState, marks []conflictMark) error {
+	if dropped, err := t.isDropped(ctx, w.Table); err != nil || dropped {
+		return err
+	}
+	e, err := t.edits(ctx, name)
+	if err == nil {
+		err = t.readCopy(ctx, w, e)
+	}
+	if errors.Is(err, repo.ErrNoTable) { // this branch has other tables
+		return nil
+	}
+	if err != nil || e.missing || e.fault != nil {
+		return err
+	}
+	file := e.latestFile()
+	data, err := file.WithMarks(placeMarks(file, marks))
+	if err != nil || bytes.Equal(data, file.Data) {
+		return err
+	}
+	if bytes.Equal(file.Data, e.Copy.Data) {
+		return t.store(name, w, data, data)
+	}
+	return t.store(name, w, e.Copy.Data, data)
+}
+
+// conflictMarks returns the marks for the open cells of a file's table, and for the file's disputes.
+func (t *Tree) conflictMarks(ctx context.Context, w *fileState) (marks []conflictMark, err error) {
+	errEnough := errors.New("enough marks")
+	err = t.api.OpenCells(ctx, repo.OpenCellsRequest{Table: w.Table}, func(c repo.OpenCell) error {
+		if len(marks) == maxMarks {
+			return errEnough
+		}
+		if len(c.Key) == 0 {
+			return nil
+		}
+		text := "this branch has " + describeVersion(c.Ours, c.Field)
+		for _, other := range c.Others {
+			text += ", " + describeClaim(other, c.Field)
+		}
+		marks = append(marks, conflictMark{Tuple: key.Append(nil, c.Key...), Field: c.Field, Text: text + ". To decide, run aergo resolve."})
+		return nil
+	})
+	if errors.Is(err, errEnough) || errors.Is(err, repo.ErrNoTable) { // it may still be pending
+		err = nil
+	}
+	for _, c := range w.Disputed[:min(len(w.Disputed), maxMarks)] {
+		text := fmt.Sprintf("the table has %s. To keep the file's version, run aergo add.", quoteForMark(c.Table))
+		if c.Field == "" {
+			text = fmt.Sprintf("this row is %s in the table. To keep it, run aergo add.", c.Table)
+		}
+		marks = append(marks, conflictMark{Key: c.Key, Field: c.Field, Text: text})
+	}
+	return marks, err
+}
+
+func describeClaim(c exchange.Claim, field string) string {
+	author := "another"
+	if c.By != nil && c.By.Author.Name != "" {
+		author = shortenForMark(c.By.Author.Name)
+	}
+	if c.Waits {
+		return "a transaction of " + author + " waits"
+	}
+	if field == "" && c.Exists {
+		return author + " has another row"
+	}
+	return author + " has " + describeVersion(c.Version, field)
+}
+
+func describeVersion(v exchange.Version, field string) string {
+	switch {
+	case field == "" && v.Exists:
+		return "this row"
+	case field == "":
+		return "deleted it"
+	case !v.Exists:
+		return "no value"
+	}
+	return quoteForMark(change.PlainText(v.Value))
+}
+
+func quoteForMark(text string) string { return `"` + shortenForMark(text) + `"` }
+
+// shortenForMark returns a short line with single spaces, which all spreadsheets save alike.
+func shortenForMark(text string) string {
+	const maxRunes = 80
+	runes := []rune(strings.Join(strings.Fields(words.Clean(text)), " "))
+	if len(runes) > maxRunes {
+		return string(runes[:maxRunes]) + "..."
+	}
+	return string(runes)
+}
+
+// placeMarks returns the marks for the rows and columns that a file has.
+func placeMarks(file importer.File, marks []conflictMark) (placed []workbook.Mark) {
+	rows := map[string]int{}
+	_ = file.Rows.Each(func(i int, tuple, _ []byte) error { // which Sort has read before
+		rows[change.KeyText(tuple)] = i
+		return nil
+	})
+	inFile := file.Names.Reversed()
+	for _, m := range marks {
+		if m.Tuple != nil {
+			m.Key = change.KeyText(file.Keyed(change.List{format.Change{Tuple: m.Tuple}})[0].Tuple)
+		}
+		if row, ok := rows[m.Key]; ok && (m.Field == "" || inFile[m.Field] != "") {
+			placed = append(placed, workbook.Mark{Row: row, Column: inFile[m.Field], Text: m.Text})
+		}
+	}
+	return placed
+}
