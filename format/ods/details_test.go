@@ -49,7 +49,8 @@ func TestOtherSheetsMergeByAddress(t *testing.T) {
 	}
 
 	mine := file(t, "", people+sheetXML("orders", "ann|710\nbob|722\nall|=SUM([.B1:.B2])>1432", ""), "")
-	done, err := workbooks.Update(mine, []workbook.Source{sourceOf(t, mine)}, workbook.Update{From: base.Outline, To: theirs.Outline, Details: changes})
+	update := workbook.Update{From: base.Outline, To: theirs.Outline, Details: changes}
+	done, err := workbooks.Update(mine, []workbook.Source{sourceOf(t, mine)}, update)
 	if err != nil || len(done.Notes) > 0 {
 		t.Fatalf("notes %q: %v", done.Notes, err)
 	}
@@ -83,7 +84,8 @@ func TestBadDetailsAreSkipped(t *testing.T) {
 		"notes!A1 merged cells": "merged\n=A1:XFD1048576\n", "notes!A1 drawing": "chart\n" + `{"xml":"<draw:frame/>","chart":{"../x":""}}`,
 	} {
 		a, _ := workbook.ParseAddress(name)
-		done, err := workbooks.Update(data, []workbook.Source{sourceOf(t, data)}, workbook.Update{From: outline, To: outline, Details: workbook.Changes{a: text}})
+		update := workbook.Update{From: outline, To: outline, Details: workbook.Changes{a: text}}
+		done, err := workbooks.Update(data, []workbook.Source{sourceOf(t, data)}, update)
 		if err != nil || len(done.Notes) != 1 {
 			t.Errorf("%s = %q: notes %q: %v", name, text, done.Notes, err)
 		}

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
+	"maps"
 	"math/rand/v2"
 	"slices"
 	"strings"
@@ -51,9 +52,7 @@ func merged(t *testing.T, base []byte, sides [2][]byte) (out [2][]byte) {
 		if words := now.OtherChanges(first.Snapshot(nil)); len(words) > 0 {
 			t.Fatalf("these changes have no address: %q", words)
 		}
-		for a, text := range changes[i] {
-			shared[a] = text
-		}
+		maps.Copy(shared, changes[i])
 	}
 	to, _ := sheets.PlainOutline(first.Sheets).With(shared, first.TableSheets)
 	for i, file := range sides {

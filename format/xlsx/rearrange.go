@@ -210,7 +210,8 @@ func (s *gridSet) fitColumnNames() {
 			for _, c := range g.peek(g.find(area.Top.N)) {
 				read, _ := s.book.readCell(&c) // a damaged cell names nothing
 				i := c.column - area.Left.N
-				if table.Get("headerRowCount") != "0" && i >= 0 && i < len(columns) && read.Text != "" && unescape(columns[i].Get("name")) != read.Text {
+				isName := table.Get("headerRowCount") != "0" && i >= 0 && i < len(columns) && read.Text != ""
+				if isName && unescape(columns[i].Get("name")) != read.Text {
 					columns[i].Set("name", columnName(read.Text))
 				}
 			}

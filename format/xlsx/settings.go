@@ -150,11 +150,11 @@ func (d *digester) settingLook(e *xmledit.Node) string {
 	case "tabColor", "sheetProtection":
 		return portableXML(e)
 	}
-	look := fmt.Sprintln(e.Name, e.Get("type"), e.Get("operator"), e.Get("prompt"), e.Get("error"))
+	look := fmt.Appendln(nil, e.Name, e.Get("type"), e.Get("operator"), e.Get("prompt"), e.Get("error"))
 	for part := range e.All() {
-		look += fmt.Sprintln(part.Name, part.Get("type"), part.Get("operator"), part.Get("rgb"), visibleAttributes(d.ruleLook(part)))
+		look = fmt.Appendln(look, part.Name, part.Get("type"), part.Get("operator"), part.Get("rgb"), visibleAttributes(d.ruleLook(part)))
 	}
-	return look
+	return string(look)
 }
 
 // ruleLook returns what a conditional format makes cells look like, or nil.
