@@ -227,11 +227,17 @@ func TestRefusals(t *testing.T) {
 		{YAML, "server: {port: 1}\nlog: {level: 2}\n", "no list of objects"},
 		{TOML, "a = 1\na = 2\n", "line 2: not valid TOML"},
 		{JSON, "{} {}", "more follows"},
+		{YAML, "```yaml\n- id: 1\n```\n", "Markdown fence"},
+		{YAML, "- id:\u00a01\n  n: 2\n", "line 1: a no-break space"},
+		{TOML, "[[a]]\nid =\u00a01\n", "line 2: a no-break space"},
 	} {
 		var at *format.Error
 		if _, err := Read(c.syntax, []byte(c.text), byID); !errors.As(err, &at) || !strings.Contains(err.Error(), c.want) {
 			t.Errorf("%.40q: %v, want %q", c.text, err, c.want)
 		}
+	}
+	if _, err := Locate(YAML, []byte("\n"), format.Options{}); !errors.Is(err, format.ErrSyntax) {
+		t.Errorf("an empty file has rows: %v", err)
 	}
 	if _, err := edit(YAML, samples[1].text, byID, removal("a")); !errors.Is(err, format.ErrRefused) {
 		t.Errorf("an anchor in use is removed: %v", err)
@@ -251,6 +257,10 @@ func TestHasIDs(t *testing.T) {
 		if HasIDs([]byte(text), byID) != want {
 			t.Errorf("%s: want %v", text, want)
 		}
+	}
+	known := format.Options{Key: byID.Key, Found: map[string]value.Type{"type": value.TypeText}}
+	if HasIDs([]byte(`{"all": {"towns": {"type": "set", "rows": [{"id": 1, "type": "dot"}]}}}`), known) {
+		t.Error("an envelope that shares a name with its rows has ids")
 	}
 }
 

@@ -71,6 +71,9 @@ type Location struct {
 
 // Locate finds the rows of a document.
 func Locate(syntax Syntax, text []byte, opt format.Options) (Location, error) {
+	if len(bytes.TrimSpace(text)) == 0 && opt.Sheet == "" {
+		return Location{}, errorAt(text, 0, format.ErrSyntax, "input is empty, so it is not a table")
+	}
 	f, err := open(syntax, text, opt)
 	if err != nil {
 		return Location{}, err
@@ -114,5 +117,19 @@ func HasIDs(text []byte, opt format.Options) bool {
 		return false
 	}
 	isRow := slices.ContainsFunc(opt.Key, func(name string) bool { return memberAt(s.root, value.SplitPath(name)) != nil })
-	return opt.Sheet != "" || len(f.rows.entries) > 0 && !isRow && s.root.member("fields") == nil
+	if opt.Sheet != "" {
+		return true
+	}
+	// A mapping may look like rows only because it shares a name with the table's columns. An array of
+	// objects with the key is better evidence, as in {"all": {"towns": {"type": ..., "rows": [{"id": ...
+	isEnvelope := !isTable(f.rows, format.Options{}) && hasRowList(s.root, opt)
+	return len(f.rows.entries) > 0 && !isRow && !isEnvelope && s.root.member("fields") == nil
+}
+
+// hasRowList reports whether a list of rows is among the members below n.
+func hasRowList(n *node, opt format.Options) bool {
+	if n.kind == list {
+		return isTable(n, opt)
+	}
+	return slices.ContainsFunc(n.entries, func(e *entry) bool { return hasRowList(e.value, opt) })
 }

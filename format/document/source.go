@@ -2,6 +2,7 @@ package document
 
 import (
 	"bytes"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -50,7 +51,25 @@ func parse(syntax Syntax, text []byte) (*source, error) {
 	}
 	var err error
 	s.root, err = syntax.parse(text, s.start)
-	return s, err
+	return s, s.explain(err)
+}
+
+// explain replaces a parser's error if the cause is a common accident of pasted text.
+func (s *source) explain(err error) error {
+	at, ok := errors.AsType[*format.Error](err)
+	if !ok || !errors.Is(err, format.ErrSyntax) {
+		return err
+	}
+	if bytes.HasPrefix(s.text[s.start:], []byte("```")) {
+		return errorAt(s.text, 0, format.ErrSyntax, "``` is a Markdown fence, not part of a table")
+	}
+	for _, mark := range []string{":\u00a0", "=\u00a0", "\n\u00a0"} {
+		offset := bytes.Index(s.text, []byte(mark)) + 1
+		if line := 1 + bytes.Count(s.text[:offset], []byte("\n")); offset > 0 && (line == at.Line || line == at.Line-1) {
+			return errorAt(s.text, offset, format.ErrSyntax, "a no-break space (U+00A0) stands where a plain space belongs")
+		}
+	}
+	return err
 }
 
 func (s *source) at(p span) string { return string(s.text[p.from:p.to]) }
