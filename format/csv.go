@@ -91,7 +91,9 @@ type csvReader struct {
 
 // readHeader takes the columns' names from the current record.
 func (c *csvReader) readHeader() error {
-	names := c.opt.canonicalNames(c.names(c.opt.Types))
+	cells := c.names(c.opt.Types)
+	names := c.opt.canonicalNames(cells)
+	c.noteNewNames(cells)
 	if c.dialect.ShortHeader {
 		names = append([]string{""}, names...)
 	}

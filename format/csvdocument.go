@@ -3,8 +3,6 @@ package format
 import (
 	"bytes"
 	"slices"
-	"strings"
-	"unicode"
 
 	"aergo/format/spelling"
 )
@@ -119,15 +117,6 @@ func (d *csvDocument) contentOf(cell []byte) []byte {
 }
 
 func (d *csvDocument) Row(i int) []byte { return d.rows[i].of(d.text) }
-
-func (d *csvDocument) Frame() []byte { return slices.Concat(d.text[:d.header.to], d.text[d.tail:]) }
-
-// TitleWords returns the words above the header, without the separators and quotes that spreadsheets add.
-func (d *Dialect) TitleWords() string {
-	return strings.Join(strings.FieldsFunc(d.Preamble, func(r rune) bool {
-		return unicode.IsSpace(r) || strings.ContainsRune(`,;|"`, r)
-	}), " ")
-}
 
 // ReorderCSV returns a file with its rows in another order. The arguments are as for EditCSV.
 func ReorderCSV(file []byte, t *Table, order []int) ([]byte, error) {

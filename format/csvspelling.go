@@ -5,9 +5,10 @@ import (
 	"cmp"
 	"slices"
 	"strconv"
+	"strings"
 
+	"aergo/format/frame"
 	"aergo/format/locale"
-	"aergo/format/roworder"
 	"aergo/format/spelling"
 	"aergo/table/value"
 )
@@ -35,8 +36,6 @@ type csvColumnStyle struct {
 const (
 	styleNote  = "style"
 	columnNote = "column "
-	headNote   = "head"
-	tailNote   = "tail"
 	endNote    = "end"
 )
 
@@ -115,7 +114,7 @@ func isFreeText(t value.Type, enc []byte) bool {
 }
 
 // placeOf returns the note of the cell at a place of a row. values is nil for the header.
-func (w *csvSpeller) placeOf(row roworder.Mark, place int, isFirst bool, cell []byte, values [][]byte) spelling.Place {
+func (w *csvSpeller) placeOf(row spelling.Row, place int, isFirst bool, cell []byte, values [][]byte) spelling.Place {
 	p, i := spelling.Place{Row: row, Name: w.notes[place]}, w.places[place]
 	switch {
 	case i < 0:
@@ -134,14 +133,8 @@ func (w *csvSpeller) placeOf(row roworder.Mark, place int, isFirst bool, cell []
 	return p
 }
 
-func (w *csvSpeller) endOf(row roworder.Mark) spelling.Place {
+func (w *csvSpeller) endOf(row spelling.Row) spelling.Place {
 	return spelling.Place{Row: row, Name: string(w.comma) + endNote, Usual: w.end}
-}
-
-// headOf returns the note of the text above the header. The words of a title belong to the file's form, so
-// the note applies to these words only.
-func (d *csvDocument) headOf() spelling.Place {
-	return spelling.Place{Name: headNote, Usual: []byte(d.t.dialect.TitleWords())}
 }
 
 func (d *csvDocument) ownStyle() csvStyle {
@@ -204,23 +197,15 @@ func (d *csvDocument) LearnStyle(s *spelling.Spelling) {
 	}
 }
 
-func (d *csvDocument) LearnFrame(s *spelling.Spelling) {
-	s.SetCell(d.headOf(), d.text[:d.header.from])
-	s.Set(spelling.Place{Name: tailNote}, d.text[d.tail:])
-	d.newSpeller(s).learnRecord(s, 0, d.header, nil)
-}
-
-func (d *csvDocument) LearnRows(s *spelling.Spelling, wanted func(row int) bool) error {
+func (d *csvDocument) LearnRows(s *spelling.Spelling, rows spelling.RowSet) error {
 	w := d.newSpeller(s)
-	return d.t.EachRow(d.t.Len(), func(row int, values [][]byte) error {
-		if wanted(row) {
-			w.learnRecord(s, d.names.Rows[row], d.rows[row], values)
-		}
+	return d.t.EachRow(rows, func(row int, values [][]byte) error {
+		w.learnRecord(s, d.names.RowAt(row), d.rows[row], values)
 		return nil
 	})
 }
 
-func (w *csvSpeller) learnRecord(s *spelling.Spelling, row roworder.Mark, record span, values [][]byte) {
+func (w *csvSpeller) learnRecord(s *spelling.Spelling, row spelling.Row, record span, values [][]byte) {
 	cells, end := w.cellsOf(record)
 	for place, at := range cells {
 		cell := at.of(w.text)
@@ -229,30 +214,45 @@ func (w *csvSpeller) learnRecord(s *spelling.Spelling, row roworder.Mark, record
 	s.Set(w.endOf(row), end)
 }
 
-// wantedPlaces returns the places of the file's records in the order in which they are to be written.
-func (d *csvDocument) wantedPlaces() []int {
-	places := make([]int, len(d.places))
-	for i := range places {
-		places[i] = i
-	}
-	if d.names.Columns != nil && !slices.Contains(d.places, -1) && d.t.dialect.Nameless == "" {
-		rank := make([]int, len(places))
-		for place, i := range d.places {
-			rank[place] = slices.Index(d.names.Columns, d.fields[i])
+// wantedPlaces returns the places of the file's records in the order of some fields, and reports whether that
+// is another order. Columns without a name stay where they are.
+func (d *csvDocument) wantedPlaces(fields []string) (places []int, isOther bool) {
+	var named []int
+	for place, i := range d.places {
+		places = append(places, place)
+		if fields != nil && i >= 0 && d.columns[i].Name != d.t.dialect.Nameless {
+			named = append(named, place)
 		}
-		slices.SortStableFunc(places, func(a, b int) int { return cmp.Compare(uint(rank[a]), uint(rank[b])) })
 	}
-	return places
+	rank := func(place int) uint { return uint(slices.Index(fields, d.fields[d.places[place]])) } // unknown ones last
+	sorted := slices.SortedStableFunc(slices.Values(named), func(a, b int) int { return cmp.Compare(rank(a), rank(b)) })
+	for i, place := range named {
+		places[place] = sorted[i]
+	}
+	return places, !slices.IsSorted(places)
+}
+
+// isHeadingOf reports whether a cell behind some others of a header still names the column at a place. A
+// second "price" stands for "price (2)" only while the first is there.
+func (w *csvSpeller) isHeadingOf(place int, cell []byte, earlier []string) bool {
+	i := w.places[place]
+	if i < 0 || !strings.HasSuffix(w.columns[i].Name, ")") {
+		return true
+	}
+	names := ColumnNames(append(earlier, string(bytes.TrimSpace(w.contentOf(cell)))))
+	name := names[len(earlier)]
+	return strings.HasSuffix(name, w.columns[i].Name[max(strings.LastIndex(w.columns[i].Name, " ("), 0):])
 }
 
 func (w *csvSpeller) appendRecord(dst []byte, s *spelling.Spelling, row int, places []int, values [][]byte) []byte {
-	mark, record := roworder.Mark(0), w.header
+	mark, record := spelling.Row{}, w.header
 	if values != nil {
-		mark, record = w.names.Rows[row], w.rows[row]
+		mark, record = w.names.RowAt(row), w.rows[row]
 	} else if w.t.dialect.ShortHeader {
 		places = places[1:]
 	}
 	cells, _ := w.cellsOf(record)
+	var headings []string
 	for i, place := range places {
 		if i > 0 {
 			dst = append(dst, w.comma)
@@ -265,37 +265,58 @@ func (w *csvSpeller) appendRecord(dst []byte, s *spelling.Spelling, row int, pla
 			!bytes.Equal(bytes.TrimSpace(w.contentOf(text)), bytes.TrimSpace(w.contentOf(cell))) {
 			text = note.Usual
 		}
+		if values == nil {
+			if !w.isHeadingOf(place, text, headings) {
+				text = note.Usual
+			}
+			headings = append(headings, string(bytes.TrimSpace(w.contentOf(text))))
+		}
 		dst = append(dst, text...)
 	}
 	return append(dst, s.Text(w.endOf(mark))...)
 }
 
-func (d *csvDocument) Render(s *spelling.Spelling, order []int) ([]byte, error) {
-	w, places := d.newSpeller(s), d.wantedPlaces()
-	lines, starts := make([]byte, 0, len(d.text)), make([]int, 1, len(order)+1)
-	err := d.t.EachRow(d.t.Len(), func(row int, values [][]byte) error {
+func (d *csvDocument) Render(s *spelling.Spelling, to spelling.Target) (spelling.Text, error) {
+	w := d.newSpeller(s)
+	places, isOther := d.wantedPlaces(to.Columns)
+	if isOther {
+		to.Rows = nil
+	}
+	if to.Frame == nil {
+		to.Frame = d.Frame()
+	}
+	var lines []byte
+	spelled := make([]span, len(d.rows))
+	err := d.t.EachRow(to.Rows, func(row int, values [][]byte) error {
+		from := len(lines)
 		lines = w.appendRecord(lines, s, row, places, values)
-		starts = append(starts, len(lines))
+		spelled[row] = span{from, len(lines)}
 		return nil
 	})
 	if err != nil {
-		return nil, err
+		return spelling.Text{}, err
 	}
 
-	title := d.headOf()
-	head := s.Text(title)
-	if len(head) > 0 && bytes.Equal(head, title.Usual) { // nobody has noted this title
-		head = d.text[:d.header.from]
+	title := w.endLine(w.renderLines(s, frame.Title, to.Frame.Lines(frame.Title)))
+	out := w.appendRecord(append(make([]byte, 0, len(d.text)), title...), s, 0, places, nil)
+	for _, row := range to.Order {
+		if to.Rows.Has(row) {
+			out = append(out, spelled[row].of(lines)...)
+		} else {
+			out = append(out, d.Row(row)...)
+		}
 	}
-	out := w.appendRecord(append(make([]byte, 0, len(d.text)), head...), s, 0, places, nil)
-	for _, row := range order {
-		out = append(out, lines[starts[row]:starts[row+1]]...)
-	}
-	tail := s.Text(spelling.Place{Name: tailNote})
-	if w.Unended && len(tail) == 0 {
+	footerLines := to.Frame.Lines(frame.Footer)
+	footer := w.renderLines(s, frame.Footer, footerLines)
+	if w.Unended && len(footer) == 0 {
 		out = trimLineEnd(out)
 	}
-	return w.encodeText(append(out, tail...)), nil
+
+	text := spelling.Text{Data: w.encodeText(append(out, footer...)), Above: w.countLines(title)}
+	if len(footerLines) > 0 {
+		text.Below = w.countLines(bytes.TrimRight(footer, " \t\r\n")) + 1
+	}
+	return text, nil
 }
 
 // encodeText returns a text in the style's encoding or, if that lacks a character, in UTF-8 with the mark by

@@ -34,7 +34,15 @@ func (t *Table) Keys(yield func(tuple []byte) bool) {
 }
 
 // InputOrder returns the numbers of the rows in the order of the input, whether the table is sorted or not.
+// The caller must not change the result.
 func (t *Table) InputOrder() []int {
+	if t.inputOrder == nil {
+		return t.findInputOrder()
+	}
+	return t.inputOrder()
+}
+
+func (t *Table) findInputOrder() []int {
 	order := make([]int, t.Len())
 	for i := range order {
 		order[i] = i

@@ -82,3 +82,13 @@ func (s Shape) KeepingNumbers(t *Table) Shape {
 	s.Names = names
 	return s
 }
+
+// noteNewNames reports the new columns that are not called as their cells in the header.
+func (c *csvReader) noteNewNames(cells []string) {
+	for i, name := range ColumnNames(cells) {
+		_, isFound := c.opt.Found[name]
+		if _, isStated := c.opt.Types[name]; name != cells[i] && !isFound && !isStated {
+			c.addNote("column %d is called %q, since a name is one short line and occurs once", i+1, name)
+		}
+	}
+}

@@ -68,25 +68,35 @@ func (t *Table) Notations(c Column) []Notation {
 // NeverFits is the number of misses of a style that was found for another kind of column.
 const NeverFits = math.MaxInt
 
-// EachRow calls fn with the values of each of the first rows, in the order of Columns. They are valid until
-// fn returns.
-func (t *Table) EachRow(rows int, fn func(row int, values [][]byte) error) error {
+// EachRow calls fn with the values of some rows, in the order of Columns. They are valid until fn returns.
+func (t *Table) EachRow(rows spelling.RowSet, fn func(row int, values [][]byte) error) error {
 	v, err := NewValues(t.Columns())
-	if err != nil {
-		return err
-	}
-	return t.EachIn(0, min(rows, t.Len()), func(i int, tuple, row []byte) error {
+	decode := func(i int, tuple, row []byte) error {
 		values, err := v.Of(tuple, row)
 		if err != nil {
 			return err
 		}
 		return fn(i, values)
-	})
+	}
+	for from := 0; err == nil && from < t.Len(); from++ {
+		to := from
+		for to < t.Len() && rows.Has(to) {
+			to++
+		}
+		if to > from {
+			err, from = t.EachIn(from, to, decode), to
+		}
+	}
+	return err
 }
 
 // Sample returns the values of the rows that show the style of a file.
 func (t *Table) Sample() (rows [][][]byte, err error) {
-	err = t.EachRow(spelling.SampleRows, func(_ int, values [][]byte) error {
+	first := make(spelling.RowSet, t.Len())
+	for i := range min(spelling.SampleRows, len(first)) {
+		first[i] = true
+	}
+	err = t.EachRow(first, func(_ int, values [][]byte) error {
 		row := make([][]byte, len(values))
 		for i := range values {
 			row[i] = bytes.Clone(values[i])

@@ -1,6 +1,8 @@
 package format
 
 import (
+	"sync"
+
 	"fmt"
 
 	"aergo/repo/state/key"
@@ -16,6 +18,7 @@ func (t *Table) Sort() error {
 		tuple, _, err := t.appendTuple(dst, line, row)
 		return tuple, err
 	})
+	t.inputOrder = sync.OnceValue(t.findInputOrder)
 	t.dialect.Unsorted = t.dialect.Unsorted || sorted
 	if twice != nil {
 		return t.duplicateError(twice.Line, twice.First, describeKey(twice.Key), "")

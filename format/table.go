@@ -101,6 +101,8 @@ type Table struct {
 	blanks   bool // cells without content are empty in columns of text, and null in others
 	notes    []string
 	parts    []Part // the files that it was read from, if they are several
+
+	inputOrder func() []int // nil before Sort
 }
 
 // Notes returns notes for the user on how the table was read: what was left out, and ambiguous cells. A note

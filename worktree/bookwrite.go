@@ -96,7 +96,7 @@ func (t *Tree) buildBook(ctx context.Context, name string, w *fileState, shown *
 		return nil, err
 	}
 	f.Sheet = m.MainSheet
-	file, err := t.fill(ctx, w, shown, f, nil)
+	file, err := t.fill(ctx, w, shown, f)
 	if err != nil {
 		return nil, err
 	}
@@ -135,7 +135,7 @@ func (t *Tree) fillOtherTable(ctx context.Context, d *bookDraft, sheet workbook.
 		*w = *old
 		w.Shows = at
 	}
-	file, err := t.fill(ctx, w, shown, form.NextTable(data, sheet), nil)
+	file, err := t.fill(ctx, w, shown, form.NextTable(data, sheet))
 	d.tables = append(d.tables, draftTable{name, w, shown, file})
 	return file.Data, err
 }

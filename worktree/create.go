@@ -1,14 +1,12 @@
 package worktree
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
 	"path"
 	"slices"
 
-	"aergo/format"
 	"aergo/format/form"
 	"aergo/format/formats"
 	"aergo/ops/importer"
@@ -115,17 +113,12 @@ func (t *Tree) plainFile(ctx context.Context, w *fileState, shown *importer.Tabl
 	return data, rows, t.storeTableKeys(ctx, w, shown, data)
 }
 
-// fill writes a table in a form, records in w how to read it, and checks that it reads back as the table. The
-// rows come from the file from, in its order, or from the table if that is nil. It falls back to UTF-8 if the
-// encoding lacks a character.
-func (t *Tree) fill(
-	ctx context.Context, w *fileState, shown *importer.Table, f form.Form, from *importer.File,
-) (c importer.File, err error) {
+// fill writes a table in a form, records in w how to read it, and checks that it reads back as the table. It
+// falls back to UTF-8 if the encoding lacks a character.
+func (t *Tree) fill(ctx context.Context, w *fileState, shown *importer.Table, f form.Form) (c importer.File, err error) {
 	var data []byte
 	for range 2 {
-		if from != nil {
-			data, err = rewrite(shown, f, *from)
-		} else if f.Template != nil && formats.MayBeDocument(w.Reading.Format) {
+		if f.Template != nil && formats.MayBeDocument(w.Reading.Format) {
 			data, err = t.fillTemplate(ctx, shown, w.Reading.Format, f)
 		} else {
 			data, _, err = shown.Show(ctx, w.Reading.Format, f)
@@ -139,14 +132,12 @@ func (t *Tree) fill(
 		return c, err
 	}
 
-	if w.Reading.Encoding, w.Reading.HeaderRow = f.Encoding, f.HeaderRow; from == nil {
-		w.Reading = ReadSettings{
-			Format: w.Reading.Format, Encoding: f.Encoding, Decimal: f.Decimal, Sheet: f.Sheet, HeaderRow: f.HeaderRow, Below: f.Below,
-		}
-		w.Reading.Layouts = f.LayoutsIn(shown.Schema)
-		if !isUsual(f.Delimiter) {
-			w.Reading.Delimiter = f.Delimiter
-		}
+	w.Reading = ReadSettings{
+		Format: w.Reading.Format, Encoding: f.Encoding, Decimal: f.Decimal, Sheet: f.Sheet, HeaderRow: f.HeaderRow, Below: f.Below,
+	}
+	w.Reading.Layouts = f.LayoutsIn(shown.Schema)
+	if !isUsual(f.Delimiter) {
+		w.Reading.Delimiter = f.Delimiter
 	}
 	w.Columns = change.NamesIn(shown.Schema)
 	if err := t.storeTableKeys(ctx, w, shown, data); err != nil {
@@ -176,30 +167,13 @@ func (t *Tree) fillShared(ctx context.Context, name string, w *fileState, shown 
 	if err != nil {
 		return importer.File{}, nil, err
 	}
-	file, err := t.fill(ctx, w, shown, f, nil)
+	file, err := t.fill(ctx, w, shown, f)
 	return file, nil, err
 }
 
 // isUsual reports whether a separator is found without being stated.
 func isUsual(delimiter string) bool {
 	return slices.Contains([]string{"", ",", ";", "\t", "|"}, delimiter)
-}
-
-// rewrite returns the rows and columns of a file in another form, and in the order that they have.
-func rewrite(shown *importer.Table, f form.Form, c importer.File) ([]byte, error) {
-	var out bytes.Buffer
-	columns := func() ([]format.Column, error) { return c.Rows.Columns(), nil }
-	w, err := f.NewWriter(c.Reading.Format, &out, format.Output{Table: shown.Name, Columns: columns}, shown.Schema)
-	if err != nil {
-		return nil, err
-	}
-	for _, i := range c.Rows.InputOrder() {
-		if err == nil {
-			err = c.Rows.EachIn(i, i+1, func(_ int, tuple, row []byte) error { return w.WriteRow(tuple, row) })
-		}
-	}
-	err = errors.Join(err, w.Close())
-	return out.Bytes(), err
 }
 
 // The notes on a shared form.
@@ -211,13 +185,14 @@ const (
 )
 
 // applySharedForm gives a file that has its table's rows the form that other clones have given it. It does
-// nothing while the file has unstaged edits, or a conflicting form of its own.
+// nothing while the file has unstaged edits, or a conflicting form of its own. A CSV file gets its form with
+// its layout.
 func (t *Tree) applySharedForm(ctx context.Context, out *WriteResult) error {
 	w := t.record.Files[out.Path]
 	if w != nil && isWorkbook(out.Path) {
 		return t.applySharedBook(ctx, out, w)
 	}
-	if w == nil || !t.hasNewerForm(out.Path, w) {
+	if w == nil || formats.IsSeparated(formatOf(out.Path)) || !t.hasNewerForm(out.Path, w) {
 		return nil
 	}
 	e, err := t.edits(ctx, out.Path)
@@ -236,7 +211,7 @@ func (t *Tree) applySharedForm(ctx context.Context, out *WriteResult) error {
 	}
 
 	now := *w // the record stays as it is unless the file is written
-	c, err := t.inNewForm(ctx, out.Path, &now, e)
+	c, _, err := t.fillShared(ctx, out.Path, &now, e.Table)
 	if err != nil {
 		w.Form.Shared = t.sharedForm(out.Path) // so that it is said once
 		out.Notes = append(out.Notes, fmt.Sprintf(formDoesNotFit, err))
@@ -257,23 +232,4 @@ func (t *Tree) applySharedForm(ctx context.Context, out *WriteResult) error {
 	}
 	*w, out.Notes = now, append(out.Notes, hasSharedForm)
 	return nil
-}
-
-// inNewForm returns a file's copy in the shared form, and records in w how to read it.
-func (t *Tree) inNewForm(ctx context.Context, name string, w *fileState, e *edits) (importer.File, error) {
-	f, err := t.formOf(ctx, name)
-	if err != nil {
-		return importer.File{}, err
-	}
-	if formats.MayBeDocument(w.Reading.Format) {
-		return t.fill(ctx, w, e.Table, f, nil)
-	}
-	if w.Reading.Below > 0 {
-		return importer.File{}, errors.New("the lines below its table would be lost")
-	}
-	own, err := form.FromFile(e.Copy.File, e.Table.Schema)
-	if err != nil {
-		return importer.File{}, err
-	}
-	return t.fill(ctx, w, e.Table, f.Over(own, e.Table.Schema), &e.Copy)
 }

@@ -19,6 +19,8 @@ type edits struct {
 	hasNewForm bool       // somebody has changed the file's form
 	hasOldForm bool       // it was saved with the one that aergo has replaced
 
+	frame frameEdit
+
 	saved    bool         // the file has other rows than aergo wrote last
 	unseen   change.List  // what aergo has written into the file, and it was saved without
 	dropped  change.Names // columns that aergo has taken out, and it was saved with, by field
@@ -66,6 +68,7 @@ func (t *Tree) compare(ctx context.Context, name string, asIs, mayBeOld bool) (*
 	if fault != nil {
 		return &edits{Edits: importer.Edits{Table: e.Table, Copy: e.Copy}, fault: fault}, nil
 	}
+	e.compareFrames(name, w)
 	for _, column := range droppedIn(e.Copy) {
 		e.keepEdited(column)
 	}

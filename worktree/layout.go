@@ -10,33 +10,37 @@ import (
 	"strings"
 
 	"aergo/format"
+	"aergo/format/form"
 	"aergo/format/formats"
+	"aergo/format/frame"
 	"aergo/format/keyless"
 	"aergo/ops/importer"
+	"aergo/ops/importer/change"
 	"aergo/table"
 	"aergo/table/value"
 )
 
-// layoutState is what is remembered of a file's layout: the order of its rows and its spelling.
+// layoutState is what is remembered of a file's layout: the order of its rows, its spelling and its frame.
 //
 // Staging stores how a file departs from the shared layout, and writing gives the file that layout. The bytes
 // of a file without edits therefore follow from the repository alone, and are the same in all clones.
 type layoutState struct {
 	importer.Adoption
-	// Shared is the digest of the shared layout that the content named Copy has.
-	Shared string `json:"shared,omitempty"`
-	Copy   string `json:"copy,omitempty"`
-}
+	// Shared and SharedFrame are the digests of the layout and the frame that the content named Copy has.
+	Shared      string `json:"shared,omitempty"`
+	SharedFrame string `json:"shared_frame,omitempty"`
+	Copy        string `json:"copy,omitempty"`
+	// Earlier has hashes of the values that aergo has replaced in the frame since the last save, by field.
+	Earlier map[string][]string `json:"earlier,omitempty"`
 
-// firstNameField of a renamed file's row in the table of tracked files has the path that the file was added
-// under. Its layout stays under that path.
-const firstNameField = "added_as"
+	isFramePlanned bool // the planned transactions leave nothing of the file's frame unshared
+}
 
 func (t *Tree) firstName(name string, w *fileState) string {
 	if main := t.record.Files[pathOf(name)]; main != nil && isOtherTable(name) {
 		name, w = pathOf(name), main
 	}
-	enc, _ := table.Lookup(t.trackingRows[name], firstNameField)
+	enc, _ := table.Lookup(t.trackingRows[name], importer.FirstNameField)
 	first, _ := value.AsText(enc)
 	return cmp.Or(string(first), w.RenamedFrom, name)
 }
@@ -66,10 +70,14 @@ func (e *edits) isReordered(name string) bool {
 // planLayout adds the transactions that share the layout of a file that was edited, or for which the user
 // has stated an encoding or the like.
 func (t *Tree) planLayout(ctx context.Context, p *plan, e *edits, req Request) error {
-	if !e.hasNewLayout(p.Path) && (req.Reading == nil || isExternal(p.Path)) {
+	if !e.hasNewLayout(p.Path) && (req.Reading == nil && req.Form == "" || isExternal(p.Path)) {
 		return nil
 	}
 	if err := t.readCopy(ctx, p.written, e); err != nil || !importer.HasLayout(e.Copy.Format, e.Table.Edition) {
+		return err
+	}
+	hasSharedFrame, err := t.planFrame(ctx, p, e, req)
+	if err != nil {
 		return err
 	}
 	if added, _, _ := e.Changes.Count(); added == 0 && len(e.unseen) > 0 { // the rest of its layout is outdated
@@ -81,7 +89,7 @@ func (t *Tree) planLayout(ctx context.Context, p *plan, e *edits, req Request) e
 	}
 	edit := importer.LayoutEdit{
 		Schema: e.Table.Schema, File: e.File, Copy: e.Copy, Adoption: p.written.Layout.Adoption,
-		IsCurrent: p.written.hasLayout(l), IsStale: len(e.unseen) > 0 || e.hasOldForm,
+		IsCurrent: p.written.hasLayout(l), IsStale: len(e.unseen) > 0 || e.hasOldForm || len(e.frame.unseen) > 0 && req.Form != Mine,
 	}
 	if e.File.Rows == nil {
 		edit.File = e.Copy
@@ -89,75 +97,85 @@ func (t *Tree) planLayout(ctx context.Context, p *plan, e *edits, req Request) e
 	all, err := l.Transactions(ctx, edit)
 	p.transactions, p.Transactions = append(p.transactions, all...), p.Transactions+uint64(len(all))
 	p.Order = e.isReordered(p.Path)
-	p.hasLayout = edit.IsCurrent && !edit.IsStale && !p.isBehind && len(e.Fresh) == 0
+	p.hasLayout = edit.IsCurrent && !edit.IsStale && hasSharedFrame && !p.isBehind && len(e.Fresh) == 0
 	return err
 }
 
-// recordStagedLayout shares the layout of a new file. It also spares the next write a look at a file that has
-// just given the shared layout its own.
+// recordStagedLayout records what planLayout or the import of a new file has shared. That spares the next
+// write a look at a file that has just given the shared layout its own.
 func (t *Tree) recordStagedLayout(ctx context.Context, p *plan) error {
 	w := p.written
+	if w.Layout.isFramePlanned {
+		w.Layout.Frame, w.Layout.Earlier, w.Layout.isFramePlanned = true, nil, false
+		w.Layout.Copy = ""
+	}
 	if !p.hasLayout && !p.Tied || isExternal(p.Path) || !formats.CanReorder(formatOf(p.Path)) {
 		return nil
 	}
 	if p.Tied {
-		if err := t.shareFirstLayout(ctx, p); err != nil {
+		shown, err := t.table(ctx, w.Table)
+		if err != nil || !importer.HasLayout(formatOf(p.Path), shown.Edition) {
 			return err
 		}
+		w.Layout.Adoption = importer.Adoption{Order: true, Spelling: true, Frame: true}
+	}
+	if _, err := t.trackedFiles(ctx); err != nil {
+		return err
 	}
 	l, err := t.layoutOf(ctx, p.Path, w)
 	if err == nil && (p.hasLayout || p.Made) {
-		w.Layout.Shared, w.Layout.Copy = l.Digest(), w.Copy
+		t.recordLayout(p.Path, w, l)
 	}
 	return err
 }
 
-// shareFirstLayout follows the import of a file. After a crash in between, the file keeps its own layout like
-// one that an earlier release has added.
-func (t *Tree) shareFirstLayout(ctx context.Context, p *plan) error {
-	w, e := p.written, &edits{}
-	if err := t.readCopy(ctx, w, e); err != nil || !importer.HasLayout(e.Copy.Format, e.Table.Edition) {
-		return err
-	}
-	l, err := t.layoutOf(ctx, p.Path, w)
-	if err != nil {
-		return err
-	}
-	all, err := l.Transactions(ctx, importer.LayoutEdit{Schema: e.Table.Schema, File: e.Copy})
-	if err == nil && len(all) > 0 {
-		_, err = t.api.Apply(ctx, addOperation, all)
-	}
-	if err != nil {
-		return err
-	}
-	p.Transactions += uint64(len(all))
-	w.Layout.Adoption = importer.Adoption{Order: true, Spelling: true}
-	return nil
+// recordLayout records that a file's copy has the shared layout and frame.
+func (t *Tree) recordLayout(name string, w *fileState, l *importer.Layout) {
+	w.Layout.Shared, w.Layout.SharedFrame, w.Layout.Copy = l.Digest(), t.frameDigest(name), w.Copy
 }
 
-// applyLayout gives a file that has its table's rows the shared layout. It waits while the file has edits.
+// applyLayout gives a file that has its table's rows the shared layout and frame, and a CSV file the shared
+// order of columns. It waits while the file has edits.
 func (t *Tree) applyLayout(ctx context.Context, out *WriteResult, layouts *importer.Layouts) error {
 	w := t.record.Files[out.Path]
 	if w == nil || isExternal(out.Path) || !formats.CanReorder(formatOf(out.Path)) {
 		return nil
 	}
 	l := layouts.Of(w.Table, t.firstName(out.Path, w))
-	if w.hasLayout(l) {
+	req := importer.ArrangeRequest{IsNewForm: formats.IsSeparated(formatOf(out.Path)) && t.hasNewerForm(out.Path, w)}
+	isNews := req.IsNewForm || w.Layout.SharedFrame != t.frameDigest(out.Path)
+	if w.hasLayout(l) && !isNews {
 		return nil
 	}
 	e, err := t.edits(ctx, out.Path)
-	if err != nil || e.missing || e.fault != nil || e.File.Rows != nil && !bytes.Equal(e.File.Data, e.Copy.Data) {
+	switch {
+	case err != nil || e.missing:
 		return err
+	case e.fault == nil && (e.File.Rows == nil || bytes.Equal(e.File.Data, e.Copy.Data)):
+	case req.IsNewForm && e.hasNewForm:
+		out.Notes = append(out.Notes, keepsOwnForm)
+		return nil
+	case isNews:
+		out.Notes = append(out.Notes, waitsForEdits)
+		fallthrough
+	default:
+		return nil
 	}
 	if err := t.readCopy(ctx, w, e); err != nil || !importer.HasLayout(e.Copy.Format, e.Table.Edition) {
 		return err
 	}
+	if !isNews && w.Layout.Shared == l.Digest() && w.Layout.Copy == out.patch.from {
+		req.Changes = out.patch.changes
+	}
 
 	now := *w // the record stays as it is unless the file is written
-	data, err := t.arrange(ctx, out.Path, &now, l, e)
+	data, isRestructured, err := t.arrange(ctx, out.Path, &now, l, e, req)
 	switch {
 	case ctx.Err() != nil:
 		return ctx.Err()
+	case err != nil && isNews:
+		now = *w
+		out.Notes = append(out.Notes, fmt.Sprintf(formDoesNotFit, err))
 	case err != nil:
 		now = *w
 		out.Notes = append(out.Notes, fmt.Sprintf("it keeps its order and spelling, since the shared ones do not fit: %v", err))
@@ -167,48 +185,94 @@ func (t *Tree) applyLayout(ctx context.Context, out *WriteResult, layouts *impor
 		}
 		out.Rearranged = true
 	}
-	now.Layout.Shared, now.Layout.Copy = l.Digest(), now.Copy
+
+	if out.Created { // nobody has seen an earlier version
+		now.Layout.Earlier, now.Form.Replaced = w.Layout.Earlier, w.Form.Replaced
+	} else if isRestructured {
+		out.Notes = append(out.Notes, hasSharedForm)
+	}
+	if req.IsNewForm {
+		now.Form.Shared = t.sharedForm(out.Path) // also if it does not fit, so that this is said once
+	}
+	t.recordLayout(out.Path, &now, l)
 	*w = now
 	return nil
 }
 
-// arrange returns a file's copy in the shared layout, and records in w how to read it. Notes come from others
-// and are merged blindly, so it checks that the result still has the copy's rows.
-func (t *Tree) arrange(ctx context.Context, name string, w *fileState, l *importer.Layout, e *edits) ([]byte, error) {
-	a, err := l.Arrange(ctx, e.Copy, e.Table.Schema, w.Layout.Adoption, t.sharedColumns(ctx, name, w, e.Table.Schema))
-	w.Layout.Adoption = a.Adoption
-	if err != nil || bytes.Equal(a.Data, e.Copy.Data) {
-		return a.Data, err
+// rowPatch is a write that has changed rows of a copy, and nothing else.
+type rowPatch struct {
+	from    string // the name of the earlier copy
+	changes change.List
+}
+
+// arrange returns a file's copy in the shared layout, and records in w how to read it. It reports whether the
+// frame or the order of columns has changed.
+func (t *Tree) arrange(
+	ctx context.Context, name string, w *fileState, l *importer.Layout, e *edits, req importer.ArrangeRequest,
+) (data []byte, isRestructured bool, err error) {
+	f, damage := t.formOf(ctx, name)
+	if damage != nil && req.IsNewForm {
+		return nil, false, damage
+	}
+	if damage == nil && (req.IsNewForm || w.Form.Shared == t.sharedForm(name)) {
+		req.Columns = sharedColumns(f, e.Table.Schema)
+	}
+	_, hasTitle := table.Lookup(t.trackingRows[name], frame.Title)
+	req.KeepTitle = !hasTitle && (damage != nil || w.Form.Shared == "" && !req.IsNewForm)
+	req.Schema, req.Adoption = e.Table.Schema, w.Layout.Adoption
+	if req.Frame, err = t.sharedFrame(ctx, name); err != nil {
+		return nil, false, err
 	}
 
+	a, err := l.Arrange(ctx, e.Copy, req)
+	w.Layout.Adoption = a.Adoption
+	if err != nil || bytes.Equal(a.Data, e.Copy.Data) {
+		return a.Data, false, err
+	}
+	arranged, err := w.readArranged(e, a)
+	if err != nil {
+		return nil, false, err
+	}
+
+	var columns form.Difference
+	if req.IsNewForm {
+		columns = form.Compare(e.Copy.File, arranged.File, e.Copy.Names, arranged.Names)
+	}
+	if columns.Changed {
+		w.Past = nil // which have the old form
+	}
+	if !t.Own { // else the user has discarded the old version, and may make it again
+		w.Layout.recordFrame(a.Before, a.After)
+		if columns.Changed {
+			w.Form.Replaced = columns.Before
+		}
+	}
+	return a.Data, columns.Changed || len(frame.Changed(a.Before, a.After)) > 0, t.storeRowKeys(w, arranged)
+}
+
+// readArranged reads a new version of the copy, and records in w how. Notes come from others and are merged
+// blindly, so it checks that the result still has the copy's rows.
+func (w *fileState) readArranged(e *edits, a importer.Arrangement) (arranged importer.File, err error) {
 	w.Reading = a.Reading
 	if e.Copy.HidesKey() {
 		if w.Reading.Known, err = keyless.SnapshotInOrder(e.Copy.Rows, a.Order); err != nil {
-			return nil, err
+			return arranged, err
 		}
 	}
-	arranged, err := w.ReadOwn(e.Table, a.Data)
-	if err != nil {
-		return nil, err
+	if arranged, err = w.ReadOwn(e.Table, a.Data); err != nil {
+		return arranged, err
 	}
 	differ, err := importer.Between(e.Copy, arranged)
 	if err == nil && (len(differ) > 0 || len(arranged.UnknownTo(e.Table.Schema)) > len(e.Copy.UnknownTo(e.Table.Schema)) ||
 		a.Reading.IsText() && len(arranged.Names) != len(e.Copy.Names)) {
 		err = errors.New("it would be read with other values")
 	}
-	if err != nil {
-		return nil, err
-	}
-	return a.Data, t.storeRowKeys(w, arranged)
+	return arranged, err
 }
 
-// sharedColumns returns the fields in the order that a new clone's file has, or nil if the file does not have
-// the shared form. Columns that two people have added at once would otherwise stay in two orders.
-func (t *Tree) sharedColumns(ctx context.Context, name string, w *fileState, schema *table.Schema) (fields []string) {
-	f, err := t.formOf(ctx, name)
-	if err != nil || w.Form.Shared != t.sharedForm(name) {
-		return nil
-	}
+// sharedColumns returns the fields in the order that a new clone's file has, or nil if a file is to keep its
+// own. Columns that two people have added at once would otherwise stay in two orders.
+func sharedColumns(f form.Form, schema *table.Schema) (fields []string) {
 	for _, column := range f.Columns {
 		fields = append(fields, cmp.Or(f.Fields[column], column))
 	}

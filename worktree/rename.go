@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 
+	"aergo/ops/importer"
 	"aergo/repo"
 	"aergo/repo/state/key"
 	"aergo/table"
@@ -149,8 +150,8 @@ func (t *Tree) planRename(ctx context.Context, p *plan) error {
 		return nil
 	}
 	put := table.Spec{Code: table.Put, Table: repo.TrackedFilesTable, Key: []key.Component{key.Text(p.Path)}}
-	if _, isNoted := table.Lookup(t.trackingRows[p.Path], firstNameField); !isNoted {
-		put.Fields = []value.Field{{Name: firstNameField, Enc: value.AppendText(nil, old)}}
+	if _, isNoted := table.Lookup(t.trackingRows[p.Path], importer.FirstNameField); !isNoted {
+		put.Fields = []value.Field{{Name: importer.FirstNameField, Enc: value.AppendText(nil, old)}}
 	}
 	for name, enc := range table.Fields(t.trackingRows[p.Path]) {
 		whole, err := t.api.ReadValue(ctx, enc)

@@ -123,7 +123,8 @@ func (t *Tree) isDropped(ctx context.Context, tableName string) (bool, error) {
 
 // summary says in short what somebody has edited.
 func (e *edits) summary(name string, w *fileState) FileStatus {
-	out := FileStatus{Path: name, Table: w.Table, Columns: e.Fresh, Renamed: e.Renamed, Form: e.hasNewForm || e.hasOldForm, Missing: e.missing}
+	out := FileStatus{Path: name, Table: w.Table, Columns: e.Fresh, Renamed: e.Renamed, Missing: e.missing}
+	out.Form = e.hasNewForm || e.hasOldForm || e.frame.isChanged()
 	out.Added, out.Changed, out.Removed = e.count(e.Changes.Then(e.Results))
 	out.DroppedColumns = e.kept
 	out.Order = e.isReordered(name)

@@ -9,7 +9,6 @@ import (
 	"slices"
 
 	"aergo/format"
-	"aergo/format/form"
 	"aergo/format/formats"
 	"aergo/ops/importer"
 	"aergo/ops/importer/change"
@@ -27,6 +26,8 @@ type WriteResult struct {
 	Left        error         // why the file was left as it is
 	Notes       []string      // what people should know of it
 	Recoded     string        // the encoding that it had and has no longer, as that lacks a character
+
+	patch rowPatch // spares applyLayout the other rows
 }
 
 // Write updates the files to match their tables, preserving unstaged edits. It returns the files that it has
@@ -253,10 +254,11 @@ func (t *Tree) catchUp(ctx context.Context, out *WriteResult, w *fileState, bloc
 	m := change.Merge(e.Changes, theirs, change.Counters{Columns: change.CountersOf(e.Table.Schema).Columns, Own: t.Own})
 	wrote, reading := e.unseen.Then(m.ForFile), base.Reading
 	var file []byte
+	patched := copied
 	if e.File.Rows == nil && len(t.otherTables(pathOf(out.Path))) > 0 { // no earlier copy has the others' rows
 		file = copied
 	} else if e.File.Rows == nil {
-		copied, reading, err = t.inOrder(ctx, w, block, e, copied, reading)
+		copied, reading, err = t.pastOr(w, block, copied, reading)
 		file = copied
 	} else if base, err = w.withTableColumns(e.Table, e.File, e); err == nil {
 		wrote = base.Within(wrote)
@@ -284,6 +286,9 @@ func (t *Tree) catchUp(ctx context.Context, out *WriteResult, w *fileState, bloc
 		return err
 	}
 	out.Rows, out.Disputed, out.Notes = uint64(len(wrote)), disputed, append(e.noteOnVersion(), notes...)
+	if since.IsAll && bytes.Equal(base.Data, e.Copy.Data) && bytes.Equal(copied, patched) {
+		out.patch = rowPatch{w.Copy, theirs}
+	}
 	out.Dropped = e.droppedColumns(out.Path, w.Table)
 	if added, _, removed := theirs.Count(); out.Created {
 		out.Rows = uint64(e.Copy.Rows.Len()) + added - removed
@@ -292,35 +297,15 @@ func (t *Tree) catchUp(ctx context.Context, out *WriteResult, w *fileState, bloc
 	return nil
 }
 
-// inOrder returns what a file that nobody has edited is to hold, and how that is read. next has the right
-// rows and columns; they get the order that they had at the block, if that is remembered. In a file that is
-// as aergo writes new ones, new columns stand where the table has them.
-func (t *Tree) inOrder(
-	ctx context.Context, w *fileState, block string, e *edits, next []byte, r ReadSettings,
-) ([]byte, ReadSettings, error) {
-	if i := slices.IndexFunc(w.Past, func(p pastCopy) bool { return p.Block == block }); i >= 0 {
-		data, err := t.loadContent(w.Past[i].Copy)
-		return data, w.Past[i].Reading, err
-	}
-	var fresh []string
-	for _, column := range e.Table.Schema.Columns {
-		if w.Columns[column.Field()] == "" {
-			fresh = append(fresh, column.Name)
-		}
-	}
-	if len(fresh) == 0 {
+// pastOr returns the content that a file had at a block, and how that is read. If none is remembered, it
+// returns next and r.
+func (t *Tree) pastOr(w *fileState, block string, next []byte, r ReadSettings) ([]byte, ReadSettings, error) {
+	i := slices.IndexFunc(w.Past, func(p pastCopy) bool { return p.Block == block })
+	if i < 0 {
 		return next, r, nil
 	}
-
-	plain := importer.View{Reading: ReadSettings{Format: w.Reading.Format}}
-	data, _, err := e.Table.Show(ctx, w.Reading.Format, form.Form{})
-	if now, bad := plain.ReadOwn(e.Table, data); err == nil && bad == nil && len(data) > 0 {
-		narrow, bad := formats.Reshape(now.Reading.Format, data, now.Rows, format.Shape{Drop: fresh}, now.Options)
-		if bad == nil && bytes.Equal(narrow, e.Copy.Data) {
-			next = data
-		}
-	}
-	return next, r, err
+	data, err := t.loadContent(w.Past[i].Copy)
+	return data, w.Past[i].Reading, err
 }
 
 // recordPast records the content of the file at a block, before it changes.

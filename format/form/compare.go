@@ -5,7 +5,6 @@ import (
 	"encoding/hex"
 	"slices"
 	"strings"
-	"unicode"
 
 	"aergo/format"
 	"aergo/format/formats"
@@ -27,7 +26,7 @@ func Compare(a, b File, inA, inB map[string]string) (d Difference) {
 		before, after := orderOf(a, inA), orderOf(b, inB)
 		// A column that is left out is no change, nor is a new one behind the last.
 		before = slices.DeleteFunc(before, func(name string) bool { return !slices.Contains(after, name) })
-		d.Before, d.After = digestLayout(a, before), digestLayout(b, after[:min(len(before), len(after))])
+		d.Before, d.After = digestOrder(before), digestOrder(after[:min(len(before), len(after))])
 		d.Changed = d.Before != d.After
 		return d
 	}
@@ -56,12 +55,7 @@ func orderOf(file File, names map[string]string) (order []string) {
 	return order
 }
 
-// digestLayout returns a digest of an order of columns, and of the words above them. Spreadsheets fill up
-// titles with separators, and put them in quotes.
-func digestLayout(file File, order []string) string {
-	words := strings.FieldsFunc(file.Rows.Dialect().Preamble, func(r rune) bool {
-		return unicode.IsSpace(r) || strings.ContainsRune(`,;|"`, r)
-	})
-	sum := sha256.Sum256([]byte(strings.Join(words, " ") + "\n" + strings.Join(order, "\n")))
+func digestOrder(order []string) string {
+	sum := sha256.Sum256([]byte(strings.Join(order, "\n")))
 	return hex.EncodeToString(sum[:16])
 }

@@ -52,6 +52,8 @@ type File struct {
 	Data    []byte // only a workbook or a document needs it
 	Rows    *format.Table
 	Options format.Options
+	// OmitsTitle keeps the lines above a CSV header out of the form, since the file's frame has them.
+	OmitsTitle bool
 }
 
 // Has reports whether files of a format have a form.
@@ -64,6 +66,9 @@ func FromFile(file File, schema *table.Schema) (f Form, err error) {
 	switch opt := file.Options; {
 	case formats.IsSeparated(file.Format):
 		f.Dialect, f.Unsorted = file.Rows.Dialect(), false
+		if file.OmitsTitle {
+			f.Preamble = ""
+		}
 		if opt.Decimal != 0 {
 			f.Decimal = string(opt.Decimal)
 		}

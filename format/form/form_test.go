@@ -78,20 +78,11 @@ func TestPeopleChangeAFormAndProgramsDoNot(t *testing.T) {
 		"Our stock\n\nid,a,b,c\nk,x,y,z\n":             false,
 		"Our stock\n\nid,c,a,b\nk,z,x,y\n":             true,
 		"Our stock\n\nid,b,a\nk,y,x\n":                 true,
-		"Their stock\n\nid,a,b\nk,x,y\n":               true,
+		"Their stock\n\nid,a,b\nk,x,y\n":               false, // which is its frame
 	} {
 		d := form.Compare(read(t, "Our stock\n\nid,a,b\nk,x,y\n"), read(t, text), names, names)
 		if d.Changed != want {
 			t.Errorf("%q has changed the form: %v, want %v", text, d.Changed, want)
 		}
-	}
-}
-
-func TestAColleaguesFormKeepsOnesOwnSeparators(t *testing.T) {
-	theirs := form.Form{Layout: form.Layout{Dialect: format.Dialect{Preamble: "Stock,,\n", Columns: []string{"b", "id", "a"}}}}
-	own := form.Form{Layout: form.Layout{Dialect: format.Dialect{Delimiter: ";", LineEnd: "\r\n"}}}
-	got := theirs.Over(own, schema())
-	if got.Delimiter != ";" || got.Preamble != "Stock;;\r\n" || strings.Join(got.Columns, " ") != "b id a" {
-		t.Errorf("the form is %+v", got)
 	}
 }

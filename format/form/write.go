@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"io"
 	"slices"
-	"strings"
 
 	"aergo/format"
 	"aergo/format/formats"
@@ -75,16 +74,4 @@ func (f *Form) dialect(schema *table.Schema) format.Dialect {
 func (f *Form) LayoutsIn(schema *table.Schema) map[string]locale.Layout {
 	d := f.dialect(schema)
 	return d.Layouts()
-}
-
-// Over returns own, a CSV file's form, with the titles and the column order of f. The rest is kept, since the
-// user's spreadsheet may read nothing else.
-func (f *Form) Over(own Form, schema *table.Schema) Form {
-	d := f.dialect(schema)
-	own.Columns = d.Columns
-	own.Preamble = strings.ReplaceAll(d.Preamble, cmp.Or(d.LineEnd, "\n"), cmp.Or(own.LineEnd, "\n"))
-	if !strings.Contains(own.Preamble, `"`) {
-		own.Preamble = strings.ReplaceAll(own.Preamble, cmp.Or(d.Delimiter, ","), cmp.Or(own.Delimiter, ","))
-	}
-	return own
 }

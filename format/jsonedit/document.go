@@ -29,13 +29,12 @@ type document struct {
 
 // The names of notes.
 const (
-	styleNote  = "style"
-	columnNote = "column "
-	headNote   = "head"
-	tailNote   = "tail"
-	shapeNote  = "shape"
-	gapNote    = "gap"
-	cellNote   = ":"
+	styleNote    = "style"
+	columnNote   = "column "
+	envelopeNote = "envelope"
+	shapeNote    = "shape"
+	gapNote      = "gap"
+	cellNote     = ":"
 )
 
 // rowStyle is how most rows of a file are written.
@@ -83,11 +82,9 @@ func (d *document) gapOf(row int) []byte {
 	return d.file[d.objects[at].to:d.objects[at+1].from]
 }
 
-func (d *document) Row(i int) []byte { return slices.Concat(d.texts[d.objectOf[i]], d.gapOf(i)) }
-
-func (d *document) Frame() []byte {
-	from, to := d.bounds()
-	return slices.Concat(d.file[:from], d.file[to:])
+func (d *document) Row(i int) []byte {
+	o := d.objects[d.objectOf[i]]
+	return d.file[o.from : o.to+len(d.gapOf(i))]
 }
 
 // eachLeaf calls fn for each member of an object that is no object itself, or for which isLeaf says so.
@@ -173,18 +170,9 @@ func (d *document) LearnStyle(s *spelling.Spelling) {
 	}
 }
 
-func (d *document) LearnFrame(s *spelling.Spelling) {
-	from, to := d.bounds()
-	s.Set(spelling.Place{Name: headNote}, d.file[:from])
-	s.Set(spelling.Place{Name: tailNote}, d.file[to:])
-}
-
-func (d *document) LearnRows(s *spelling.Spelling, wanted func(row int) bool) error {
+func (d *document) LearnRows(s *spelling.Spelling, rows spelling.RowSet) error {
 	w := d.newSpeller(s)
-	return d.rows.EachRow(d.rows.Len(), func(row int, values [][]byte) error {
-		if !wanted(row) {
-			return nil
-		}
+	return d.rows.EachRow(rows, func(row int, values [][]byte) error {
 		shape, cells, err := d.takeApart(row, values)
 		if err != nil {
 			return err
@@ -230,12 +218,12 @@ func (d *document) newSpeller(s *spelling.Spelling) *speller {
 }
 
 func (w *speller) placeOf(row int, name, usual string) spelling.Place {
-	return spelling.Place{Row: w.names.Rows[row], Name: name, Usual: []byte(usual)}
+	return spelling.Place{Row: w.names.RowAt(row), Name: name, Usual: []byte(usual)}
 }
 
 // cellOf returns the note of column i in a row; beyond the columns, that of an exported key.
 func (w *speller) cellOf(row, i int, values [][]byte) spelling.Place {
-	p := spelling.Place{Row: w.names.Rows[row], Name: cellNote}
+	p := spelling.Place{Row: w.names.RowAt(row), Name: cellNote}
 	if i < len(values) {
 		p.Name += w.names.Fields[w.columns[i].Name]
 		p.Usual = w.styles[i].encode(w.columns[i].Type, values[i])
@@ -323,21 +311,30 @@ func (w *speller) renderRow(s *spelling.Spelling, row int, values [][]byte) (tex
 	return text
 }
 
-func (d *document) Render(s *spelling.Spelling, order []int) ([]byte, error) {
+func (d *document) Render(s *spelling.Spelling, to spelling.Target) (spelling.Text, error) {
 	if s.IsEmpty() {
-		return Reorder(d.file, d.rows, order, d.opt)
+		data, err := Reorder(d.file, d.rows, to.Order, d.opt)
+		return spelling.Text{Data: data}, err
 	}
-	w, texts := d.newSpeller(s), make([][]byte, len(order))
-	err := d.rows.EachRow(len(order), func(row int, values [][]byte) error {
+	if to.Frame == nil {
+		to.Frame = d.Frame()
+	}
+	w, texts := d.newSpeller(s), make([][]byte, len(to.Order))
+	for row := range texts {
+		texts[row] = d.texts[d.objectOf[row]]
+	}
+	err := d.rows.EachRow(to.Rows, func(row int, values [][]byte) error {
 		texts[row] = w.renderRow(s, row, values)
 		return nil
 	})
-	out := append(make([]byte, 0, len(d.file)), s.Text(spelling.Place{Name: headNote})...)
-	for at, row := range order {
+
+	head, tail := d.renderEnvelope(s, to.Frame)
+	out := append(make([]byte, 0, len(d.file)), head...)
+	for at, row := range to.Order {
 		out = append(out, texts[row]...)
-		if at+1 < len(order) {
+		if at+1 < len(to.Order) {
 			out = append(out, s.Text(w.placeOf(row, gapNote, w.Gap))...)
 		}
 	}
-	return append(out, s.Text(spelling.Place{Name: tailNote})...), err
+	return spelling.Text{Data: append(out, tail...)}, err
 }

@@ -87,14 +87,11 @@ func newEditor(file []byte, rows *format.Table, opt format.Options) (*editor, er
 	found := false
 	isArray := bytes.HasPrefix(bytes.TrimLeft(bytes.TrimPrefix(file, []byte("\ufeff")), space), []byte("["))
 	for _, s := range findSequences(file) {
-		if found || isArray && !s.array || len(s.objects) != len(lines) {
+		isOnLines := slices.EqualFunc(s.objects, lines, func(o object, line int) bool { return o.line == line })
+		if !isOnLines || isArray && !s.array || found && (e.areRows(e.objects) || !e.areRows(s.objects)) {
 			continue
 		}
-		found = true
-		for i, o := range s.objects {
-			found = found && o.line == lines[i]
-		}
-		e.array, e.begin, e.objects = s.array, s.begin, s.objects
+		found, e.array, e.begin, e.objects = true, s.array, s.begin, s.objects
 	}
 	if !found {
 		return nil, format.NewError(format.ErrSyntax, "the rows are not in one place in the file")
@@ -214,6 +211,15 @@ func (e *editor) usualGap() []byte {
 		usual = append([]byte(","), e.file[e.begin:e.objects[0].from]...)
 	}
 	return usual
+}
+
+// areRows reports whether the members of the first object are columns. On a single line, an envelope or
+// another array may have as many objects as the table has rows.
+func (e *editor) areRows(objects []object) bool {
+	return len(objects) == 0 || !slices.ContainsFunc(parseMembers(e.file[objects[0].from:objects[0].to]), func(m member) bool {
+		isColumn := func(c format.Column) bool { return value.SplitPath(c.Name)[0] == m.name }
+		return m.name != "key" && m.name != "fields" && !slices.ContainsFunc(e.rows.Columns(), isColumn)
+	})
 }
 
 // bounds returns where the rows begin and end.

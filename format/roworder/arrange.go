@@ -14,7 +14,7 @@ func Arrange(rows []Mark, patches []Patch) []int {
 			sort = p
 		}
 	}
-	l := newList(rows, sort.Base)
+	l := newList(rows, sort.Base, namedBy(patches, len(rows)))
 	l.apply(sort)
 	for _, p := range patches {
 		if !p.IsSort() {
@@ -38,12 +38,35 @@ type list struct {
 	nodes      map[Mark]int32
 }
 
-func newList(rows []Mark, base Base) *list {
-	l := &list{prev: make([]int32, len(rows)+1), next: make([]int32, len(rows)+1), nodes: make(map[Mark]int32, len(rows)+1)}
+// namedBy returns the marks in some patches, or nil if they are about as many as the rows.
+func namedBy(patches []Patch, rows int) map[Mark]bool {
+	named := map[Mark]bool{}
+	for _, p := range patches {
+		for _, m := range p.Moves {
+			if len(named)+len(m.Rows) > rows/2 {
+				return nil
+			}
+			for _, mark := range append([]Mark{m.After, m.Before}, m.Rows...) {
+				named[mark] = true
+			}
+		}
+	}
+	return named
+}
+
+// newList returns the rows in a base order. Only those in named can be looked up, or all if that is nil.
+func newList(rows []Mark, base Base, named map[Mark]bool) *list {
+	size := len(named)
+	if named == nil {
+		size = len(rows)
+	}
+	l := &list{prev: make([]int32, len(rows)+1), next: make([]int32, len(rows)+1), nodes: make(map[Mark]int32, size+1)}
 	l.nodes[edge] = 0
 	for i, mark := range rows {
 		n := int32(i + 1)
-		l.nodes[mark] = n
+		if named == nil || named[mark] {
+			l.nodes[mark] = n
+		}
 		if base == Descending {
 			l.link(n, 0)
 		} else {

@@ -28,17 +28,11 @@ func (v Version) positions() map[Mark]int {
 	return out
 }
 
-// IsReordered reports whether the rows that two versions share are in different orders.
-func IsReordered(before, after Version) bool {
-	return !slices.IsSorted(slices.DeleteFunc(ranks(after, before.positions()), func(rank int) bool { return rank < 0 }))
-}
-
 // Diff returns the patch for a user's change of a file, and whether one is needed. If before is in the order
 // of the patches, then after is in the order of the patches and the result. Otherwise others have changed the
 // order meanwhile, and the result has the user's own moves alone.
 func Diff(patches []Patch, before, after Version) (p Patch, needed bool) {
-	old := before.positions()
-	rank := ranks(after, old)
+	rank := ranks(after, before.positions())
 	stays := longestAscent(rank)
 	moved := 0
 	for i := range rank {
@@ -52,8 +46,14 @@ func Diff(patches []Patch, before, after Version) (p Patch, needed bool) {
 
 	if slices.Equal(before.Order, Arrange(before.Rows, patches)) {
 		// A deleted row may have been the anchor of others, and a new row may be in its place already.
-		rank = ranks(after, Version{after.Rows, Arrange(after.Rows, patches)}.positions())
-		stays = keepOldRows(rank, ranks(after, old))
+		positions, arranged := make([]int, len(rank)), make([]int, len(rank))
+		for at, row := range Arrange(after.Rows, patches) {
+			positions[row] = at
+		}
+		for at, row := range after.Order {
+			arranged[at] = positions[row]
+		}
+		stays = keepOldRows(arranged, rank)
 	}
 	p.Moves = movesOf(after.marks(), stays)
 	return p, len(p.Moves) > 0
@@ -119,7 +119,10 @@ func longestAscent(rank []int) []bool {
 		if r < 0 {
 			continue
 		}
-		n := sort.Search(len(ends), func(n int) bool { return rank[ends[n]] > r })
+		n := len(ends)
+		if n > 0 && rank[ends[n-1]] > r { // which is rare in a file that is not sorted anew
+			n = sort.Search(n, func(n int) bool { return rank[ends[n]] > r })
+		}
 		if n > 0 {
 			prev[i] = ends[n-1]
 		}

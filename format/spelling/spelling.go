@@ -1,5 +1,5 @@
-// Package spelling versions how a text file writes its values: quotes, spaces, notations, line ends and the
-// text around the rows.
+// Package spelling versions how a text file writes its values: quotes, spaces, notations and line ends, in
+// its rows and around them.
 //
 // A Spelling is a set of notes, each under a tag. Formats describe a file by a few notes on its style, and by
 // one note for each cell or row that departs from the style. A change is the set of notes that differ, and
@@ -27,6 +27,8 @@ type Spelling struct {
 	notes   map[uint64]string
 	changed map[uint64]string
 	scratch []byte
+
+	hasRowNotes bool // else no row needs a look-up
 }
 
 // New returns a spelling without notes.
@@ -34,10 +36,30 @@ func New() *Spelling { return &Spelling{notes: map[uint64]string{}, changed: map
 
 // Place says what a note is about.
 type Place struct {
-	Row  roworder.Mark // 0 for the whole file
-	Name string        // of a field, or of an aspect
+	Row  Row    // zero for the whole file
+	Name string // of a field, or of an aspect
 	// Usual is the text that the style gives the place. For a cell, it seals the note.
 	Usual []byte
+}
+
+// Row is a row of a document. Its mark is computed only if it is needed.
+type Row struct {
+	names  *Names
+	number int
+}
+
+// RowAt returns row i.
+func (n *Names) RowAt(i int) Row { return Row{n, i} }
+
+// rowBit is set in the tags of the notes on rows, and in no others.
+const rowBit = 1
+
+func tagOf(p Place, secret [sha256.Size]byte) uint64 {
+	tag := binary.BigEndian.Uint64(secret[:]) &^ rowBit
+	if p.Row.names != nil {
+		tag |= rowBit
+	}
+	return tag
 }
 
 // The first byte of a note. An empty note takes an earlier one back.
@@ -47,7 +69,11 @@ const (
 )
 
 func (s *Spelling) secret(p Place) [sha256.Size]byte {
-	b := binary.BigEndian.AppendUint64(s.scratch[:0], uint64(p.Row))
+	var mark roworder.Mark
+	if p.Row.names != nil {
+		mark = p.Row.names.Row(p.Row.number)
+	}
+	b := binary.BigEndian.AppendUint64(s.scratch[:0], uint64(mark))
 	b = binary.AppendUvarint(b, uint64(len(p.Name)))
 	s.scratch = append(append(b, p.Name...), p.Usual...)
 	return sha256.Sum256(s.scratch)
@@ -67,11 +93,11 @@ func crypt(text []byte, secret [sha256.Size]byte) []byte {
 
 // Text returns the text of a place: its note, or else the usual one.
 func (s *Spelling) Text(p Place) []byte {
-	if len(s.notes) == 0 {
+	if len(s.notes) == 0 || p.Row.names != nil && !s.hasRowNotes {
 		return p.Usual
 	}
 	secret := s.secret(p)
-	switch note := s.notes[binary.BigEndian.Uint64(secret[:])]; {
+	switch note := s.notes[tagOf(p, secret)]; {
 	case note == "":
 		return p.Usual
 	case note[0] == sealed:
@@ -98,8 +124,14 @@ func (s *Spelling) set(p Place, text []byte, kind byte) {
 	} else if kind == sealed {
 		crypt(note[1:], secret)
 	}
-	tag := binary.BigEndian.Uint64(secret[:])
-	s.notes[tag], s.changed[tag] = string(note), string(note)
+	tag := tagOf(p, secret)
+	s.changed[tag] = string(note)
+	s.add(tag, string(note))
+}
+
+func (s *Spelling) add(tag uint64, note string) {
+	s.notes[tag] = note
+	s.hasRowNotes = s.hasRowNotes || tag&rowBit != 0
 }
 
 // Load reads the note on a part of the style into v, and reports whether there is one.
@@ -115,6 +147,9 @@ func (s *Spelling) Store(name string, v any) {
 
 // IsEmpty reports whether there are no notes.
 func (s *Spelling) IsEmpty() bool { return len(s.notes) == 0 }
+
+// HasRowNotes reports whether any row may depart from the style.
+func (s *Spelling) HasRowNotes() bool { return s.hasRowNotes }
 
 // Change returns the notes that have changed, or nil. For each distinct note it has the length, the note, the
 // number of its tags and the tags.
@@ -156,7 +191,7 @@ func (s *Spelling) Apply(change []byte) error {
 		}
 		note := string(text)
 		for tag := range slices.Chunk(tags, tagBytes) {
-			s.notes[binary.BigEndian.Uint64(tag)] = note
+			s.add(binary.BigEndian.Uint64(tag), note)
 		}
 	}
 	return nil

@@ -3,11 +3,18 @@ package spelling
 import (
 	"bytes"
 	"testing"
+
+	"aergo/format/roworder"
 )
+
+func firstRow() Row {
+	names := Names{Row: func(int) roworder.Mark { return 1 }}
+	return names.RowAt(0)
+}
 
 func TestACellIsSealedByItsValue(t *testing.T) {
 	const text = ` "hunter2, and more than one block of the key stream" `
-	s, place := New(), Place{Row: 1, Name: "note", Usual: []byte("hunter2")}
+	s, place := New(), Place{Row: firstRow(), Name: "note", Usual: []byte("hunter2")}
 	s.SetCell(place, []byte(text))
 	change, other := s.Change(), New()
 	if bytes.Contains(change, []byte("hunter2")) || bytes.Contains(change, []byte("stream")) {
@@ -23,7 +30,7 @@ func TestACellIsSealedByItsValue(t *testing.T) {
 }
 
 func TestUsualTextsNeedNoNotes(t *testing.T) {
-	s, place := New(), Place{Row: 1, Name: "price", Usual: []byte("1.5")}
+	s, place := New(), Place{Row: firstRow(), Name: "price", Usual: []byte("1.5")}
 	s.SetCell(place, []byte("1.5"))
 	if s.Change() != nil {
 		t.Errorf("stored %q", s.Change())

@@ -14,7 +14,7 @@ import (
 )
 
 // eraseFromForms erases the values that were found from the forms of the workbooks that show their table: see
-// form.Search. Each workbook takes an erasure of its own.
+// form.Search. Of text files it looks at the frame and the template. Each file takes an erasure of its own.
 func (out *Result) eraseFromForms(ctx context.Context, r *plumbing.Repository, reason string, found Findings) error {
 	targets, err := formTargets(ctx, r, reason, found)
 	if err != nil {
@@ -23,7 +23,7 @@ func (out *Result) eraseFromForms(ctx context.Context, r *plumbing.Repository, r
 	for _, want := range targets {
 		done, _, err := eraseRow(ctx, r, reason, func(context.Context, *plumbing.Repository) (Target, error) { return want, nil })
 		if err != nil && !errors.Is(err, errNoValues) {
-			return fmt.Errorf("the row is erased, but not the form of its workbook: %w", err)
+			return fmt.Errorf("the row is erased, but not the form of its file: %w", err)
 		}
 		out.Tags, out.Values, out.Blocks = append(out.Tags, done.Tags...), out.Values+done.Values, max(out.Blocks, done.Blocks)
 	}
@@ -31,7 +31,7 @@ func (out *Result) eraseFromForms(ctx context.Context, r *plumbing.Repository, r
 }
 
 func formTargets(ctx context.Context, r *plumbing.Repository, reason string, found Findings) (targets []Target, err error) {
-	erased := found.Record.Values[0]
+	erased, words := found.Record.Values[0], wordPattern(found.Words)
 	whole := func(enc []byte) ([]byte, error) { return query.ReadValue(ctx, r, enc) }
 	err = query.Rows(ctx, r, query.TrackedFilesTable, "HEAD", func(row query.Row) error {
 		enc, _ := table.Lookup(row.Data, query.TrackedTableField)
@@ -40,6 +40,11 @@ func formTargets(ctx context.Context, r *plumbing.Repository, reason string, fou
 		current, damage := form.FromRow(row.Data, whole)
 		if damage != nil || len(path) != 1 {
 			return nil //nolint:nilerr // no file is written in such a form
+		}
+		if current.Workbook == nil && string(main) == erased.Table && words != nil {
+			want := frameTarget(r, path[0].String(), row, words, whole)
+			want.Reason = reason
+			targets = append(targets, want)
 		}
 		search := form.NewSearch(path[0].String(), &current, string(main), erased.Table, []byte(erased.Key), found.Words)
 		if search == nil {

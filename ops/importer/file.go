@@ -24,6 +24,8 @@ type File struct {
 	Names change.Names
 
 	keys func() *keyMatcher // which finds them once
+	// tuples returns the encoded keys in ascending order, which it also finds once.
+	tuples func() [][]byte
 }
 
 // View says how a file shows a table whose columns may have been renamed since.
@@ -62,6 +64,7 @@ func (v *View) Read(t *Table, r ReadSettings, data []byte) (File, error) {
 		return f, err
 	}
 
+	f.OmitsTitle = HasTitleField(t.Edition)
 	_, hasHeader := f.Rows.FieldNames()
 	for name, now := range names {
 		// JSON without rows leaves no column out.
@@ -144,7 +147,7 @@ func readWithEitherDateOrder(r ReadSettings, read func(ReadSettings) (File, erro
 // Reread reads other bytes of the same file, with its options.
 func (f File) Reread(data []byte) (File, error) {
 	out, err := f.Reading.readBytes(data, f.Options)
-	out.Names = f.Names
+	out.Names, out.OmitsTitle = f.Names, f.OmitsTitle
 	return out, err
 }
 

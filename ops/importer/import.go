@@ -2,6 +2,7 @@ package importer
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -97,7 +98,7 @@ func (im *importer) read(ctx context.Context, in io.Reader) (err error) {
 
 	im.repo.Opts.Progress(plumbing.Progress{Phase: "reading"})
 	var data []byte
-	if req.File != "" && (formats.HasForm(req.Format) || formats.MayBeDocument(req.Format)) {
+	if req.File != "" && formats.CanEdit(cmp.Or(req.Format, csvName)) {
 		if data, err = io.ReadAll(in); err != nil {
 			return err
 		}
@@ -116,6 +117,7 @@ func (im *importer) read(ctx context.Context, in io.Reader) (err error) {
 	r := ReadSettings{Format: req.Format, once: req}
 	if r.Known, err = t.Known(ctx, ""); err == nil {
 		im.file, err = r.buildFile(data, rows, opt)
+		im.file.OmitsTitle = HasTitleField(t.Edition)
 	}
 	return err
 }
@@ -130,6 +132,9 @@ func (im *importer) run(ctx context.Context, c *plumbing.Change, p *branch.Pendi
 		return &UnknownColumnsError{Table: t.Name, Columns: g.fresh}
 	}
 	first, err := im.trackingTransaction(g.schema)
+	if err == nil && len(first) > 0 {
+		first[0], err = im.withLayout(ctx, first[0][0], g.schema)
+	}
 	if err != nil {
 		return err
 	}
@@ -139,7 +144,7 @@ func (im *importer) run(ctx context.Context, c *plumbing.Change, p *branch.Pendi
 	}
 	defer im.ingest.Abort()
 	for _, specs := range append(t.schemaTransaction(g.schema), first...) {
-		if err := im.ingest.addOperation(specs[0]); err != nil {
+		if err := im.ingest.addTransaction(specs); err != nil {
 			return err
 		}
 	}

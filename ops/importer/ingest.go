@@ -47,11 +47,17 @@ func newCurrentTable(ctx context.Context, r *plumbing.Repository, tableName stri
 	return p, err
 }
 
-// Rows calls fn with the rows of the one table.
-func (t *currentTable) Rows(ctx context.Context, _, _ string, fn func(query.Row) error) error {
+// Rows calls fn with the rows of the table, or with those of query.LayoutTable.
+func (t *currentTable) Rows(ctx context.Context, tableName, _ string, fn func(query.Row) error) error {
 	defer func() { t.atKey = nil }()
-	prefix := key.TablePrefix(t.Name)
+	if tableName != query.LayoutTable {
+		tableName = t.Name
+	}
+	prefix := key.TablePrefix(tableName)
 	return t.Tree.Range(ctx, prefix, key.PrefixEnd(prefix), func(k, row []byte) error {
+		if tableName != t.Name {
+			return fn(query.Row{Tuple: k[len(prefix):], Data: row})
+		}
 		t.atKey, t.atRow = k[len(prefix):], row
 		return fn(query.Row{Tuple: t.atKey, Data: t.Schema.Show(row)})
 	})
@@ -153,12 +159,14 @@ func (in *ingest) addRow(spec table.Spec, isNew bool) (err error) {
 	return nil
 }
 
-// addOperation adds an operation that is no row of the file.
-func (in *ingest) addOperation(spec table.Spec) error {
-	if err := in.short.Shorten(&spec, nil); err != nil {
-		return err
+// addTransaction adds a transaction that is about no row of the file.
+func (in *ingest) addTransaction(specs []table.Spec) error {
+	for i := range specs {
+		if err := in.short.Shorten(&specs[i], nil); err != nil {
+			return err
+		}
 	}
-	return in.add(in.writer().AppendPayload(nil, in.before.view, []table.Spec{spec}))
+	return in.add(in.writer().AppendPayload(nil, in.before.view, specs))
 }
 
 // canBulkInsert reports whether the rows of a file can go into the table with bulkInsert, which is faster

@@ -183,6 +183,7 @@ func (r ReadSettings) readBytes(data []byte, opt format.Options) (f File, err er
 func (r ReadSettings) buildFile(data []byte, rows *format.Table, opt format.Options) (File, error) {
 	f := File{File: form.File{Format: r.Format, Data: data, Rows: rows, Options: opt}, Reading: r, Names: map[string]string{}}
 	f.keys = sync.OnceValue(func() *keyMatcher { return newKeyMatcher(rows) })
+	f.tuples = sync.OnceValue(func() [][]byte { return tuplesOf(rows) })
 	for _, c := range rows.Columns() {
 		if !c.Key {
 			f.Names[c.Name] = c.Name

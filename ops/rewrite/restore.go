@@ -138,6 +138,9 @@ func dropMatching(
 				hit++
 			}
 		}
+		if hit < len(ops) && slices.ContainsFunc(ops, func(op table.Op) bool { return op.Table == query.LayoutTable }) {
+			return true, nil // the first layout of a file stays with the row that tracks it
+		}
 		if hit > 0 && hit < len(ops) {
 			return false, fmt.Errorf("restore: %w: a pending transaction changes %s and other rows", ErrShared, ops[0].Table)
 		}

@@ -1,0 +1,189 @@
+package format
+
+import (
+	"bytes"
+	"cmp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"aergo/format/formulaguard"
+	"aergo/format/frame"
+	"aergo/format/spelling"
+)
+
+// frameLine is a line of a title or a footer.
+type frameLine struct {
+	content string // as package frame has it
+	text    []byte // as the file has it, with its end and the blank lines behind it
+}
+
+// splitLines takes the text above or below a table apart. blank is the text before the first line.
+func (d *Dialect) splitLines(text []byte) (blank []byte, lines []frameLine) {
+	e := csvEditor{text: text, comma: cmp.Or(d.Delimiter, ",")[0], lineEnd: '\n'}
+	if d.LineEnd == "\r" {
+		e.lineEnd = '\r'
+	}
+	for at := 0; at < len(text); {
+		record := e.record(at)
+		switch content := e.lineContent(record); {
+		case content != "":
+			lines = append(lines, frameLine{content, record.of(text)})
+		case len(lines) == 0:
+			blank = text[:record.to]
+		default:
+			last := &lines[len(lines)-1]
+			last.text = text[at-len(last.text) : record.to]
+		}
+		at = record.to
+	}
+	return blank, lines
+}
+
+// lineContent returns the cells of a record, joined by tabs. It leaves out the quotes and the empty cells
+// that a spreadsheet adds, and guards against formulas.
+func (e *csvEditor) lineContent(record span) string {
+	var cells []string
+	for _, at := range e.cells(record) {
+		cell, s := bytes.TrimSpace(at.of(e.text)), csvScanner{comma: e.comma}
+		if bytes.HasPrefix(cell, quoteMark) {
+			if text, length := s.quotedCell(cell); length == len(cell) {
+				cell = bytes.TrimSpace(text)
+			}
+		}
+		cells = append(cells, strings.ToValidUTF8(string(formulaguard.Remove(cell)), "\ufffd"))
+	}
+	return strings.TrimRight(strings.Join(cells, "\t"), "\t")
+}
+
+func contentsOf(lines []frameLine) (contents []string) {
+	for _, line := range lines {
+		contents = append(contents, line.content)
+	}
+	return contents
+}
+
+// TitleLines returns the lines above the header, as package frame has them.
+func (d *Dialect) TitleLines() []string {
+	_, lines := d.splitLines([]byte(d.Preamble))
+	return contentsOf(lines)
+}
+
+// PreambleOf is the inverse of TitleLines.
+func (d *Dialect) PreambleOf(lines []string) string {
+	w := csvSpeller{comma: cmp.Or(d.Delimiter, ",")[0], end: []byte(d.LineEnd)}
+	var text []byte
+	for _, line := range lines {
+		text = append(text, w.lineOf(frame.Title, line, map[string]int{}).Usual...)
+	}
+	return string(text)
+}
+
+// linesIn returns the title or the footer of the file.
+func (d *csvDocument) linesIn(field string) (blank []byte, lines []frameLine) {
+	if field == frame.Footer {
+		return d.t.dialect.splitLines(d.text[d.tail:])
+	}
+	separatorLine := d.header.from - len(d.t.dialect.Preamble)
+	blank, lines = d.t.dialect.splitLines(d.text[separatorLine:d.header.from])
+	return d.text[:separatorLine+len(blank)], lines
+}
+
+func (d *csvDocument) Frame() frame.Frame {
+	f := frame.Frame{}
+	for _, field := range []string{frame.Title, frame.Footer} {
+		_, lines := d.linesIn(field)
+		f.SetLines(field, contentsOf(lines))
+	}
+	return f
+}
+
+func (d *csvDocument) FrameText() []byte { return slices.Concat(d.text[:d.header.to], d.text[d.tail:]) }
+
+func (d *csvDocument) LearnFrame(s *spelling.Spelling) {
+	w := d.newSpeller(s)
+	for _, field := range []string{frame.Title, frame.Footer} {
+		blank, lines := d.linesIn(field)
+		s.Set(w.blankOf(field), blank)
+		uses := map[string]int{}
+		for _, line := range lines {
+			s.SetCell(w.lineOf(field, line.content, uses), line.text)
+		}
+	}
+	w.learnRecord(s, spelling.Row{}, d.header, nil)
+}
+
+// blankOf returns the note of the text before the first line of a title or a footer.
+func (w *csvSpeller) blankOf(field string) spelling.Place {
+	return spelling.Place{Name: string(w.comma) + field}
+}
+
+// lineOf returns the note of a line. uses counts the lines before it by their contents.
+func (w *csvSpeller) lineOf(field, content string, uses map[string]int) spelling.Place {
+	uses[content]++
+	p := spelling.Place{Name: string(w.comma) + field + strconv.Itoa(uses[content])}
+	for i, cell := range strings.Split(content, "\t") {
+		if i > 0 {
+			p.Usual = append(p.Usual, w.comma)
+		}
+		p.Usual = append(p.Usual, w.quote(formulaguard.Add([]byte(cell)), i == 0, false)...)
+	}
+	p.Usual = append(p.Usual, w.lineEnding()...)
+	return p
+}
+
+// lineEnding returns the end of the style's rows, without further separators or blank lines.
+func (w *csvSpeller) lineEnding() string {
+	for _, ending := range []string{"\r\n", "\r"} {
+		if bytes.HasSuffix(w.end, []byte(ending)) {
+			return ending
+		}
+	}
+	return "\n"
+}
+
+// renderLines returns a title or a footer in a spelling. Notes come from others, so they may neither change
+// the content nor bring a formula that the file does not have yet.
+func (w *csvSpeller) renderLines(s *spelling.Spelling, field string, contents []string) []byte {
+	dialect := Dialect{Delimiter: string(w.comma), LineEnd: w.lineEnding()}
+	out := slices.Clone(s.Text(w.blankOf(field)))
+	if _, lines := dialect.splitLines(out); len(lines) > 1 || len(lines) == 1 && !isSeparatorLine(lines[0].text) {
+		out = nil
+	}
+
+	_, own := w.linesIn(field)
+	uses := map[string]int{}
+	for _, content := range contents {
+		note := w.lineOf(field, content, uses)
+		text := s.Text(note)
+		_, lines := dialect.splitLines(text)
+		isOwn := slices.ContainsFunc(own, func(l frameLine) bool { return l.content == content && hasFormula(l.text) })
+		if len(lines) != 1 || lines[0].content != content || hasFormula(text) && !isOwn {
+			text = note.Usual
+		}
+		out = append(w.endLine(out), text...)
+	}
+	return out
+}
+
+func hasFormula(line []byte) bool { return formulaguard.IsFormula(bytes.TrimRight(line, "\r\n,;\t")) }
+
+func isSeparatorLine(line []byte) bool {
+	line, _, _ = bytes.Cut(bytes.ReplaceAll(line, []byte("\r"), []byte("\n")), []byte("\n"))
+	line = bytes.Trim(line, `"`)
+	return len(line) == len("sep=;") && bytes.EqualFold(line[:4], []byte("sep="))
+}
+
+// endLine ends the last line of a text, since more is to follow.
+func (w *csvSpeller) endLine(text []byte) []byte {
+	if len(text) == 0 || len(trimLineEnd(text)) < len(text) {
+		return text
+	}
+	return append(text, w.lineEnding()...)
+}
+
+// countLines returns the number of line ends in a text.
+func (w *csvSpeller) countLines(text []byte) int {
+	ending := w.lineEnding()
+	return bytes.Count(text, []byte(ending[len(ending)-1:]))
+}

@@ -1,0 +1,23 @@
+package form
+
+import (
+	"cmp"
+
+	"aergo/format"
+)
+
+// Title returns the lines above the header of a CSV file, as package frame has them.
+func (f *Form) Title(formatName string) []string { return f.dialectFor(formatName).TitleLines() }
+
+// SetTitle replaces the lines above the header.
+func (f *Form) SetTitle(formatName string, lines []string) {
+	f.Preamble = f.dialectFor(formatName).PreambleOf(lines)
+}
+
+func (f *Form) dialectFor(formatName string) *format.Dialect {
+	d := f.Dialect
+	if formatName == "tsv" {
+		d.Delimiter = cmp.Or(d.Delimiter, "\t")
+	}
+	return &d
+}

@@ -1,0 +1,155 @@
+// Package frame holds the content of a text file that is no row: the lines above and below a CSV table, and
+// the members around the rows of a JSON file.
+//
+// A frame is stored as fields of the file's row in the table of tracked files. So it shows in a diff and
+// merges as any row does: by member, within a list of lines by line, and two values for one field are a
+// conflict. How a frame is written belongs to the file's spelling (package spelling).
+package frame
+
+import (
+	"maps"
+	"slices"
+	"strings"
+
+	"aergo/table"
+	"aergo/table/value"
+)
+
+// The fields of a frame.
+const (
+	// Title and Footer are lists of the lines that are not blank. The cells of a line are joined by tabs,
+	// whatever separator the file has.
+	Title  = "title"
+	Footer = "footer"
+	// Envelope begins the name of each member around the rows, as in envelope.meta.version. If the members
+	// cannot be fields, Envelope itself has the whole text.
+	Envelope = "envelope"
+	// RowsPath names the member of the envelope that holds the rows.
+	RowsPath = "rows_in"
+)
+
+// Frame has encoded values by the names of their fields.
+type Frame map[string][]byte
+
+// IsField reports whether a field of a tracked file's row belongs to its frame.
+func IsField(name string) bool {
+	return name == Title || name == Footer || name == RowsPath || name == Envelope || strings.HasPrefix(name, Envelope+".")
+}
+
+// FromRow returns the frame in a row. whole returns all of a value that may be a long one. A row without the
+// field Title has the lines in title.
+func FromRow(row []byte, title []string, whole func(enc []byte) ([]byte, error)) (f Frame, err error) {
+	f = Frame{}
+	f.SetLines(Title, title)
+	for name, enc := range table.Fields(row) {
+		if !IsField(string(name)) {
+			continue
+		}
+		if f[string(name)], err = whole(enc); err != nil {
+			return nil, err
+		}
+	}
+	f.SetLines(Title, f.Lines(Title))
+	f.SetLines(Footer, f.Lines(Footer))
+	return f, nil
+}
+
+// Store adds the fields to put that turn the frame old into f. Lines are emptied rather than removed, so that
+// they still merge by line.
+func (f Frame) Store(put *table.Spec, old Frame) {
+	for _, name := range Changed(old, f) {
+		switch enc := f[name]; {
+		case enc != nil:
+			put.Fields = append(put.Fields, value.Field{Name: name, Enc: enc})
+		case name == Title, name == Footer:
+			put.Fields = append(put.Fields, value.Field{Name: name, Enc: value.AppendList(nil)})
+		default:
+			put.Unset = append(put.Unset, name)
+		}
+	}
+}
+
+// Lines returns the lines in a field. A person who resolves a conflict may have put a single text there.
+func (f Frame) Lines(field string) (lines []string) {
+	elements := [][]byte{f[field]}
+	if !value.Absent(f[field]) && value.KindOf(f[field]) == value.KindList {
+		elements = slices.Collect(value.Elements(f[field]))
+	}
+	for _, enc := range elements {
+		if value.Absent(enc) || value.KindOf(enc) == value.KindNull {
+			continue
+		}
+		if line := string(value.AppendPlain(nil, enc)); strings.TrimSpace(line) != "" {
+			lines = append(lines, line)
+		}
+	}
+	return lines
+}
+
+// SetLines stores lines in a field.
+func (f Frame) SetLines(field string, lines []string) {
+	elements := make([][]byte, len(lines))
+	for i, line := range lines {
+		elements[i] = value.AppendText(nil, line)
+	}
+	f[field] = value.AppendList(nil, elements...)
+	if len(lines) == 0 {
+		delete(f, field)
+	}
+}
+
+// Set stores a value in a field, or removes the field if enc is nil.
+func (f Frame) Set(field string, enc []byte) {
+	f[field] = enc
+	if enc == nil {
+		delete(f, field)
+	}
+}
+
+// WithoutTitle returns the footer or the envelope.
+func (f Frame) WithoutTitle() Frame {
+	rest := Frame{}
+	maps.Copy(rest, f)
+	delete(rest, Title)
+	return rest
+}
+
+// Changed returns the fields in which two frames differ, in order.
+func Changed(a, b Frame) (fields []string) {
+	both := Frame{}
+	maps.Copy(both, a)
+	maps.Copy(both, b)
+	for _, name := range slices.Sorted(maps.Keys(both)) {
+		if !value.Same(a[name], b[name]) {
+			fields = append(fields, name)
+		}
+	}
+	return fields
+}
+
+// Merge returns the value of a field with the changes of two sides, as a merge of rows would, and false if
+// they conflict. nil stands for a missing field.
+func Merge(base, ours, theirs []byte) (merged []byte, ok bool) {
+	switch {
+	case value.Same(ours, base), value.Same(ours, theirs):
+		return theirs, true
+	case value.Same(theirs, base):
+		return ours, true
+	case base == nil, ours == nil, theirs == nil:
+		return nil, false
+	}
+	return value.MergeListsWithMoves(base, ours, theirs)
+}
+
+// Describe returns a value of a field for a message.
+func Describe(enc []byte) string {
+	const maxLength = 200
+	if enc == nil {
+		return "missing"
+	}
+	text := string(value.AppendJSON(nil, enc))
+	if len(text) > maxLength {
+		text = strings.ToValidUTF8(text[:maxLength], "") + "…"
+	}
+	return text
+}

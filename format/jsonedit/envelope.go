@@ -1,0 +1,227 @@
+package jsonedit
+
+import (
+	"bytes"
+	"encoding/json"
+	"maps"
+	"slices"
+
+	"aergo/format/frame"
+	"aergo/format/spelling"
+	"aergo/table/value"
+)
+
+// The envelope is the text of a file with rowsMark in place of its rows. Its values are the file's frame, and
+// its shape is a note: the envelope with 0 for each value, so that no value is stored twice. Given
+//
+//	{"title": "Stock", "rows": [ ... ]}
+//
+// the frame has envelope.title = "Stock" and rows_in = "rows", and the shape is
+//
+//	{"title": 0, "rows": [ ␀ ]}
+//
+// If two people add members at once, the frame gets both and one of the shapes holds. So the frame decides
+// which members there are, and the shape only where they stand.
+
+// rowsMark occurs in no JSON.
+const rowsMark = "\x00"
+
+// maxMembers bounds the members of an envelope that are fields of their own.
+const maxMembers = 1000
+
+func (d *document) FrameText() []byte {
+	from, to := d.bounds()
+	return slices.Concat(d.file[:from], []byte(rowsMark), d.file[to:])
+}
+
+// leaf is a member of an envelope that has no members.
+type leaf struct {
+	path []string
+	span
+}
+
+func (l leaf) field() string { return fieldOf(l.path) }
+
+func fieldOf(path []string) string {
+	return value.JoinPath(append([]string{frame.Envelope}, path...)...)
+}
+
+// envelope is an envelope or a shape, taken apart.
+type envelope struct {
+	text     []byte
+	object   span // empty if the rows stand in no object
+	leaves   []leaf
+	rowsPath []string
+}
+
+func parseEnvelope(text []byte) envelope {
+	e := envelope{text: text}
+	from := len(text) - len(bytes.TrimLeft(bytes.TrimPrefix(text, []byte("\ufeff")), space))
+	if from < len(text) && text[from] == '{' {
+		e.object = span{from, endOfValue(text, from)}
+		e.addLeaves(e.object, nil)
+	}
+	return e
+}
+
+func (e *envelope) addLeaves(object span, path []string) {
+	for _, m := range parseMembers(e.text[object.from:object.to]) {
+		l := leaf{append(slices.Clone(path), m.name), span{object.from + m.value.from, object.from + m.value.to}}
+		switch text := e.text[l.from:l.to]; {
+		case m.isObject && bytes.Contains(text, []byte(`"`)) && len(path) < maxDepth:
+			e.addLeaves(l.span, l.path)
+		case bytes.Contains(text, []byte(rowsMark)):
+			e.rowsPath = l.path
+		default:
+			e.leaves = append(e.leaves, l)
+		}
+	}
+}
+
+// maxDepth bounds the nesting of the members that are fields of their own.
+const maxDepth = 16
+
+// frame returns the values of the envelope, and false if its members cannot be fields.
+func (e *envelope) frame() (frame.Frame, bool) {
+	f := frame.Frame{}
+	if e.object == (span{}) {
+		return f, true
+	}
+	rowsPath := fieldOf(e.rowsPath)
+	if e.rowsPath == nil || len(e.rowsPath) > maxDepth || len(e.leaves) > maxMembers || !isPath(rowsPath, e.rowsPath) {
+		return nil, false
+	}
+	f[frame.RowsPath] = value.AppendText(nil, rowsPath[len(frame.Envelope)+1:])
+	for _, l := range e.leaves {
+		name := l.field()
+		if f[name] != nil || name == rowsPath || !isPath(name, l.path) {
+			return nil, false
+		}
+		f[name] = valueOf(e.text[l.from:l.to])
+	}
+	return f, true
+}
+
+// isPath reports whether a field can have a name, and gives its path back.
+func isPath(name string, path []string) bool {
+	return value.CheckName(name) == nil && slices.Equal(value.SplitPath(name)[1:], path)
+}
+
+// valueOf returns the value of a member. JSON that no field can hold, such as 1e999, is stored as bytes.
+func valueOf(text []byte) []byte {
+	if enc, err := value.ParseJSON(text); err == nil && value.KindOf(enc) != value.KindBytes {
+		return enc
+	}
+	var compact bytes.Buffer
+	if json.Compact(&compact, text) == nil {
+		text = compact.Bytes()
+	}
+	return value.AppendBytes(nil, text)
+}
+
+// memberNote returns the note of a member's value.
+func memberNote(field string, enc []byte) spelling.Place {
+	text, isBytes := value.AsBytes(enc)
+	if !isBytes {
+		text = value.AppendJSON(nil, enc)
+	}
+	return spelling.Place{Name: cellNote + field, Usual: text}
+}
+
+func (d *document) Frame() frame.Frame {
+	e := parseEnvelope(d.FrameText())
+	if f, ok := e.frame(); ok {
+		return f
+	}
+	return frame.Frame{frame.Envelope: value.AppendText(nil, string(e.text))}
+}
+
+func (d *document) LearnFrame(s *spelling.Spelling) {
+	e := parseEnvelope(d.FrameText())
+	f, ok := e.frame()
+	if !ok {
+		return
+	}
+	s.Set(spelling.Place{Name: envelopeNote}, e.fill(func(l leaf) []byte {
+		s.SetCell(memberNote(l.field(), f[l.field()]), e.text[l.from:l.to])
+		return []byte("0")
+	}))
+}
+
+// fill returns the text with other values.
+func (e *envelope) fill(textOf func(leaf) []byte) (out []byte) {
+	done := 0
+	for _, l := range e.leaves {
+		out, done = append(append(out, e.text[done:l.from]...), textOf(l)...), l.to
+	}
+	return append(out, e.text[done:]...)
+}
+
+// renderEnvelope returns the text before and behind the rows.
+func (d *document) renderEnvelope(s *spelling.Spelling, f frame.Frame) (head, tail []byte) {
+	text, isWhole := value.AsText(f[frame.Envelope])
+	if !isWhole {
+		shape := d.shapeFor(s, f)
+		text = shape.fill(func(l leaf) []byte {
+			note := memberNote(l.field(), f[l.field()])
+			if text := s.Text(note); value.Same(valueOf(text), f[l.field()]) {
+				return text
+			}
+			return note.Usual
+		})
+	}
+	head, tail, _ = bytes.Cut(text, []byte(rowsMark))
+	return head, tail
+}
+
+// shapeFor returns the noted shape, with the members that a frame has.
+func (d *document) shapeFor(s *spelling.Spelling, f frame.Frame) envelope {
+	var rowsPath []string
+	if name, ok := value.AsText(f[frame.RowsPath]); ok {
+		rowsPath = value.SplitPath(frame.Envelope + "." + string(name))[1:]
+	}
+	shape := parseEnvelope(s.Text(spelling.Place{Name: envelopeNote}))
+	if !slices.Equal(shape.rowsPath, rowsPath) || !bytes.Contains(shape.text, []byte(rowsMark)) {
+		shape = d.newShape(rowsPath)
+	}
+	if len(rowsPath) == 0 {
+		return shape
+	}
+
+	object, has := shape.text[shape.object.from:shape.object.to], map[string]bool{}
+	for _, l := range shape.leaves {
+		has[l.field()] = true
+		if f[l.field()] == nil {
+			object = dropLeaf(object, l.path)
+		}
+	}
+	for _, name := range slices.Sorted(maps.Keys(f)) {
+		path := value.SplitPath(name)[1:]
+		if n := min(len(path), len(rowsPath)); !has[name] && !slices.Equal(path[:n], rowsPath[:n]) {
+			object = setMember(object, path, []byte("0"))
+		}
+	}
+	return parseEnvelope(replace(shape.text, shape.object, object))
+}
+
+// newShape returns the shape for a file whose noted one has its rows elsewhere.
+func (d *document) newShape(rowsPath []string) envelope {
+	text := []byte("[\n" + rowsMark + "\n]")
+	switch {
+	case len(rowsPath) > 0:
+		text = setMember([]byte("{}"), rowsPath, text)
+	case !d.array:
+		text = []byte(rowsMark)
+	}
+	return parseEnvelope(append(text, '\n'))
+}
+
+// dropLeaf is like dropMember, and also drops the objects that it leaves empty.
+func dropLeaf(object []byte, path []string) []byte {
+	object = dropMember(object, path)
+	e := parseEnvelope(object)
+	if len(path) > 1 && slices.ContainsFunc(e.leaves, func(l leaf) bool { return slices.Equal(l.path, path[:len(path)-1]) }) {
+		return dropLeaf(object, path[:len(path)-1])
+	}
+	return object
+}

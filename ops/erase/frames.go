@@ -1,0 +1,75 @@
+package erase
+
+import (
+	"bytes"
+	"fmt"
+	"regexp"
+	"strings"
+	"unicode"
+
+	"aergo/format/form"
+	"aergo/format/frame"
+	"aergo/ops/plumbing"
+	"aergo/ops/query"
+	"aergo/table"
+	"aergo/table/value"
+)
+
+// A text file may repeat a value of its table outside the rows: in a title, a footer, an envelope, or a
+// comment of a registry. The earlier versions of those that have an erased value are erased as a whole.
+
+// minWordBytes keeps short values such as "no" from matching by chance.
+const minWordBytes = 4
+
+// wordPattern matches erased values as whole words. Numbers and short values are left out, since they occur
+// by chance. It returns nil if no value is left.
+func wordPattern(words []string) *regexp.Regexp {
+	var quoted []string
+	for _, word := range words {
+		word = strings.TrimSpace(strings.ToValidUTF8(word, ""))
+		if len(word) >= minWordBytes && strings.ContainsFunc(word, unicode.IsLetter) && !value.IsBool([]byte(word)) {
+			quoted = append(quoted, regexp.QuoteMeta(word))
+		}
+	}
+	if quoted == nil {
+		return nil
+	}
+	pattern, _ := regexp.Compile(`(^|[^\pL\pN])(` + strings.Join(quoted, "|") + `)($|[^\pL\pN])`) // nil if too large
+	return pattern
+}
+
+// surroundingText returns the text around the rows that a field of a tracked file's row holds, if any.
+func surroundingText(field string, enc []byte) []byte {
+	data, isBytes := value.AsBytes(enc)
+	switch {
+	case field == form.LayoutField:
+		row, _ := table.AppendRow(nil, []value.Field{{Name: field, Enc: enc}})
+		layout, _ := form.LayoutIn(row) // empty if it is none
+		return []byte(layout.Preamble)
+	case field != form.TemplateField && !frame.IsField(field) || field == frame.RowsPath:
+		return nil
+	case isBytes:
+		return bytes.ToValidUTF8(data, nil)
+	}
+	return []byte(strings.Join(frame.Frame{field: enc}.Lines(field), "\n"))
+}
+
+// frameTarget returns the target for the row of a text file, and notes where the file has a value still.
+func frameTarget(r *plumbing.Repository, path string, row query.Row, words *regexp.Regexp, whole func([]byte) ([]byte, error)) Target {
+	hasWord := func(field string, enc []byte) bool {
+		enc, err := whole(enc)
+		return err == nil && words.Match(surroundingText(field, enc))
+	}
+	data := bytes.Clone(row.Data)
+	for field, enc := range table.Fields(data) {
+		if hasWord(string(field), enc) {
+			r.Opts.Note(fmt.Sprintf("%[1]s has an erased value outside its rows too (%[3]s); remove it there, "+
+				"run aergo commit -a, and erase %[2]s %[1]s", path, query.TrackedFilesTable, field))
+		}
+	}
+	is := func(field string, enc []byte) bool {
+		now, _ := table.Lookup(data, field)
+		return !value.Same(now, enc) && hasWord(field, enc)
+	}
+	return Target{Table: query.TrackedFilesTable, Tuple: bytes.Clone(row.Tuple), Is: memoize(is)}
+}

@@ -1,0 +1,245 @@
+package importer
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"maps"
+	"slices"
+	"sync"
+
+	"aergo/format"
+	"aergo/format/formats"
+	"aergo/format/locale"
+	"aergo/format/roworder"
+	"aergo/format/spelling"
+	"aergo/table"
+)
+
+// LayoutEdit is a saved version of a file, whose layout is to be shared.
+type LayoutEdit struct {
+	Schema *table.Schema
+	File   File
+	// Copy is the version that the file descends from. It is unread for a new file.
+	Copy     File
+	Adoption Adoption
+	// IsCurrent says that the copy has the shared layout, and IsStale that the file was saved over it.
+	IsCurrent, IsStale bool
+}
+
+// Transactions returns the transactions that share the layout of a file. An edit of cells alone costs a look
+// at the text of each row, and no more.
+func (l *Layout) Transactions(ctx context.Context, e LayoutEdit) (all [][]table.Spec, err error) {
+	patches, s, err := l.load(ctx)
+	if err != nil {
+		return nil, err
+	}
+	var old []int
+	if e.Copy.Rows != nil {
+		old = pairRows(e.Copy, e.File)
+	}
+	marks := e.File.marks()
+	if p, needed := e.orderChange(patches, old, marks); needed {
+		all = l.orderTransactions(p)
+	}
+	if change := e.spellingChange(s, old, marks); change != nil {
+		all = append(all, l.newEntry(spellingField, change))
+	}
+	return all, nil
+}
+
+// orderChange returns the patch that a file adds to an order, and whether one is needed.
+func (e *LayoutEdit) orderChange(patches []roworder.Patch, old []int, marks func() []roworder.Mark) (p roworder.Patch, needed bool) {
+	order := e.File.Rows.InputOrder()
+	if len(patches) == 0 && slices.IsSorted(order) && (e.Copy.Rows == nil || e.Adoption.Order) {
+		return p, false
+	}
+	after := func() roworder.Version { return roworder.Version{Rows: marks(), Order: order} }
+	if e.Copy.Rows == nil {
+		return roworder.Sort(after()), true
+	}
+
+	before := roworder.Version{Order: e.Copy.Rows.InputOrder()}
+	switch {
+	case !e.Adoption.Order && !slices.ContainsFunc(patches, roworder.Patch.IsSort) && !slices.IsSorted(before.Order):
+		return roworder.Sort(after()), true
+	case slices.EqualFunc(before.Order, order, func(was, row int) bool { return old[row] == was }),
+		len(patches) == 0 && slices.IsSorted(order):
+		return p, false
+	}
+	before.Rows = e.Copy.marksFrom(marks(), old)
+	if e.IsStale {
+		return roworder.NewRows(before, after())
+	}
+	return roworder.Diff(patches, before, after())
+}
+
+// spellingChange returns the notes that a file adds to a spelling. It returns nil for a file that cannot be
+// taken apart, whose rows are shared all the same.
+func (e *LayoutEdit) spellingChange(s *spelling.Spelling, old []int, marks func() []roworder.Mark) []byte {
+	d, err := e.File.document(e.Schema, marks)
+	if err != nil || d == nil || e.IsStale {
+		return nil
+	}
+	var before spelling.Document
+	if e.Copy.Rows != nil {
+		if before, err = e.Copy.document(e.Schema, nil); err != nil || before == nil {
+			return nil
+		}
+	}
+	var changed spelling.RowSet
+	if e.IsCurrent && e.Adoption.Spelling {
+		changed = spelling.ChangedRows(before, d, old)
+	}
+	if s.IsEmpty() && e.File.isPlain(d, changed) {
+		return nil
+	}
+
+	reading := e.File.sharedReading(e.Schema)
+	if e.IsCurrent || before == nil || s.IsEmpty() {
+		s.Store(readingNote, reading)
+		err = spelling.LearnChanges(s, d, changed)
+	} else {
+		err = spelling.LearnEdits(s, before, d, old)
+		if d.HasStyle(s) && !reading.equal(e.Copy.sharedReading(e.Schema)) {
+			s.Store(readingNote, reading)
+		}
+	}
+	if err != nil {
+		return nil
+	}
+	return s.Change()
+}
+
+// isPlain reports whether a file is written as aergo writes new ones, and so needs no notes. The rows outside
+// the set are known to be.
+func (f File) isPlain(d spelling.Document, rows spelling.RowSet) bool {
+	dialect, opt := f.Rows.Dialect(), f.Options
+	if !f.Reading.IsText() || len(dialect.Notations) > 0 || dialect.Preamble+opt.Encoding != "" || opt.Delimiter+opt.Decimal != 0 {
+		return false
+	}
+	plain, err := d.Render(spelling.New(), spelling.Target{Order: f.Rows.InputOrder(), Rows: rows})
+	return err == nil && bytes.Equal(plain.Data, f.Data)
+}
+
+// readingNote names the note with the settings that a file in the shared spelling is read with.
+const readingNote = "reading"
+
+type sharedReading struct {
+	Encoding     string                   `json:"encoding,omitempty"`
+	Delimiter    string                   `json:"delimiter,omitempty"`
+	Decimal      string                   `json:"decimal,omitempty"`
+	Sheet        string                   `json:"sheet,omitempty"`
+	HasHeaderRow bool                     `json:"header_row,omitempty"` // the header is not found by its names
+	Layouts      map[string]locale.Layout `json:"layouts,omitempty"`    // by field
+}
+
+func (r sharedReading) equal(other sharedReading) bool {
+	return r.Encoding == other.Encoding && r.Delimiter == other.Delimiter && r.Decimal == other.Decimal &&
+		r.Sheet == other.Sheet && r.HasHeaderRow == other.HasHeaderRow && maps.Equal(r.Layouts, other.Layouts)
+}
+
+func (f File) sharedReading(schema *table.Schema) sharedReading {
+	opt, dialect := f.Options, f.Rows.Dialect()
+	r := sharedReading{
+		Encoding: opt.Encoding, Sheet: opt.Sheet, HasHeaderRow: opt.HeaderRow > 0, Layouts: renameKeys(dialect.Layouts(), f.fields(schema)),
+	}
+	if opt.Delimiter != 0 {
+		r.Delimiter = string(rune(opt.Delimiter))
+	}
+	if opt.Decimal != 0 {
+		r.Decimal = string(rune(opt.Decimal))
+	}
+	return r
+}
+
+// fields returns the field of each of the file's columns. A new column gets the field that it will have.
+func (f File) fields(schema *table.Schema) map[string]string {
+	fields := map[string]string{}
+	for i, c := range f.Rows.Columns() {
+		name := cmp.Or(f.Names[c.Name], c.Name)
+		if c.Key && i < len(schema.Key) {
+			name = schema.Key[i]
+		}
+		fields[c.Name] = cmp.Or(schema.NewID(name), name)
+		if column, found := schema.Column(name); found {
+			fields[c.Name] = column.Field()
+		}
+	}
+	return fields
+}
+
+// document takes the file apart. marks may be nil if no note is read or written.
+func (f File) document(schema *table.Schema, marks func() []roworder.Mark) (spelling.Document, error) {
+	names := spelling.Names{Row: func(i int) roworder.Mark { return marks()[i] }, Fields: f.fields(schema)}
+	return formats.NewDocument(cmp.Or(f.Format, csvName), f.Data, f.Rows, f.Options, names)
+}
+
+func tuplesOf(rows *format.Table) [][]byte {
+	var all []byte
+	tuples := make([][]byte, 0, rows.Len())
+	for tuple := range rows.Keys {
+		all = append(all, tuple...)
+		tuples = append(tuples, all[len(all)-len(tuple):])
+	}
+	return tuples
+}
+
+// marks returns a function that computes the marks of the rows when it is first called.
+func (f File) marks() func() []roworder.Mark {
+	return sync.OnceValue(func() []roworder.Mark { return f.marksFrom(nil, nil) })
+}
+
+// marksFrom returns the marks of the rows, and takes those that it can from a later version. old is as
+// pairRows returns it.
+func (f File) marksFrom(later []roworder.Mark, old []int) []roworder.Mark {
+	marks := make([]roworder.Mark, f.Rows.Len())
+	for row, was := range old {
+		if was >= 0 {
+			marks[was] = later[row]
+		}
+	}
+	for row, tuple := range f.tuples() {
+		if marks[row] == 0 {
+			marks[row] = roworder.MarkOf(tuple)
+		}
+	}
+	return marks
+}
+
+// pairRows returns for each row of a file its number in an earlier version, or -1.
+func pairRows(before, after File) []int {
+	earlier, old, next := before.tuples(), make([]int, after.Rows.Len()), 0
+	for row, tuple := range after.tuples() {
+		for next < len(earlier) && bytes.Compare(earlier[next], tuple) < 0 {
+			next++
+		}
+		old[row] = -1
+		if next < len(earlier) && bytes.Equal(earlier[next], tuple) {
+			old[row] = next
+		}
+	}
+	return old
+}
+
+// IsReordered reports whether the user has changed the order of the rows that a file had before.
+func (e *Edits) IsReordered() bool {
+	if !e.Copy.Rows.Dialect().Unsorted && !e.File.Rows.Dialect().Unsorted {
+		return false
+	}
+	positions := make([]int, e.Copy.Rows.Len())
+	for at, row := range e.Copy.Rows.InputOrder() {
+		positions[row] = at
+	}
+	old, last := pairRows(e.Copy, e.File), -1
+	for _, row := range e.File.Rows.InputOrder() {
+		if old[row] < 0 {
+			continue
+		}
+		if positions[old[row]] < last {
+			return true
+		}
+		last = positions[old[row]]
+	}
+	return false
+}
