@@ -45,15 +45,15 @@ func (c Command) String() string {
 	if c.Folder != "." {
 		prompt += "@" + c.Folder
 	}
-	words := make([]string, len(c.Args))
+	var words []string
 	plain := regexp.MustCompile(`^[A-Za-z0-9_./:@~=,-]+$`)
-	for i, w := range c.Args {
+	for _, w := range c.Args {
 		if name, value, ok := strings.Cut(w, "="); ok && plain.MatchString(name) && !plain.MatchString(value) {
 			w = name + `="` + value + `"`
 		} else if !plain.MatchString(w) {
 			w = `"` + w + `"`
 		}
-		words[i] = w
+		words = append(words, w)
 	}
 	if c.Lines > 0 {
 		words = append(words, fmt.Sprintf("| head -%d", c.Lines))

@@ -343,7 +343,8 @@ func describeEdits(e *worktree.FileStatus) ui.Item {
 		item.Details = append(item.Details, drop.Error(), dropAdvice(drop))
 	}
 	if e.Back > 0 {
-		item.Details = append(item.Details, "was saved over "+cli.Count(e.Back, "newer value", "")+", which aergo add restores: "+e.Example.String())
+		lost := cli.Count(e.Back, "newer value", "")
+		item.Details = append(item.Details, "was saved over "+lost+", which aergo add restores: "+e.Example.String())
 	}
 
 	some, more := e.Disputed.FirstFew()
