@@ -199,7 +199,7 @@ func (d *digester) addSheet(sheet *xmledit.Node) {
 					style = inherited[column-1]
 				}
 				for note := range c.All("annotation") {
-					d.Look(name, workbook.Notes, d.Position(name, column, row), note.Find("p").Text())
+					d.Look(name, workbook.Notes, d.Position(name, column, row), noteText(note))
 				}
 				if t == nil || row <= t.Header || row > t.Last || !t.Within(column) {
 					d.addCell(at, c, style, inArray(arrays, column, row))
