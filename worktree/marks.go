@@ -113,11 +113,12 @@ func (t *Tree) conflictMarks(ctx context.Context, w *fileState) (marks []conflic
 		if len(c.Key) == 0 {
 			return nil
 		}
-		text := "this branch has " + describeVersion(c.Ours, c.Field)
+		sides := []string{"this branch has " + describeVersion(c.Ours, c.Field)}
 		for _, other := range c.Others {
-			text += ", " + describeClaim(other, c.Field)
+			sides = append(sides, describeClaim(other, c.Field))
 		}
-		marks = append(marks, conflictMark{Tuple: key.Append(nil, c.Key...), Field: c.Field, Text: text + ". To decide, run aergo resolve."})
+		text := strings.Join(sides, ", ") + ". To decide, run aergo resolve."
+		marks = append(marks, conflictMark{Tuple: key.Append(nil, c.Key...), Field: c.Field, Text: text})
 		return nil
 	})
 	if errors.Is(err, errEnough) || errors.Is(err, repo.ErrNoTable) { // it may still be pending

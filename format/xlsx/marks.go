@@ -96,10 +96,11 @@ func placeOf(note *xmledit.Node) [2]int {
 // removeMark removes the line of a mark from a note, and returns it with the rest of the text. A spreadsheet
 // may have divided the line among several runs.
 func removeMark(note *xmledit.Node) (text, rest string, found bool) {
-	all := ""
+	var runs strings.Builder
 	for run := range note.All("t") {
-		all += run.Text()
+		runs.WriteString(run.Text())
 	}
+	all := runs.String()
 	before, after, found := strings.Cut(all, sheets.MarkPrefix)
 	if !found || before != "" && !strings.HasSuffix(before, "\n") {
 		return "", all, false

@@ -357,7 +357,8 @@ func (p *resultPlanner) keepsTyped(f fileFormula, saved, now derived.Row) bool {
 func (p *resultPlanner) note(f fileFormula, text string, tuple, inFile, inTable []byte) {
 	if !p.noted[f.Field+text] {
 		p.noted[f.Field+text] = true
-		p.ResultPlan.Notes = append(p.ResultPlan.Notes, fmt.Sprintf(text, f.name, change.KeyText(tuple), change.PlainText(inFile), change.PlainText(inTable)))
+		note := fmt.Sprintf(text, f.name, change.KeyText(tuple), change.PlainText(inFile), change.PlainText(inTable))
+		p.ResultPlan.Notes = append(p.ResultPlan.Notes, note)
 	}
 }
 

@@ -72,10 +72,7 @@ func (b *Book) Item(id string) *Item {
 type markup struct{ row, text, number, formula string }
 
 func (b *Book) rows(m markup) string {
-	header := ""
-	for _, name := range []string{"id", "qty", "price", "total"} {
-		header += fmt.Sprintf(m.text, name)
-	}
+	header := fmt.Sprintf(strings.Repeat(m.text, 4), "id", "qty", "price", "total")
 	var out strings.Builder
 	fmt.Fprintf(&out, m.row, header)
 	for i, item := range b.Items {
@@ -144,12 +141,12 @@ func (b *Book) odsParts() map[string]string {
 		number:  cell + `"float" office:value="%d"/>`,
 		formula: cell + `"float" table:formula="of:=[.B%[1]d]*[.C%[1]d]" office:value="%[2]d"/>`,
 	})
-	spaces := ""
+	var spaces strings.Builder
 	for _, prefix := range []string{"office", "table", "text"} {
-		spaces += fmt.Sprintf(` xmlns:%[1]s="urn:oasis:names:tc:opendocument:xmlns:%[1]s:1.0"`, prefix)
+		fmt.Fprintf(&spaces, ` xmlns:%[1]s="urn:oasis:names:tc:opendocument:xmlns:%[1]s:1.0"`, prefix)
 	}
 	return map[string]string{
-		"content.xml": "<office:document-content" + spaces + `><office:body><office:spreadsheet><table:table table:name="items">` +
+		"content.xml": "<office:document-content" + spaces.String() + `><office:body><office:spreadsheet><table:table table:name="items">` +
 			rows + "</table:table></office:spreadsheet></office:body></office:document-content>",
 	}
 }
