@@ -49,6 +49,7 @@ func (w *world) converge() {
 	for _, a := range team {
 		w.report(a.checkSameAsHub())
 		w.report(a.checkSameFile(owner))
+		w.report(a.checkSameRegistry(owner))
 		w.verify(a.site)
 	}
 }

@@ -22,7 +22,8 @@ func families() []family {
 		workingFileFamily(), strayFileFamily(), takeOverFamily(), sheetFamily(), storedFileFamily(), layoutFamily(),
 		rewriteFamily(), stashFamily(), revertFamily(), branchFamily(),
 		peerFamily(), cloneFamily(), proposalFamily(), daemonFamily(),
-		maintenanceFamily(), upgradeFamily(), eraseFamily(), crashFamily(), rivalFamily(), formulaFamily(), workbookFamily(),
+		maintenanceFamily(), upgradeFamily(), eraseFamily(), crashFamily(), rivalFamily(),
+		registryFamily(), formulaFamily(), workbookFamily(),
 	}
 }
 

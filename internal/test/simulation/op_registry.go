@@ -1,0 +1,55 @@
+package simulation
+
+import (
+	"slices"
+	"strings"
+
+	"aergo/repo/editions"
+)
+
+// The registry is a second working file. It is YAML with one row on each line, below a comment.
+const (
+	registry     = "staff"
+	registryFile = "staff.yaml"
+)
+
+// registryFamily edits a YAML file. Its rows are insertions to the model, and clones end with equal bytes.
+func registryFamily() family {
+	return family{setup: (*actor).addRegistry, operations: []operation{
+		{"registry-insert", 3, (*actor).insertIntoRegistry},
+	}}
+}
+
+func (a *actor) addRegistry() {
+	if editions.Of(a.plan.Edition).LongValues { // else no template is shared
+		a.writeFile(registryFile, "# Who works here", "- {id: zed, desk: 1}", "- {id: amy, desk: 2}")
+		a.prepare("add " + registryFile)
+	}
+}
+
+// insertIntoRegistry saves a new row at a random place.
+func (a *actor) insertIntoRegistry() bool {
+	if !editions.Of(a.plan.Edition).LongValues {
+		return false
+	}
+	before, id := a.readFile(registryFile), a.newWord("s")
+	a.writeFile(registryFile, slices.Insert(slices.Clone(before), 1+a.random.IntN(len(before)), "- {id: "+id+", desk: 3}")...)
+	if !a.change("add "+registryFile, edit{kind: insertion, cell: cell{table: registry, row: id}, word: id}) {
+		a.writeFile(registryFile, before...)
+		return false
+	}
+	return true
+}
+
+// checkSameRegistry compares the actor's registry with the owner's.
+func (a *actor) checkSameRegistry(owner *actor) *violation {
+	if a.violation != nil || !a.plan.uses(registryFamily()) || !editions.Of(a.plan.Edition).LongValues {
+		return nil
+	}
+	got, want := strings.Join(a.readFile(registryFile), "\n"), strings.Join(owner.readFile(registryFile), "\n")
+	if got == want {
+		return nil
+	}
+	probe := "cmp " + a.folder + "/" + registryFile + " " + owner.folder + "/" + registryFile
+	return violationf("files", probe, "%s has the registry\n%s\nand %s has\n%s", a.name, got, owner.name, want)
+}
