@@ -63,8 +63,8 @@ func (f *resultFinder) results() (map[uint64]bool, error) {
 }
 
 // FindResultWrites returns the transactions among some of a batch that write only results of formulas.
-func FindResultWrites(ctx context.Context, l *branch.Ledger, at branch.Block, batchID object.Hash, among []uint64) (map[uint64]bool, error) {
-	batch, err := l.Batch(ctx, batchID)
+func FindResultWrites(ctx context.Context, l *branch.Ledger, at branch.Block, id object.Hash, among []uint64) (map[uint64]bool, error) {
+	batch, err := l.Batch(ctx, id)
 	if err != nil {
 		return nil, err
 	}
