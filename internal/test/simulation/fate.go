@@ -107,12 +107,14 @@ func (all branchEdits) fateByWrites(e *edit) fate {
 	return result
 }
 
-// isContested reports whether a merge has a reason to ask about an edit: it depends on other rows, or its
-// cell has an edit whose author neither saw it nor was seen by its author.
+// isContested reports whether a merge has a reason to ask about an edit: it depends on other rows, its column
+// was dropped without sight of it, or its cell has an edit whose author neither saw it nor was seen by its
+// author.
 func (all branchEdits) isContested(e *edit) bool {
 	return e.dependent || all.wasMadeTwice(e.wholeRow()) || all.any(func(other *edit) bool {
 		isConcurrent := other != e && !other.seen.has(e) && !e.seen.has(other)
-		return isConcurrent && (other.contains(e.cell) || e.contains(other.cell) || other.row == "" && other.table == e.table)
+		dropsColumn := other.kind == removal && other.row == "" && other.contains(e.cell) && !other.seen.has(e)
+		return dropsColumn || isConcurrent && (other.contains(e.cell) || e.contains(other.cell) || other.row == "" && other.table == e.table)
 	})
 }
 
