@@ -12,12 +12,12 @@ import (
 	"aergo/table"
 )
 
-// checkPendingDrops returns a *branch.ExcludedError if pending transactions drop a column that gets a value
-// as their branch moves from one block to another.
+// checkPendingDrops returns a *branch.ExcludedError if a drop would swallow a change as a branch moves from one
+// block to another: the pending transactions drop a column or a table that the move changes, or the reverse.
 //
-// Dropping a column only marks it, so the drop has no precondition on the values. A merge finds the conflict
-// once the drop is committed. A pending drop is committed after the move, though, and would then count as
-// made by a person who saw the value.
+// Dropping only sets a mark, so it has no precondition on values or names. A merge finds the conflict once
+// both changes are committed. A pending change is committed after the move, though, and would then count as
+// made by a person who saw the other.
 func checkPendingDrops(ctx context.Context, l *branch.Ledger, p *branch.PendingBatch, from object.Hash, to branch.Block) error {
 	old, err := l.Block(ctx, from)
 	if err != nil {
@@ -33,11 +33,23 @@ func checkPendingDrops(ctx context.Context, l *branch.Ledger, p *branch.PendingB
 		if before == nil || after == nil {
 			return nil
 		}
-		_, name, _, err := rowkey.Split(key)
-		if err != nil {
+		original, _, err := l.State(old).Get(ctx, key)
+		if err != nil || original == nil {
 			return err
 		}
-		fields, err := droppedFields(before, after)
+		var versions [3]*table.Schema
+		for i, row := range [...][]byte{original, before, after} {
+			if versions[i], err = table.ParseRepairedSchema(row); err != nil {
+				return err
+			}
+		}
+		arrived, pending := schemaStep{versions[0], versions[1]}, schemaStep{versions[1], versions[2]}
+		if arrived.swallows(pending) || pending.swallows(arrived) {
+			return &branch.ExcludedError{Exclusions: []object.Exclusion{{Reason: object.ReasonRowChanged, Key: bytes.Clone(key)}}}
+		}
+
+		fields := pending.droppedFields()
+		_, name, _, err := rowkey.Split(key)
 		if err != nil || len(fields) == 0 {
 			return err
 		}
@@ -45,24 +57,40 @@ func checkPendingDrops(ctx context.Context, l *branch.Ledger, p *branch.PendingB
 	})
 }
 
-// droppedFields returns the fields whose columns are dropped in the second of two schemas, but not in the
-// first.
-func droppedFields(before, after []byte) ([]string, error) {
-	old, err := table.ParseRepairedSchema(before)
-	if err != nil {
-		return nil, err
-	}
-	now, err := table.ParseRepairedSchema(after)
-	if err != nil {
-		return nil, err
-	}
+// schemaStep is a change of a table's schema.
+type schemaStep struct{ before, after *table.Schema }
+
+// droppedFields returns the fields whose columns the step drops.
+func (s schemaStep) droppedFields() []string {
 	var fields []string
-	for _, dropped := range now.Dropped {
-		if slices.ContainsFunc(old.Columns, func(c table.Column) bool { return c.Field() == dropped.Field() }) {
+	for _, dropped := range s.after.Dropped {
+		if c, exists := findColumn(s.before, dropped.Field()); exists && !c.Dropped {
 			fields = append(fields, dropped.Field())
 		}
 	}
-	return fields, nil
+	return fields
+}
+
+// swallows reports whether s drops a table that other renames, or a column that other renames or retypes.
+func (s schemaStep) swallows(other schemaStep) bool {
+	if s.after.IsDropped && !s.before.IsDropped && other.before.Name != other.after.Name {
+		return true
+	}
+	return slices.ContainsFunc(s.droppedFields(), func(field string) bool {
+		was, existed := findColumn(other.before, field)
+		now, exists := findColumn(other.after, field)
+		return existed && exists && (was.Name != now.Name || was.Type != now.Type || was.Counter != now.Counter)
+	})
+}
+
+// findColumn returns the column of a field, even if it is dropped.
+func findColumn(s *table.Schema, field string) (table.Column, bool) {
+	for _, c := range slices.Concat(s.Columns, s.Dropped) {
+		if c.Field() == field {
+			return c, true
+		}
+	}
+	return table.Column{}, false
 }
 
 // checkFieldsUnwritten returns a *branch.ExcludedError for the first row of a table that has a new value in
