@@ -14,9 +14,9 @@ import (
 //	        t2: call pay(c, a, 6)    c: 42
 //	        t3: revert of t2         put c=48, put a=100
 //
-// If t1 waits on the target, t3 would take 52 from c and give them to nobody. If t1 ran after t3, it would take
-// them twice. And if t3 ran after a call that followed it, it would undo a part of that call. So from edition 3
-// on, a put into a table that calls write keeps its place among the calls, or waits.
+// If t1 waits on the target, t3 would take 52 from c and give them to nobody. If t1 ran after t3, it would
+// take them twice. And if t3 ran after a call that followed it, it would undo a part of that call. So from
+// edition 3 on, a put into a table that calls write keeps its place among the calls, or waits.
 
 // callOrder records where the incoming transactions stand among the calls, during one trial.
 type callOrder struct {

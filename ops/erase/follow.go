@@ -75,8 +75,8 @@ func ApplyToLocalBlocks(ctx context.Context, c *plumbing.Change, fresh []erasure
 	return final, markErasing(r)
 }
 
-// rewriteLocalWork takes the values out of a repository's blocks, its pending transactions, and its records of
-// typed input.
+// rewriteLocalWork takes the values out of a repository's blocks, its pending transactions, and its records
+// of typed input.
 func (d *redaction) rewriteLocalWork(ctx context.Context, r *plumbing.Repository, pools []*branch.PendingBatch) (Findings, error) {
 	if err := d.rewriteHistory(ctx, r); err != nil {
 		return d.out, err

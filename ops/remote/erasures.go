@@ -9,6 +9,7 @@ import (
 
 	"aergo/branch"
 	"aergo/branch/erasure"
+	"aergo/internal/problem"
 	"aergo/ops/erase"
 	"aergo/ops/exchange"
 	"aergo/ops/plumbing"
@@ -16,6 +17,10 @@ import (
 	"aergo/repo/ref"
 	"aergo/repo/store"
 )
+
+// errNotErased means that a shallow clone needs an old object that it knows to be erased, from a repository
+// that has only the original.
+var errNotErased = problem.New("repo.not-erased-there", "the other repository has not received an erasure that this one has")
 
 // incomingErasures are the erasures of another repository that are not known here. An erasure replaces
 // objects that hold an erased value, and the other side no longer has the originals, so the replacements must

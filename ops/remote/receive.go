@@ -402,11 +402,16 @@ func (c CheckedSource) Get(ctx context.Context, h object.Hash) ([]byte, error) {
 	return data, c.blame(err)
 }
 
-func (c CheckedSource) get(ctx context.Context, h object.Hash) ([]byte, error) {
-	h = c.replacementOf(h)
+func (c CheckedSource) get(ctx context.Context, original object.Hash) ([]byte, error) {
+	h := c.replacementOf(original)
 	data, err := c.From.Get(ctx, h)
 	if plumbing.IsLacking(err) {
 		return nil, fmt.Errorf("object %s: %w, and lacks it: %w", h.Short(), plumbing.ErrRemotePartial, err)
+	}
+	if errors.Is(err, store.ErrNotFound) && h != original {
+		if _, err := c.From.Get(ctx, original); err == nil {
+			return nil, errNotErased
+		}
 	}
 	if errors.Is(err, store.ErrNotFound) {
 		// The remote's refs lead to the object, so its absence is damage and not an ordinary miss.
