@@ -111,7 +111,7 @@ func (a *actor) takeInSaved(edits []edit) bool {
 		saved.takeIn("sync "+a.upstream(), a.syncEffects()...)
 	}
 	// After a crash, this also has to find that the edits were taken in already.
-	if (saved.taken.isEmpty() || a.last.hasCrashed) && !saved.takeIn("add "+stockFile) && !saved.insist() {
+	if (saved.taken.isEmpty() || a.last.hasCrashed) && !saved.add() && !saved.add() {
 		a.must("restore "+stockFile, a.dropPendingIn(cell{table: stock}))
 	}
 	return !saved.taken.isEmpty()
@@ -122,6 +122,8 @@ type savedEdits struct {
 	*actor
 	edits []edit
 	taken set // once they are in the table
+
+	wasRefused bool // a command has left them out
 }
 
 // takeIn runs a command that takes in the edits before its other effects, unless it skips the file.
@@ -137,6 +139,8 @@ func (s *savedEdits) takeIn(line string, then ...effect) bool {
 		return false
 	}
 
+	s.wasRefused = s.taken.isEmpty()
+
 	// An undo of the commit leaves the edits pending, so that the file keeps them.
 	if len(then) > 0 && !wasTaken && !s.taken.isEmpty() {
 		b := s.undoLog[len(s.undoLog)-1].checkedOut()
@@ -149,10 +153,10 @@ func (s *savedEdits) takeIn(line string, then ...effect) bool {
 	return succeeded
 }
 
-// insist adds the file a second time, which takes its side in all conflicts. After an erasure these may
-// include old values that the person has not written, so then the person gives up.
-func (s *savedEdits) insist() bool {
-	return !s.hasErased && s.takeIn("add "+stockFile)
+// add adds the file. After a refusal, that takes the file's side in all conflicts. These may include old values
+// if there was an erasure, and the person then gives up.
+func (s *savedEdits) add() bool {
+	return !(s.wasRefused && s.hasErased) && s.takeIn("add "+stockFile)
 }
 
 func (s *savedEdits) stageEdits() {
