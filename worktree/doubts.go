@@ -13,7 +13,8 @@ import (
 // never have been seen. The first step that shows in the file proves all older ones.
 //
 // If sync has written such a step and now reads the file, the edits that replace its values become conflicts.
-// If the user has typed either command, they count as in git, and a note names both values.
+// If the user has typed either command, they count as in git, and a note names both values. Over a blind
+// step they are always conflicts, since they may be erased values.
 //
 // A workbook that may be from before its first version is outdated by that alone, unless its program drops
 // properties. So there every edit that replaces an unproven step is a conflict, and so is every value that
@@ -43,7 +44,7 @@ func (e *edits) findDoubts(steps []step, own, unseen change.List, isUnattended b
 				}
 				return !normalize.SamePlain(f.Before, f.After)
 			})
-			if s.Unattended && isUnattended || len(unseen) > 0 || mayPredate {
+			if s.Unattended && isUnattended || len(unseen) > 0 || mayPredate || s.IsBlind {
 				e.disputed = editedCells(replaced).With(e.disputed)
 			} else {
 				e.replaced = editedCells(replaced).With(e.replaced)

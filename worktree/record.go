@@ -262,7 +262,10 @@ func (t *Tree) PurgeErased(tags []string) error {
 	}
 	return t.update(context.Background(), func() error {
 		for _, f := range t.record.Files {
-			f.Since, f.Past, f.Wider, f.Ahead, f.Form.Earlier = nil, nil, nil, "", nil
+			f.Past, f.Wider, f.Ahead, f.Form.Earlier = nil, nil, "", nil
+			if err := t.blindSteps(f); err != nil {
+				return err
+			}
 		}
 		t.record.Erased = tags
 		return nil

@@ -28,6 +28,8 @@ type step struct {
 	// Unattended says that sync has written other people's changes. The user has not asked for them, as with
 	// a pull, and so may not know of them.
 	Unattended bool `json:"unattended,omitempty"`
+	// IsBlind says that the changes name their cells but lack their values, because of an erasure.
+	IsBlind bool `json:"blind,omitempty"`
 }
 
 // version returns the version that the file carries as it is on disk; empty if it carries none.
@@ -128,7 +130,20 @@ func (t *Tree) storeStep(s step, schema *table.Schema) (string, error) {
 }
 
 // loadStep returns the step that storeStep stored, with the keys of the file if that has been read.
-func (t *Tree) loadStep(name string, e *edits) (s step, err error) {
+func (t *Tree) loadStep(name string, e *edits) (step, error) {
+	s, err := t.loadStoredStep(name)
+	if err != nil || name == "" {
+		return s, err
+	}
+	s.Changes = s.Changes.Named(change.NamesIn(e.Table.Schema))
+	if e.File.Rows != nil {
+		s.Changes = e.File.Keyed(s.Changes)
+	}
+	return s, nil
+}
+
+// loadStoredStep returns a step as it is stored, with its changes by field name.
+func (t *Tree) loadStoredStep(name string) (s step, err error) {
 	if name == "" {
 		return s, nil
 	}
@@ -140,10 +155,6 @@ func (t *Tree) loadStep(name string, e *edits) (s step, err error) {
 		err = json.Unmarshal(data, &s.Changes)
 	} else {
 		err = json.Unmarshal(data, &s)
-	}
-	s.Changes = s.Changes.Named(change.NamesIn(e.Table.Schema))
-	if e.File.Rows != nil {
-		s.Changes = e.File.Keyed(s.Changes)
 	}
 	return s, err
 }

@@ -51,11 +51,11 @@ func (t *Tree) findAncestor(w *fileState, e *edits) error {
 		}
 	}
 
-	version := e.version()
-	if version != "" && version == docversion.Read(e.Copy.Data) {
+	version := w.firstVersion(e.version())
+	if version != "" && version == w.firstVersion(docversion.Read(e.Copy.Data)) {
 		return nil
 	}
-	named := slices.IndexFunc(steps, func(s step) bool { return version != "" && s.From == version })
+	named := slices.IndexFunc(steps, func(s step) bool { return version != "" && w.firstVersion(s.From) == version })
 	found, err := e.chooseAncestor(w, steps, named, last, ahead)
 	if err != nil {
 		return err
@@ -87,6 +87,9 @@ func (e *edits) chooseAncestor(w *fileState, steps []step, named int, last desce
 	best.descent = last
 	next, most, add := best, 0, change.CountersOf(e.Table.Schema)
 	for i, s := range steps {
+		if s.IsBlind { // the version before it is unknown, so findDoubts looks at it
+			break
+		}
 		next.missed, next.unseen = i+1, s.Changes.Then(next.unseen)
 		if next.descent, err = last.before(next.unseen, ahead, next.descent); err != nil || i == named {
 			return next, err

@@ -15,7 +15,7 @@ import (
 
 // eraseFromForms erases the values that were found from the forms of the workbooks that show their table: see
 // form.Search. Of text files it looks at the frame and the template. Each file takes an erasure of its own.
-func (out *Result) eraseFromForms(ctx context.Context, r *plumbing.Repository, reason string, found Findings) error {
+func (e *Result) eraseFromForms(ctx context.Context, r *plumbing.Repository, reason string, found Findings) error {
 	targets, err := formTargets(ctx, r, reason, found)
 	if err != nil {
 		return err
@@ -25,7 +25,7 @@ func (out *Result) eraseFromForms(ctx context.Context, r *plumbing.Repository, r
 		if err != nil && !errors.Is(err, errNoValues) {
 			return fmt.Errorf("the row is erased, but not the form of its file: %w", err)
 		}
-		out.Tags, out.Values, out.Blocks = append(out.Tags, done.Tags...), out.Values+done.Values, max(out.Blocks, done.Blocks)
+		e.Tags, e.Values, e.Blocks = append(e.Tags, done.Tags...), e.Values+done.Values, max(e.Blocks, done.Blocks)
 	}
 	return nil
 }
