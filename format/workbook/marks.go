@@ -10,7 +10,7 @@ import (
 // line is told from the user's own text by MarkPrefix. It is no part of the table or of the form.
 
 // MarkPrefix begins the line of a mark.
-const MarkPrefix = "aergo conflict: "
+const MarkPrefix = "Conflict in aergo: "
 
 // Marks are the lines of marks without their prefix, by column and row.
 type Marks map[[2]int]string
