@@ -69,12 +69,12 @@ type expectation struct {
 	edited       map[int]int // transactions by hand, by merge
 }
 
-// histories returns what each comes to. A no-op is what the target has already, or what a branch deletes
-// again before it is merged.
+// histories returns the expected results of each case. A no-op is a change that the target has already, or a
+// change of a contested row that a later one undoes.
 func histories() map[string]expectation {
 	all := map[string]expectation{"multicodec": {
 		folder: shipped, commits: 224, branches: 16, transactions: 2435,
-		totals: Totals{Merges: 19, LinesClash: 4, Clean: 19, Applied: 741, Noop: 47, HandEdits: 5},
+		totals: Totals{Merges: 19, LinesClash: 4, Clean: 19, Applied: 741, Noop: 3, HandEdits: 5},
 		edited: map[int]int{77: 4, 91: 1},
 	}}
 	folder := os.Getenv(casesVariable)
@@ -83,12 +83,12 @@ func histories() map[string]expectation {
 	}
 	all["disposable-domains"] = expectation{
 		folder: filepath.Join(folder, "disposable-domains"), commits: 915, branches: 72, transactions: 11054,
-		totals: Totals{Merges: 77, LinesClash: 7, Clean: 77, Applied: 2335, Noop: 264, HandEdits: 407},
+		totals: Totals{Merges: 77, LinesClash: 7, Clean: 77, Applied: 2335, Noop: 38, HandEdits: 407},
 		edited: map[int]int{40: 407},
 	}
 	all["simple-icons"] = expectation{
 		folder: filepath.Join(folder, "simple-icons"), commits: 5135, branches: 99, transactions: 7689,
-		totals:   Totals{Merges: 175, LinesClash: 13, CellsClash: 2, Clean: 173, Applied: 2712, Noop: 136, Excluded: 2, HandEdits: 4},
+		totals:   Totals{Merges: 175, LinesClash: 13, CellsClash: 2, Clean: 173, Applied: 2712, Noop: 116, Excluded: 2, HandEdits: 4},
 		excluded: map[int]int{444: 1, 464: 1},
 		edited:   map[int]int{407: 1, 409: 1, 444: 1, 464: 1},
 	}
