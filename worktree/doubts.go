@@ -61,11 +61,14 @@ func (e *edits) findDoubts(steps []step, own, unseen change.List, isUnattended b
 // firstVersionStep returns the index of the step that gave a workbook its first version, if the file was
 // saved without any. Otherwise it returns -1.
 func (e *edits) firstVersionStep(steps []step) int {
-	if !e.File.IsWorkbook() || e.version() != "" {
+	if !e.lacksVersion() {
 		return -1
 	}
 	return slices.IndexFunc(steps, func(s step) bool { return s.From == "" })
 }
+
+// lacksVersion reports whether the file is a workbook that carries no version.
+func (e *edits) lacksVersion() bool { return e.File.IsWorkbook() && e.version() == "" }
 
 // compareWithWrite returns the part of a row's edit that replaces what aergo wrote, and reports whether the
 // row shows that its editor has seen the write. edit is nil if the row is not edited.

@@ -41,7 +41,8 @@ func (t *Tree) findAncestor(w *fileState, e *edits) error {
 		return err
 	}
 	last := descentOf(*e, ahead)
-	if e.saved = len(last.saved) > 0; !e.saved {
+	e.saved = len(last.saved) > 0
+	if !e.saved && !e.lacksVersion() {
 		return nil
 	}
 	steps := make([]step, len(w.Since))
@@ -56,6 +57,13 @@ func (t *Tree) findAncestor(w *fileState, e *edits) error {
 		return nil
 	}
 	named := slices.IndexFunc(steps, func(s step) bool { return version != "" && w.firstVersion(s.From) == version })
+	first, equal := e.findEqualCount(steps, last.saved)
+	if first >= 0 {
+		named, e.saved = first, true
+	}
+	if !e.saved {
+		return nil
+	}
 	found, err := e.chooseAncestor(w, steps, named, last, ahead)
 	if err != nil {
 		return err
@@ -65,7 +73,7 @@ func (t *Tree) findAncestor(w *fileState, e *edits) error {
 	own := e.File.Within(found.unseen.Then(found.saved))
 	if found.missed > 0 {
 		m := change.Merge(own, found.unseen, change.CountersOf(e.Table.Schema))
-		e.unseen, e.disputed = m.ForFile, m.Disputed
+		e.unseen, e.disputed = m.ForFile, equal.With(m.Disputed)
 		e.Changes = e.File.Within(e.Changes.Then(m.ForFile))
 	}
 	if named < 0 {

@@ -218,6 +218,15 @@ func TestWorkbookWithoutVersionIsNotGuessedAt(t *testing.T) {
 			l.says("a export items", "ink,2,11,22\n")
 		})
 	})
+	t.Run("equal sale", func(t *testing.T) {
+		eachItemList(t, func(l itemList) {
+			l.do("a schema items --counter qty", "a commit -m Count", "b pull")
+			l.saveOverPull([]string{"pen qty=4"}, func(b *spreadsheet.Book) { b.Item("pen").Quantity = 4 })
+			l.says("a commit -a -m Sale", "pen qty went from 5 to 4 in the table, and perhaps in the file too")
+			l.do("a add " + l.file)
+			l.says("a export items", "pen,3,3,")
+		})
+	})
 }
 
 // notes returns the parts of a workbook that hold its notes.
@@ -236,7 +245,7 @@ func TestConflictsAreMarkedInWorkbooks(t *testing.T) {
 	eachItemList(t, func(l itemList) {
 		wantMarks := func(n int, text string) {
 			l.t.Helper()
-			if notes := l.notes("a"); strings.Count(notes, "aergo conflict: ") != n || !strings.Contains(notes, text) {
+			if notes := l.notes("a"); strings.Count(notes, "Conflict in aergo: ") != n || !strings.Contains(notes, text) {
 				l.t.Fatalf("want %d marks with %q in %s", n, text, notes)
 			}
 		}

@@ -108,6 +108,9 @@ type Cell struct {
 	Table string `json:"table"`
 	// Deleted is the side that lacks the whole row, "file" or "table".
 	Deleted string `json:"deleted,omitempty"`
+	// From is set for a counter that has one value on both sides, and may have been changed on both from
+	// this.
+	From string `json:"from,omitempty"`
 }
 
 func (c Cell) location() [2]string { return [2]string{c.Key, c.Field} }
@@ -137,6 +140,10 @@ func KeyText(tuple []byte) string {
 func (c Cell) String() string {
 	if c.Field == "" {
 		return fmt.Sprintf("row %s is %s in the file and %s in the table", c.Key, c.File, c.Table)
+	}
+	if c.From != "" {
+		return fmt.Sprintf("%s %s went from %s to %s in the table, and perhaps in the file too "+
+			"(aergo add counts that twice, and aergo add --as-is once)", c.Key, c.Field, c.From, c.Table)
 	}
 	return fmt.Sprintf("%s %s is %q in the file and %q in the table", c.Key, c.Field, c.File, c.Table)
 }
