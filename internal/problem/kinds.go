@@ -153,7 +153,7 @@ func answerKinds() []Kind {
 		{ID: "merge.nothing", Exit: ExitNo, Code: "nothing", Hint: "aergo log shows what there is"},
 		{ID: "repo.unchanged", Exit: ExitNo, Code: "unchanged", Hint: "without --if-changed this is no error"},
 		{ID: "repo.erased-since", Exit: ExitNo, Code: "erased", Hint: "aergo pull erases it here, too; then push again"},
-		{ID: "repo.not-erased-there", Exit: ExitNo, Code: "erased", Hint: "run aergo pull there first, or aergo fetch --unshallow here"},
+		{ID: "repo.not-erased-there", Exit: ExitNo, Code: "erased", Hint: "run aergo fetch in the other repository, then try again"},
 		{ID: "repo.erasure", Exit: ExitNo, Code: "erased", Hint: "aergo tag shows what was erased; nothing can bring it back"},
 		{ID: "repo.erase-pending", Exit: ExitNo, Code: "pending", Hint: "commit it or drop it first: aergo commit, aergo restore, aergo stash drop"},
 		{ID: "repo.published", Exit: ExitNo, Code: "published", Hint: "aergo revert BLOCK reverses the change in a new commit"},

@@ -12,8 +12,9 @@ import (
 	"aergo/table"
 )
 
-// checkPendingDrops returns a *branch.ExcludedError if a drop would swallow a change as a branch moves from one
-// block to another: the pending transactions drop a column or a table that the move changes, or the reverse.
+// checkPendingDrops returns a *branch.ExcludedError if a drop would swallow a change as a branch moves from
+// one block to another: the pending transactions drop a column or a table that the move changes, or the
+// reverse.
 //
 // Dropping only sets a mark, so it has no precondition on values or names. A merge finds the conflict once
 // both changes are committed. A pending change is committed after the move, though, and would then count as

@@ -41,7 +41,8 @@ func (v *visit) beginQuery(sql string, most int) (*results.Answer, error) {
 		Branches: v.branches, Tags: v.tags, Current: v.currentBranch(), MemoryBytes: v.g.opts.limits.queryMemory,
 	}
 	next, stop := iter.Pull2(func(yield func(repo.QueryRow, error) bool) {
-		err := v.repo.QueryWithin(ctx, view, repo.QueryRequest{SQL: sql, Params: params, LeftOut: true, Stale: true}, func(row repo.QueryRow) error {
+		req := repo.QueryRequest{SQL: sql, Params: params, LeftOut: true, Stale: true}
+		err := v.repo.QueryWithin(ctx, view, req, func(row repo.QueryRow) error {
 			if !yield(row, nil) {
 				return errFull
 			}

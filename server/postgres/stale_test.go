@@ -11,7 +11,8 @@ import (
 
 func TestStaleResultsAreNotices(t *testing.T) {
 	w := newWorld(t)
-	_, err := w.repo.Import(t.Context(), strings.NewReader("id,total\n1,5\n"), repo.ImportRequest{Table: "t", Format: "csv", Key: []string{"id"}})
+	_, err := w.repo.Import(t.Context(), strings.NewReader("id,total\n1,5\n"),
+		repo.ImportRequest{Table: "t", Format: "csv", Key: []string{"id"}})
 	must.Do(t, err)
 	record := derived.NewRecord("t")
 	record.SetFormula(derived.Formula{Field: "total", IsCommon: true})

@@ -194,7 +194,8 @@ func (a Commands) printFsck(f repo.FsckReport) error {
 		a.UI.Note("%s at the end of a file are left from an interrupted command, and do no harm", ui.Bytes(int64(f.TornBytes)))
 	}
 	if f.FilesElsewhere > 0 {
-		a.UI.Note("%s of %s not downloaded; aergo file get fetches them", cli.Number(f.FilesElsewhere), cli.Count(f.Files, "file is", "files are"))
+		a.UI.Note("%s of %s not downloaded; aergo file get fetches them",
+			cli.Number(f.FilesElsewhere), cli.Count(f.Files, "file is", "files are"))
 	}
 	word := "No damage"
 	if len(f.Problems) > 0 {

@@ -63,7 +63,11 @@ func (a *actor) saveWorkbook() bool {
 	a.writeWorkbook(book)
 
 	line, saved := "add "+a.workbookFile(), edit{kind: remark, cell: cell{table: items}}
-	if !a.change(line, saved) && !a.change(line, saved) {
+	isTaken := a.change(line, saved)
+	if !isTaken { // a second add takes the side of the file
+		isTaken = a.change(line, saved)
+	}
+	if !isTaken {
 		a.must("restore "+a.workbookFile(), a.dropPendingIn(saved.cell))
 		return false
 	}

@@ -71,7 +71,8 @@ func (a *actor) editOtherSheet() bool {
 		notes := person.readNotes()
 		total := strings.Split(notes[max(slices.IndexFunc(notes, isTotalRow), 0)], "|")
 		if slices.Index(total, written) != column-1 || !slices.Contains(notes, inserted) || !slices.Contains(notes, name+"=33") {
-			a.report(violationf("files", "false", "%s: %s lacks %s, %s or the width of %s: %q", person.name, planFile, inserted, written, name, notes))
+			a.report(violationf("files", "false", "%s: %s lacks %s, %s or the width of %s: %q",
+				person.name, planFile, inserted, written, name, notes))
 		}
 	}
 	return true

@@ -153,8 +153,8 @@ func (s *savedEdits) takeIn(line string, then ...effect) bool {
 	return succeeded
 }
 
-// add adds the file. After a refusal, that takes the file's side in all conflicts. These may include old values
-// if there was an erasure, and the person then gives up.
+// add adds the file. After a refusal, that takes the file's side in all conflicts. These may include old
+// values if there was an erasure, and the person then gives up.
 func (s *savedEdits) add() bool {
 	return !(s.wasRefused && s.hasErased) && s.takeIn("add "+stockFile)
 }
