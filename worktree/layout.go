@@ -101,6 +101,26 @@ func (t *Tree) planLayout(ctx context.Context, p *plan, e *edits, req Request) e
 	return err
 }
 
+// stageFirstLayout shares the order of rows of a workbook's further table. An import does that only together
+// with a file's tracking row, which such a table lacks.
+func (t *Tree) stageFirstLayout(ctx context.Context, p *plan) error {
+	e := &edits{}
+	if err := t.readCopy(ctx, p.written, e); err != nil || !importer.HasLayout(e.Copy.Format, e.Table.Edition) {
+		return err
+	}
+	l, err := t.layoutOf(ctx, p.Path, p.written)
+	if err != nil {
+		return err
+	}
+	all, err := l.Transactions(ctx, importer.LayoutEdit{Schema: e.Table.Schema, File: e.Copy})
+	if err != nil || len(all) == 0 {
+		return err
+	}
+	p.Transactions += uint64(len(all))
+	_, err = t.api.Apply(ctx, addOperation, all)
+	return err
+}
+
 // recordStagedLayout records what planLayout or the import of a new file has shared. That spares the next
 // write a look at a file that has just given the shared layout its own.
 func (t *Tree) recordStagedLayout(ctx context.Context, p *plan) error {

@@ -66,6 +66,11 @@ func (t *Tree) trackNew(ctx context.Context, p *plan, req Request) error {
 	if err := t.recordStaged(ctx, p.Path, w, file.data, p.Made); err != nil {
 		return err
 	}
+	if isOtherTable(p.Path) {
+		if err := t.stageFirstLayout(ctx, p); err != nil {
+			return err
+		}
+	}
 	if err := t.untrackMoved(ctx, p); err != nil {
 		return err
 	}
