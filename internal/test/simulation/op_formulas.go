@@ -1,7 +1,6 @@
 package simulation
 
 import (
-	"encoding/base64"
 	"fmt"
 	"os"
 	"strconv"
@@ -37,7 +36,7 @@ func (a *actor) createItems() {
 func (a *actor) writeWorkbook(b *spreadsheet.Book) {
 	if a.violation == nil {
 		data := b.Save()
-		a.script.add(fmt.Sprintf("echo %s | base64 -d >%s/%s", base64.StdEncoding.EncodeToString(data), a.folder, a.workbookFile()))
+		a.script.addBinaryFile(a.folder+"/"+a.workbookFile(), data)
 		a.check(os.WriteFile(a.path(a.folder, a.workbookFile()), data, 0o666))
 	}
 }

@@ -2,6 +2,7 @@ package simulation
 
 import (
 	"fmt"
+	"os"
 	"slices"
 	"strings"
 
@@ -30,12 +31,16 @@ func (a *actor) createPlan() {
 	}
 }
 
-// editWorkbook leaves a comment in the script, which has no spreadsheet.
+// editWorkbook edits the plan as a spreadsheet would. The script has none, so it gets the saved file.
 func (a *actor) editWorkbook(commands ...string) {
-	if a.violation == nil {
-		a.script.add(fmt.Sprintf("# in %s/%s: %s", a.folder, planFile, strings.Join(commands, "; ")))
-		a.check(office.Edit(a.path(a.folder, planFile), commands...))
+	if a.violation != nil {
+		return
 	}
+	a.check(office.Edit(a.path(a.folder, planFile), commands...))
+	data, err := os.ReadFile(a.path(a.folder, planFile))
+	a.check(err)
+	a.script.add(fmt.Sprintf("# in %s/%s: %s", a.folder, planFile, strings.Join(commands, "; ")))
+	a.script.addBinaryFile(a.folder+"/"+planFile, data)
 }
 
 // readNotes returns the rows of the sheet, followed by its widths.

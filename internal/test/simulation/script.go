@@ -1,6 +1,7 @@
 package simulation
 
 import (
+	"encoding/base64"
 	"fmt"
 	"strings"
 
@@ -74,4 +75,9 @@ func (s *script) render(w *world) string {
 		fmt.Fprintf(&text, "\nif %s; then status=0; else status=1; fi\n", w.violation.probe)
 	}
 	return text.String()
+}
+
+// addBinaryFile adds a line that writes a file.
+func (s *script) addBinaryFile(path string, data []byte) {
+	s.add(fmt.Sprintf("echo %s | base64 -d >%s", base64.StdEncoding.EncodeToString(data), path))
 }
