@@ -40,7 +40,8 @@ func (d *bookDraft) book() (book form.Book) {
 	return book
 }
 
-// describeOthers returns the notes of a new workbook, which name its other tables.
+// describeOthers returns the messages to print when a workbook is first written, including one for each table
+// besides its main one.
 func (d *bookDraft) describeOthers() []string {
 	notes := d.notes
 	for _, table := range d.tables[1:] {

@@ -233,7 +233,8 @@ func (c *contents) addFile(name, media string, data []byte) {
 	}
 }
 
-// removeFilesOf removes the charts and images of an element that is gone, unless another one shows them.
+// removeFilesOf removes the chart and image files that a deleted XML element refers to from the archive,
+// unless another element refers to them too.
 func (c *contents) removeFilesOf(gone *xmledit.Node) {
 	used := map[string]bool{}
 	for e := range c.root.All("object", "image") {

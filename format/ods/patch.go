@@ -20,7 +20,7 @@ type patch struct {
 	arrays  []formulaCell // of the table's sheet
 }
 
-// contents is the file of a spreadsheet that has its sheets, and may be changed.
+// contents is an editable copy of content.xml, the part of an ODS file that holds the sheets.
 type contents struct {
 	book       *document
 	root, body *xmledit.Node

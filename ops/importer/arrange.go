@@ -104,13 +104,13 @@ func (a *Arrangement) render(f File, d spelling.Document, s *spelling.Spelling, 
 	}
 	to.Frame = a.After
 
-	reading := f.sharedReading(req.Schema)
+	reading := f.sharedSettings(req.Schema)
 	switch {
 	case a.Adoption.Frame && (a.Adoption.Spelling || !s.IsEmpty()):
 		if !a.Adoption.Spelling {
 			to.Rows = nil
 		}
-		a.Adoption.Spelling, reading = true, sharedReading{}
+		a.Adoption.Spelling, reading = true, sharedSettings{}
 		s.Load(readingNote, &reading)
 	case !req.IsNewForm && len(frame.Changed(a.Before, a.After)) == 0:
 		a.Adoption.Spelling = a.Adoption.Frame && req.Changes == nil && f.isPlain(d, nil)
@@ -145,7 +145,7 @@ func (f File) rowsIn(changes change.List) spelling.RowSet {
 }
 
 // readingOf returns the settings with which a rendered version of the file is read.
-func (f File) readingOf(text spelling.Text, shared sharedReading, schema *table.Schema) ReadSettings {
+func (f File) readingOf(text spelling.Text, shared sharedSettings, schema *table.Schema) ReadSettings {
 	r := f.Reading.Renamed(nil)
 	r.Encoding, r.Delimiter, r.Decimal, r.Sheet = shared.Encoding, shared.Delimiter, shared.Decimal, shared.Sheet
 	r.Below = text.Below

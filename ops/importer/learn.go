@@ -95,13 +95,13 @@ func (e *LayoutEdit) spellingChange(s *spelling.Spelling, old []int, marks func(
 		return nil
 	}
 
-	reading := e.File.sharedReading(e.Schema)
+	reading := e.File.sharedSettings(e.Schema)
 	if e.IsCurrent || before == nil || s.IsEmpty() {
 		s.Store(readingNote, reading)
 		err = spelling.LearnChanges(s, d, changed)
 	} else {
 		err = spelling.LearnEdits(s, before, d, old)
-		if d.HasStyle(s) && !reading.equal(e.Copy.sharedReading(e.Schema)) {
+		if d.HasStyle(s) && !reading.equal(e.Copy.sharedSettings(e.Schema)) {
 			s.Store(readingNote, reading)
 		}
 	}
@@ -125,7 +125,8 @@ func (f File) isPlain(d spelling.Document, rows spelling.RowSet) bool {
 // readingNote names the note with the settings that a file in the shared spelling is read with.
 const readingNote = "reading"
 
-type sharedReading struct {
+// sharedSettings holds the settings for reading a file that all clones share.
+type sharedSettings struct {
 	Encoding     string                   `json:"encoding,omitempty"`
 	Delimiter    string                   `json:"delimiter,omitempty"`
 	Decimal      string                   `json:"decimal,omitempty"`
@@ -134,14 +135,14 @@ type sharedReading struct {
 	Layouts      map[string]locale.Layout `json:"layouts,omitempty"`    // by field
 }
 
-func (r sharedReading) equal(other sharedReading) bool {
+func (r sharedSettings) equal(other sharedSettings) bool {
 	return r.Encoding == other.Encoding && r.Delimiter == other.Delimiter && r.Decimal == other.Decimal &&
 		r.Sheet == other.Sheet && r.HasHeaderRow == other.HasHeaderRow && maps.Equal(r.Layouts, other.Layouts)
 }
 
-func (f File) sharedReading(schema *table.Schema) sharedReading {
+func (f File) sharedSettings(schema *table.Schema) sharedSettings {
 	opt, dialect := f.Options, f.Rows.Dialect()
-	r := sharedReading{
+	r := sharedSettings{
 		Encoding: opt.Encoding, Sheet: opt.Sheet, HasHeaderRow: opt.HeaderRow > 0, Layouts: renameKeys(dialect.Layouts(), f.fields(schema)),
 	}
 	if opt.Delimiter != 0 {

@@ -58,7 +58,7 @@ const (
 	spareRows = 64
 )
 
-// Record is the part of Table that is about one table.
+// Record holds the facts about one table's formula results. They are stored in the hidden table [Table].
 type Record struct {
 	table    string
 	clock    uint64

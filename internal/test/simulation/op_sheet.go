@@ -51,7 +51,8 @@ func (a *actor) editSheet() bool {
 	return a.call(a.submission(e, a.view), commitDraft, func() { a.commitAlone(e) })
 }
 
-// submission returns a command that submits a write or an addition, by the names that its target has.
+// submission returns a command that submits a write or an addition. It names the table and the column as the
+// receiving repository does, which target shows.
 func (a *actor) submission(e edit, target *view) string {
 	t := target.table(e.table)
 	op, value := "put", fmt.Sprintf("%q", e.word)
