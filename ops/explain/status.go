@@ -59,7 +59,7 @@ func tryStatus(ctx context.Context, r *plumbing.Repository) (query.Status, error
 		return st, err
 	}
 	st.Height = b.Height
-	if st.Open, err = countUndecided(ctx, chain, b); err != nil {
+	if st.Open, err = CountUndecided(ctx, chain, b); err != nil {
 		return st, err
 	}
 	if st.Outdated, err = r.Outdated(ctx); err != nil {

@@ -24,13 +24,13 @@ func CountOpen(ctx context.Context, r *plumbing.Repository, m *exchange.MergeRes
 		return
 	}
 	if b, err := chain.Block(ctx, m.Block); err == nil {
-		m.Open, _ = countUndecided(ctx, chain, b)
+		m.Open, _ = CountUndecided(ctx, chain, b)
 	}
 }
 
-// countUndecided counts the transactions that await a decision at a block. It ignores blocks that are not
+// CountUndecided counts the transactions that await a decision at a block. It ignores blocks that are not
 // here.
-func countUndecided(ctx context.Context, chain branch.Chain, b branch.Block) (uint64, error) {
+func CountUndecided(ctx context.Context, chain branch.Chain, b branch.Block) (uint64, error) {
 	l := &branch.Ledger{Chain: chain}
 	n, err := countDisputed(ctx, l, b)
 	if err != nil {

@@ -1,6 +1,7 @@
 package sheet
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -26,6 +27,8 @@ const (
 // Viewer identifies the user of a Session and the branch that it shows.
 type Viewer struct {
 	Branch ref.Name
+	// At is a block to show instead of the head of Branch. Who must then be zero: it has no drafts.
+	At object.Hash
 	// Who is the user, who has a draft and sees those of others. The zero identity sees only what is
 	// committed.
 	Who object.Identity
@@ -64,7 +67,7 @@ func (d *Session) refresh(ctx context.Context) error {
 	}
 
 	d.id, d.grids = b.ID, map[string]*grid{}
-	d.head, err = d.ledger.Block(ctx, b.Head)
+	d.head, err = d.ledger.Block(ctx, cmp.Or(d.At, b.Head))
 	return err
 }
 

@@ -211,10 +211,7 @@ func TestBrowserReadsALedger(t *testing.T) {
 		t.Error("the tree has no colours")
 	}
 	r.picture("tree")
-	r.open("/r/codecs/-/table?table=codecs")
-	r.sees("425 rows", "description")
-	r.picture("table")
-	r.follow("tbody tr:first-child th a")
+	r.open("/r/codecs/-/row?table=codecs&key=0x1000")
 	r.sees("at block")
 	r.picture("row")
 	r.open("/r/codecs/-/diff?from=june-2019&to=master&table=codecs")

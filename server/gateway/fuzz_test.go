@@ -58,7 +58,7 @@ func FuzzRequests(f *testing.F) {
 		if out.Code >= http.StatusInternalServerError && out.Code != http.StatusServiceUnavailable {
 			t.Errorf("%q ? %q: %d %s", path, query, out.Code, out.Body.String())
 		}
-		if out.Code < http.StatusBadRequest && out.Code != http.StatusOK {
+		if out.Code < http.StatusBadRequest && out.Code != http.StatusOK && out.Code != http.StatusSeeOther {
 			t.Errorf("%q ? %q: %d", path, query, out.Code)
 		}
 	})

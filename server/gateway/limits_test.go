@@ -48,16 +48,11 @@ func TestPagesShowSoMuch(t *testing.T) {
 		more         string // what else the page says
 	}{
 		{"/", `<h2><a href="/r/`, 1, "More repositories"},
-		{"/r/codecs", `<li><a href="/r/codecs/-/history\?rev=`, 2, "and 3 more"},
-		{"/r/codecs", `<li><a href="/r/codecs/-/block\?rev=`, 2, ""},
-		{"/r/codecs", `<li><a href="/r/codecs/-/contract\?name=`, 2, ""},
+		{"/r/codecs", `<li><a href="/r/codecs\?at=(json|master|messagepack)`, 2, "and 3 more"},
+		{"/r/codecs", `<li><a href="/r/codecs\?at=(june|tag)`, 2, ""},
 		{"/r/codecs/-/history", `<svg class="lanes"`, 2, "Older blocks"},
 		{"/r/codecs/-/history", `<option value="[^"]`, 2, "3 more lines of history are not drawn"},
 		{"/r/codecs/-/excluded", `<article class="conflict">`, 1, ">More<"},
-		{"/r/codecs/-/table?table=codecs", `<tr><th scope="row"`, 2, "More rows"},
-		{"/r/codecs/-/table?table=codecs", `<th class="`, 2, "More columns"},
-		{"/r/codecs/-/table?table=codecs&columns=1", `<th class="`, 2, "Earlier columns"},
-		{"/r/codecs/-/table?table=codecs&columns=99", `<th class="`, 2, "Earlier columns"},
 		{"/r/codecs/-/diff?from=june-2019&table=codecs", `<td class="sign"`, 2, "More changes"},
 		{"/r/codecs/-/diff?from=june-2019&table=codecs", `<th>key</th><th>[^<]*</th></tr>`, 1, "more columns than are shown"},
 		{"/r/codecs/-/search?q=tag", `<li><span class="code">`, 3, "There is more"},

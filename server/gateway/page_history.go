@@ -1,26 +1,12 @@
 package gateway
 
 import (
-	"bytes"
 	"errors"
-	"html/template"
-	"strings"
 	"time"
 
 	"aergo/repo"
-	"aergo/repo/diagram"
 	"aergo/repo/object"
-	"aergo/repo/ref"
-	"aergo/repo/shape"
-	"aergo/server/gateway/cells"
 	"aergo/server/gateway/commitgraph"
-)
-
-// How much pages show at a time.
-const (
-	recentBlocks    = 8
-	blockRows       = 100
-	blockExclusions = 50
 )
 
 // homeItem is a repository on the first page.
@@ -62,7 +48,7 @@ func (v *visit) homeItem(name string) homeItem {
 	defer one.close()
 	err := one.open(name)
 	if err == nil {
-		item.Branches, item.Tags = len(one.branches), len(one.tags)
+		item.Branches, item.Tags = len(one.listedBranches()), len(one.tags)
 		var b repo.Block
 		if b, err = one.repo.Show(v.ctx, one.homeRevision()); err == nil {
 			item.Height, item.Time, item.Message = b.Height, b.Time, messageOf(b)
@@ -106,83 +92,6 @@ func authorOf(b repo.Block) string {
 	return b.Producer.Name
 }
 
-// branchItem is a branch on the overview.
-type branchItem struct {
-	Name     string
-	Home     bool
-	Head     object.Hash
-	Height   uint64
-	Time     time.Time
-	Message  string
-	Excluded int
-	Logic    string
-}
-
-type overviewView struct {
-	Branches  []branchItem
-	Tags      []ref.Tag
-	Tables    []repo.Table
-	Contracts []repo.Contract
-	Steps     []commitgraph.Step
-	Head      object.Hash
-	More      int // branches that are not listed
-}
-
-func (v *visit) overviewPage() (answer, error) {
-	most := v.g.opts.limits.overview
-	m := overviewView{Tags: v.tags[:min(len(v.tags), most)]}
-	for i, b := range v.branches {
-		if i == most {
-			m.More = len(v.branches) - i
-			break
-		}
-		item, err := v.branchItem(b)
-		if err != nil {
-			return answer{}, err
-		}
-		m.Branches = append(m.Branches, item)
-	}
-	head, err := v.resolveBlock(v.homeRevision())
-	if err != nil {
-		return answer{}, err
-	}
-	m.Head = head.ID
-	at := head.ID.String()
-	if m.Tables, err = v.repo.Tables(v.ctx, at); err != nil {
-		return answer{}, err
-	}
-	err = v.repo.Contracts(v.ctx, at, func(c repo.Contract) error {
-		if len(m.Contracts) == most {
-			return errFull
-		}
-		m.Contracts = append(m.Contracts, c)
-		return nil
-	})
-	if err != nil && !errors.Is(err, errFull) && !isMissingFromClone(err) {
-		return answer{}, err
-	}
-	if m.Steps, _, _, err = v.labelledGraph(v.heads(), recentBlocks); err != nil {
-		return answer{}, err
-	}
-	return v.render(answer{}, "overview", pageFrame{Title: v.name, Main: m})
-}
-
-func (v *visit) branchItem(b ref.Branch) (branchItem, error) {
-	block, err := v.repo.Show(v.ctx, b.Head.String())
-	if err != nil {
-		return branchItem{}, err
-	}
-	item := branchItem{
-		Name: string(b.Name), Home: v.isHome(b), Head: b.Head, Height: block.Height, Time: block.Time, Message: messageOf(block),
-		Excluded: len(block.Excluded),
-	}
-	logic, err := shape.LogicOf(v.ctx, v.repo, b)
-	if logic != nil {
-		item.Logic = logic.Name
-	}
-	return item, err
-}
-
 // heads begins a history of all branches, the repository's own first.
 func (v *visit) heads() commitgraph.History {
 	var out commitgraph.History
@@ -200,7 +109,7 @@ func (v *visit) heads() commitgraph.History {
 	if b, ok := v.homeBranch(); ok {
 		add(b.Head)
 	}
-	for _, b := range v.branches {
+	for _, b := range v.listedBranches() {
 		add(b.Head)
 	}
 	return out
@@ -272,106 +181,4 @@ func (v *visit) requestedHistory() (h commitgraph.History, err error) {
 		}
 	}
 	return h, nil
-}
-
-type blockView struct {
-	repo.Block
-	Labels    []commitgraph.Label
-	Author    string
-	Message   string
-	Body      string // of the message, below its first line
-	Parent    object.Hash
-	Shown     []repo.Exclusion
-	More      int // exclusions that are not listed
-	Changes   []cells.TableDiff
-	Truncated bool
-	Tree      template.HTML
-	Schedule  *repo.Schedule
-}
-
-func (v *visit) blockPage() (answer, error) {
-	b, err := v.resolveBlock(v.query["rev"])
-	if err != nil {
-		return answer{}, err
-	}
-	at := b.ID.String()
-	m := blockView{}
-	if m.Block, err = v.repo.Show(v.ctx, at); err != nil {
-		return answer{}, err
-	}
-	m.Labels, m.Author, m.Message = v.blockLabels()[b.ID], authorOf(m.Block), messageOf(m.Block)
-	m.Shown = m.Block.Excluded[:min(len(m.Block.Excluded), blockExclusions)]
-	m.More = len(m.Block.Excluded) - len(m.Shown)
-	if !b.Parent.IsZero() {
-		m.Parent = b.Parent
-		m.Changes, m.Truncated, err = v.changes(b.Parent.String(), at, "", 0, blockRows)
-		if err != nil && !isMissingFromClone(err) {
-			return answer{}, err
-		}
-	}
-	if m.Schedule, m.Tree, err = v.treeDrawing(at, workersUsual); err != nil && !isMissingFromClone(err) {
-		return answer{}, err
-	}
-	return v.render(answer{}, "block", pageFrame{Title: "Block " + b.ID.Short(), At: v.query["rev"], Page: "history", Main: m})
-}
-
-// treeDrawing is the tree of a block, as a part of a page.
-func (v *visit) treeDrawing(at string, workers int) (*repo.Schedule, template.HTML, error) {
-	s, err := v.repo.Schedule(v.ctx, at)
-	if err != nil || s.Transactions == 0 {
-		return &s, "", err
-	}
-	var out bytes.Buffer
-	if err := diagram.Draw(&out, s, diagram.Options{Workers: workers}); err != nil {
-		return &s, "", err
-	}
-	return &s, template.HTML(out.String()), nil // diagram escapes what strangers wrote
-}
-
-type treeView struct {
-	Schedule *repo.Schedule
-	Tree     template.HTML
-	Workers  int
-	Choices  []int
-	Lines    []diagram.Line
-	Hot      []hotItem
-	Speed    []speedItem
-}
-
-type hotItem struct {
-	Letter, Row, Fields string
-	Count               int
-}
-
-type speedItem struct {
-	Workers int
-	Times   float64
-}
-
-func (v *visit) treePage() (answer, error) {
-	workers, err := v.numberParam("workers", workersUsual, diagram.WorkersMax)
-	if err != nil {
-		return answer{}, err
-	}
-	b, err := v.resolveBlock(v.query["rev"])
-	if err != nil {
-		return answer{}, err
-	}
-	m := treeView{Workers: workers, Choices: []int{1, 2, 4, 8, 16, 32, 64}}
-	if m.Schedule, m.Tree, err = v.treeDrawing(b.ID.String(), workers); err != nil {
-		return answer{}, err
-	}
-	if m.Schedule.Transactions > 0 {
-		view := diagram.NewView(*m.Schedule)
-		m.Lines = view.Lines
-		for _, row := range view.Hot {
-			m.Hot = append(m.Hot, hotItem{
-				view.Letters[row.ScheduleRow], diagram.ShortRowName(row.ScheduleRow), strings.Join(row.Fields, ", "), row.Transactions,
-			})
-		}
-	}
-	for _, n := range []int{2, 4, 8, 16} {
-		m.Speed = append(m.Speed, speedItem{n, float64(m.Schedule.Work) / float64(max(m.Schedule.Makespan[n], 1))})
-	}
-	return v.render(answer{}, "tree", pageFrame{Title: "Tree of " + b.ID.Short(), At: v.query["rev"], Page: "history", Main: m})
 }

@@ -3,7 +3,9 @@ package gateway
 import (
 	"context"
 	"errors"
+	"net/http"
 	"net/url"
+	"strings"
 
 	"aergo/repo"
 	"aergo/repo/shape"
@@ -24,6 +26,8 @@ type queryView struct {
 	CSV     string // the address of the whole answer
 }
 
+type columnItem struct{ Name, Type string }
+
 // queryPage has a field for a query, and its answer as a table.
 func (v *visit) queryPage() (answer, error) {
 	b, err := v.resolveBlock(v.query["at"])
@@ -34,6 +38,7 @@ func (v *visit) queryPage() (answer, error) {
 	if m.Tables, err = v.repo.Tables(v.ctx, b.ID.String()); err != nil {
 		return answer{}, err
 	}
+	m.Tables = listedTables(m.Tables)
 	m.Tables = m.Tables[:min(len(m.Tables), v.g.opts.limits.overview)]
 	a := answer{transient: true}
 	if m.SQL != "" {
@@ -73,4 +78,15 @@ func (v *visit) answerQuery(m *queryView) error {
 	}
 	m.CSV = apiPrefix + "repositories/" + v.known + "/-/query?" + values.Encode()
 	return err
+}
+
+// selectAll returns the query for all rows of a table. Quotes allow any name, even a keyword such as order.
+func selectAll(tableName string) string {
+	return `SELECT * FROM "` + strings.ReplaceAll(tableName, `"`, `""`) + `"`
+}
+
+// redirectTable shows a table as a query. Package sheets replaces this route, and shows it as a sheet.
+func (v *visit) redirectTable() (answer, error) {
+	to := Link(v.known, "query", "sql", selectAll(v.query["table"]), "at", v.query["at"])
+	return answer{status: http.StatusSeeOther, contentType: pageType, transient: true, header: [][2]string{{"Location", to}}}, nil
 }

@@ -1,20 +1,15 @@
 package gateway
 
 import (
-	"encoding/hex"
 	"errors"
 	"slices"
 	"strconv"
 
-	"aergo/format"
 	"aergo/repo"
 	"aergo/repo/object"
 	"aergo/repo/shape"
-	rowkey "aergo/repo/state/key"
 	"aergo/server/gateway/cells"
-	"aergo/server/gateway/columnpage"
 	"aergo/server/gateway/htmlform"
-	"aergo/table"
 	"aergo/table/keytext"
 )
 
@@ -75,127 +70,6 @@ func (v *visit) diffPage() (answer, error) {
 	}
 	m.First = skip + 1
 	return v.render(answer{}, "diff", pageFrame{Title: "Changes", Main: m})
-}
-
-type tableView struct {
-	Table   string
-	At      string // as asked
-	Block   object.Hash
-	Count   uint64
-	From    string
-	Columns []columnItem
-	Rows    []rowItem
-	Next    string
-	Cursor  string           // of this page
-	Skip    string           // columns, as asked
-	Part    *columnpage.Part // nil if all columns are shown
-}
-
-type columnItem struct {
-	Name string
-	Type string
-	Key  bool
-}
-
-type rowItem struct {
-	Key   string // as people type it
-	Cells []cells.Cell
-}
-
-func (v *visit) tablePage() (answer, error) {
-	name := v.query["table"]
-	m := tableView{Table: name, At: v.query["at"], From: v.query["from"], Cursor: v.query["cursor"], Skip: v.query["columns"]}
-	place, err := v.resume("at")
-	if err != nil {
-		return answer{}, err
-	}
-	id, at, err := v.resolveAt("at")
-	if err != nil {
-		return answer{}, err
-	}
-	m.Block = id
-	if m.Count, err = v.rowCount(name, at); err != nil {
-		return answer{}, err
-	}
-	schema, err := v.schemaOf(name, at)
-	if err != nil {
-		return answer{}, err
-	}
-	from, err := v.startOf(name, at, place)
-	if err != nil {
-		return answer{}, err
-	}
-	last, err := v.readRows(&m, name, at, from, schema)
-	if err != nil {
-		return answer{}, err
-	}
-	if last != nil {
-		m.Next = cursor{[]string{at}, hex.EncodeToString(last)}.String()
-	}
-	return v.render(answer{}, "table", pageFrame{Title: name, At: m.At, Page: "overview", Main: m})
-}
-
-func (v *visit) rowCount(name, at string) (uint64, error) {
-	tables, err := v.repo.Tables(v.ctx, at)
-	for _, t := range tables {
-		if t.Name == name {
-			return t.Rows, err
-		}
-	}
-	return 0, err
-}
-
-// readRows fills a page of a table in, and returns the last key if the table goes on.
-func (v *visit) readRows(m *tableView, name, at string, from []byte, schema *table.Schema) (last []byte, err error) {
-	type read struct{ tuple, data []byte }
-	var rows []read
-	var scan format.ColumnScan
-	full := false
-	err = v.repo.RowsFrom(v.ctx, name, at, from, func(row repo.Row) error {
-		if full = len(rows) == v.g.opts.limits.rows; full {
-			return errFull
-		}
-		rows = append(rows, read{slices.Clone(row.Tuple), slices.Clone(row.Data)})
-		return scan.Observe(row.Tuple, row.Data)
-	})
-	if err != nil && !errors.Is(err, errFull) {
-		return nil, err
-	}
-	columns := scan.Columns(schema.Key)
-	if len(schema.Columns) > 0 && len(schema.Key) > 0 {
-		columns = format.SchemaColumns(schema)
-	}
-	columns, m.Part = columnpage.PartOf(columns, m.Skip, v.g.opts.limits.columns)
-	place := map[string]int{}
-	keys := 0
-	for i, c := range columns {
-		m.Columns = append(m.Columns, columnItem{c.Name, c.Type.String(), c.Key})
-		if c.Key {
-			keys++
-		} else {
-			place[c.Name] = i
-		}
-	}
-	for _, row := range rows {
-		comps, err := rowkey.Decode(row.tuple)
-		if err != nil {
-			return nil, err
-		}
-		item := rowItem{Key: keytext.Format(comps), Cells: make([]cells.Cell, len(columns))}
-		for i, c := range comps[:min(len(comps), keys)] {
-			item.Cells[i] = cells.Cell{Text: cells.Line(c.String()), Kind: c.Type().String()}
-		}
-		for _, f := range table.FieldList(row.data) {
-			if i, ok := place[f.Name]; ok {
-				item.Cells[i] = cells.Of(f.Enc)
-			}
-		}
-		m.Rows = append(m.Rows, item)
-	}
-	if full {
-		last = rows[len(rows)-1].tuple
-	}
-	return last, nil
 }
 
 type rowView struct {

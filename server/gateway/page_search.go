@@ -76,7 +76,7 @@ func (v *visit) searchNames(m *searchView) error {
 			return err
 		}
 	}
-	for _, b := range v.branches {
+	for _, b := range v.listedBranches() {
 		if strings.Contains(strings.ToLower(string(b.Name)), lower) {
 			m.add(searchHit{"branch", string(b.Name), Link(v.name, "history", "rev", string(b.Name)), ""})
 		}
@@ -105,7 +105,7 @@ func (v *visit) searchRows(m *searchView) error {
 		return err
 	}
 	tableName, key, both := strings.Cut(m.Query, "/")
-	for i, t := range tables {
+	for i, t := range listedTables(tables) {
 		if i == v.g.opts.limits.foundTables {
 			m.More = true
 			break

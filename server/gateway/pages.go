@@ -32,7 +32,7 @@ func newPages(parts []Part) (*render.Pages, error) {
 			trees = append(trees, p.Files)
 		}
 	}
-	return render.New(trees, staticPrefix, template.FuncMap{"link": Link, "subject": messageOf, "author": authorOf})
+	return render.New(trees, staticPrefix, template.FuncMap{"link": Link, "subject": messageOf, "author": authorOf, "selectAll": selectAll})
 }
 
 // Link returns the address of a page of a repository. pairs are names and values of parameters. Empty values
@@ -55,28 +55,6 @@ func Link(repository, page string, pairs ...any) string {
 	return address.String()
 }
 
-// pageFrame is the data that the layout of every page needs.
-type pageFrame struct {
-	Title      string
-	Repository string
-	Page       string // which of the tabs is open
-	Who        string // signed in; empty for anybody
-	At         string // the revision that is looked at, if one was named
-	Names      []refChoice
-	Query      string
-	Edit       bool   // there are forms
-	TablePage  string // the page on which a table opens
-	Tabs, Menu []Tab  // that parts bring: of the repository, and of the host
-	Main       any
-}
-
-// refChoice is a branch or tag in the revision menu.
-type refChoice struct {
-	Name   string
-	Tag    bool
-	Chosen bool
-}
-
 // pageRoutes are the addresses of pages.
 func pageRoutes() []route {
 	page := func(name string, handle handler, params ...string) route {
@@ -87,12 +65,12 @@ func pageRoutes() []route {
 		static,
 		{name: "home", page: true, handle: (*visit).homePage, params: []string{"after"}},
 		{name: "signin", page: true, handle: (*visit).signIn},
-		page("overview", withCaching((*visit).overviewPage)),
+		page("overview", withCaching((*visit).overviewPage), "at"),
 		page("history", withCaching((*visit).historyPage), "rev", "cursor"),
 		page("block", withCaching((*visit).blockPage), "rev"),
 		page("diff", withCaching((*visit).diffPage), "from", "to", "table", "cursor"),
 		page("tree", withCaching((*visit).treePage), "rev", "workers"),
-		page("table", withCaching((*visit).tablePage), "table", "at", "from", "columns", "cursor").requiring("table"),
+		page("table", (*visit).redirectTable, "table", "at", "from", "columns", "cursor").requiring("table"),
 		page("row", withCaching((*visit).rowPage), "table", "key", "at").requiring("table", "key"),
 		page("value", (*visit).serveValue, "table", "key", "field", "at").requiring("field", "table", "key"),
 		page("files", withCaching((*visit).filesPage), "path", "table", "at", "after"),
@@ -116,9 +94,6 @@ func (v *visit) beginPage() (answer, error) {
 	if v.who != (object.Identity{}) {
 		version += "-" + hex.EncodeToString(v.who.Key[:4])
 	}
-	if v.mayEdit() {
-		version += "-edit"
-	}
 	return v.beginAnswer(false, version)
 }
 
@@ -126,6 +101,10 @@ func (v *visit) beginPage() (answer, error) {
 // not called if the browser's copy is current. It may still mark its answer as transient.
 func withCaching(page handler) handler {
 	return func(v *visit) (answer, error) {
+		if v.mayEdit() || v.bar() != nil {
+			return page(v) // it also shows uncommitted changes and remotes, which no ref covers
+		}
+
 		begun, err := v.beginPage()
 		if err != nil {
 			return begun, err
@@ -137,40 +116,6 @@ func withCaching(page handler) handler {
 		}
 		return a, err
 	}
-}
-
-// render fills a page in.
-func (v *visit) render(a answer, name string, f pageFrame) (answer, error) {
-	f.Repository, f.Who = v.known, v.who.Name
-	f.Edit = v.known != "" && v.mayEdit()
-	if f.Page == "" {
-		f.Page = name
-	}
-	f.Names = v.refChoices(f.At)
-	f.Tabs, f.Menu = v.tabs()
-	f.TablePage = "table"
-	if _, has := v.g.routes[routeKey{name: "sheet", page: true, repository: true}]; has {
-		f.TablePage = "sheet"
-	}
-
-	body, err := v.g.pages.Render(name, f)
-	a.contentType, a.body = pageType, body
-	return a, err
-}
-
-func (v *visit) refChoices(at string) []refChoice {
-	var out []refChoice
-	for _, b := range v.branches {
-		out = append(out, refChoice{Name: string(b.Name), Chosen: string(b.Name) == at})
-	}
-	for _, t := range v.tags {
-		out = append(out, refChoice{Name: string(t.Name), Tag: true, Chosen: string(t.Name) == at})
-	}
-	out = out[:min(len(out), v.g.opts.limits.choices)]
-	if at != "" && !slices.ContainsFunc(out, func(n refChoice) bool { return n.Chosen }) {
-		out = append([]refChoice{{Name: at, Chosen: true}}, out...)
-	}
-	return out
 }
 
 // errorPage is a problem for people.
@@ -204,7 +149,7 @@ func (v *visit) signIn() (answer, error) {
 // blockLabels are the names of blocks.
 func (v *visit) blockLabels() map[object.Hash][]commitgraph.Label {
 	out := map[object.Hash][]commitgraph.Label{}
-	for _, b := range v.branches {
+	for _, b := range v.listedBranches() {
 		out[b.Head] = append(out[b.Head], commitgraph.Label{Name: string(b.Name)})
 	}
 	for _, t := range v.tags {

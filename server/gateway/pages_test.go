@@ -93,8 +93,8 @@ func TestEmptyKeys(t *testing.T) {
 	w := newWorld(t)
 	w.empty("nameless").commit("bob", "No name", `{"op":"put","table":"t","key":"","fields":{"n":7}}`)
 	g := w.gateway()
-	if body := get(t, g, "ada", "/r/nameless/-/table?table=t").Body.String(); !strings.Contains(body,
-		`/row?table=t&amp;key=">&#34;&#34;</a>`) {
+	if body := get(t, g, "ada", "/r/nameless/-/diff").Body.String(); !strings.Contains(body,
+		`/row?table=t&amp;key=&amp;at=`) {
 		t.Errorf("no link to the row:\n%s", body)
 	}
 	for _, target := range []string{"/r/nameless/-/row?table=t&key=", "/api/v1/repositories/nameless/-/get?table=t&key="} {
@@ -290,9 +290,8 @@ func TestPagesShowWhatTheyAreFor(t *testing.T) {
 		"/r/codecs/-/diff?from=june-2019&table=codecs": {"ZeroNet site address", "0x0201"},
 		"/r/codecs/-/tree?rev=master@6&workers=4":      {"Where they meet", "accounts/exchange", "4 workers", "side by side"},
 		"/r/codecs/-/tree?rev=master@0":                {"has no transactions"},
-		"/r/codecs/-/table?table=codecs":               {"0x0200", "JSON (UTF-8-encoded)", "More rows", "425 rows"},
-		"/r/codecs/-/table?table=codecs&from=0x1000":   {"zeronet"},
-		"/r/codecs/-/table?table=stock&at=master@5":    {">eu<", ">42<", "null", "10.25", "name.first"},
+		"/r/codecs/-/table?table=codecs":               {"0x00", "identity", "more rows"},
+		"/r/codecs/-/table?table=stock&at=master@5":    {">eu<", ">42<", "null", "10.25"},
 		"/r/codecs/-/row?table=codecs&key=0x1000":      {"zeronet", "Prices of March", "ada"},
 		"/r/codecs/-/excluded": {
 			"what the author saw", "namespace", "zeronet", "multiaddr", "the field holds another value than the author saw", "no row",
@@ -343,7 +342,7 @@ func TestClonesOfAPartShowWhatTheyHave(t *testing.T) {
 	for _, name := range []string{"shallow", "filtered"} {
 		for page, want := range map[string]string{
 			"": "master", "/-/history": "Merge spring", "/-/block": "Merge spring", "/-/diff": "Changes",
-			"/-/table?table=codecs": "0x0200", "/-/row?table=codecs&key=0x0200": "JSON (UTF-8-encoded)",
+			"/-/table?table=codecs": "identity", "/-/row?table=codecs&key=0x0200": "JSON (UTF-8-encoded)",
 			"/-/search?q=0x0200": "codecs/0x0200",
 		} {
 			if body := get(t, g, "ada", "/r/"+name+page).Body.String(); !strings.Contains(body, want) {
@@ -351,7 +350,7 @@ func TestClonesOfAPartShowWhatTheyHave(t *testing.T) {
 			}
 		}
 	}
-	if out := ask(t, g, "ada", "/r/filtered/-/table?table=stock"); out.Code != http.StatusNotFound ||
+	if out := ask(t, g, "ada", "/r/filtered/-/row?table=stock&key=eu"); out.Code != http.StatusNotFound ||
 		!strings.Contains(out.Body.String(), "not among the tables of this clone") {
 		t.Errorf("%d %s", out.Code, out.Body.String())
 	}

@@ -20,6 +20,11 @@ type Part struct {
 	// Routes take the place of earlier ones with the same address, the gateway's own among them.
 	Routes []Route
 	Tabs   []Tab
+	// Bar returns the data of the controls beside the tabs, on every page of a repository, or nil to show
+	// none. branch is the branch that the page shows, and is empty at a tag or an old commit. Files must
+	// define the template "bar", which finds the data as .Bar, and may define "bar-head" for styles and
+	// scripts. Pages with a bar are not cached, and their scripts may call the API. Only one part has a Bar.
+	Bar func(v Visit, branch ref.Name) any
 	// Files are templates, scripts and styles, as render.New takes them; nil is none. A page defines "main",
 	// and may define "head".
 	Files fs.FS
@@ -37,11 +42,16 @@ type Route struct {
 	Handle func(v Visit) (Answer, error)
 }
 
-// Tab is a link to a page in the navigation: of each repository, or of the host.
+// Tab is a link in the navigation of each repository, or of the host. It replaces an earlier tab of the same
+// title. A repository's tabs other than Tables, Conflicts, History, Proposals and Query are in a menu.
 type Tab struct {
 	Title, Page string
 	Host        bool
+	Param       string             // the parameter that passes the current revision on to the page, if any
 	Shown       func(v Visit) bool // nil is always
+	// Count returns the number beside the title, for the block that the page shows. It is called for every
+	// page, so it must be cheap. It may be nil.
+	Count func(v Visit, at branch.Block) int
 }
 
 // Answer is what a route sends. It is never cached.
@@ -115,6 +125,9 @@ func (v Visit) Branch(name string) (ref.Branch, bool) { return v.v.branchOrHome(
 // Branches returns the branches that the caller may read.
 func (v Visit) Branches() []ref.Branch { return v.v.branches }
 
+// ListedBranches is like Branches, without aergo's internal branches.
+func (v Visit) ListedBranches() []ref.Branch { return v.v.listedBranches() }
+
 // RequireSignIn returns an error for an anonymous caller, which makes a browser ask for a token.
 func (v Visit) RequireSignIn() error {
 	if v.v.who == (object.Identity{}) {
@@ -169,7 +182,7 @@ type Page struct {
 // Render fills a page in, within the layout.
 func (v Visit) Render(p Page) (Answer, error) {
 	a, err := v.v.render(answer{}, p.Template, pageFrame{Title: p.Title, Page: p.Tab, At: p.At, Main: p.Main})
-	return Answer{Type: a.contentType, Body: a.body, fetches: p.Fetches}, err
+	return Answer{Type: a.contentType, Body: a.body, fetches: p.Fetches || a.fetches}, err
 }
 
 // partRoutes are the routes of parts, as the gateway has its own.
@@ -199,20 +212,4 @@ func (r Route) answer(v *visit) (answer, error) {
 	return answer{
 		status: a.Status, contentType: a.Type, header: a.Header, body: a.Body, stream: a.Stream, transient: true, fetches: a.fetches,
 	}, err
-}
-
-// tabs returns the links of parts that the caller is shown.
-func (v *visit) tabs() (ofRepository, ofHost []Tab) {
-	for _, p := range v.g.opts.Parts {
-		for _, t := range p.Tabs {
-			switch {
-			case !t.Host && v.known == "", t.Shown != nil && !t.Shown(Visit{v}):
-			case t.Host:
-				ofHost = append(ofHost, t)
-			default:
-				ofRepository = append(ofRepository, t)
-			}
-		}
-	}
-	return ofRepository, ofHost
 }

@@ -13,6 +13,7 @@ import (
 	"time"
 	"unicode/utf8"
 
+	"aergo/branch"
 	"aergo/repo"
 	"aergo/repo/object"
 	"aergo/repo/ref"
@@ -52,6 +53,7 @@ type visit struct {
 	known string // its name, once the caller is known to be allowed to see it
 	repo  Repository
 	scope
+	shown branch.Block // whose tables and conflicts the frame counts; set by render
 
 	after []func() // what is to be done when all is sent, the last first
 }

@@ -243,7 +243,7 @@ func (w *world) gateway(change ...func(o *Options)) *Gateway {
 	return g
 }
 
-// ask asks a gateway, as somebody if who is not empty.
+// ask asks a gateway, signed in unless who is empty, and follows redirects.
 func ask(t testing.TB, g http.Handler, who, target string, headers ...string) *httptest.ResponseRecorder {
 	t.Helper()
 	r := httptest.NewRequest(http.MethodGet, target, nil)
@@ -255,6 +255,9 @@ func ask(t testing.TB, g http.Handler, who, target string, headers ...string) *h
 	}
 	out := httptest.NewRecorder()
 	g.ServeHTTP(out, r)
+	if out.Code == http.StatusSeeOther {
+		return ask(t, g, who, out.Header().Get("Location"), headers...)
+	}
 	return out
 }
 

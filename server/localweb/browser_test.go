@@ -120,8 +120,8 @@ func TestBrowserEditsAndSettles(t *testing.T) {
 		t.Errorf("the address that signs in stays: %s", at)
 	}
 	w.lead(chromedp.Click(chromedp.CSS(`a[href$="table=stock"]`)))
-	sees(t, w.lead(chromedp.Click(chromedp.CSS(`.sheet-foot a[href*="/table?"]`))), "apple")
-	sees(t, w.lead(chromedp.Click(chromedp.CSS(`th.key a`))), "count", "8", hostileText)
+	sees(t, w.lead(chromedp.Click(chromedp.CSS(`.sheet-foot a[href*="/query?"]`))), "apple")
+	sees(t, w.lead(chromedp.Navigate("http://"+s.host()+"/r/shop/-/row?table=stock&key=apple")), "count", "8", hostileText)
 	w.lead(chromedp.Navigate("http://" + s.host() + "/r/shop/-/row?table=stock&key=pear"))
 	w.evaluate(`document.querySelector("details.edit").open = true, ""`)
 	w.picture("web-edit")

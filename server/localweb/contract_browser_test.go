@@ -65,6 +65,7 @@ func TestBrowserCallsAContract(t *testing.T) {
 		_, err = chromedp.Run(w.ctx, chromedp.EmulateViewport(width, 800))
 		must.Do(t, err)
 
+		w.evaluate(`document.querySelector("details.more").open = true, ""`)
 		sees(t, click(`nav.tabs a[href$=contracts]`), "Coins of the farm", "2 functions")
 		w.fits("contracts", width)
 		sees(t, click(`.cards a`), "mint(who text, n integer)", hostileText)

@@ -193,13 +193,13 @@ func TestOnlyTheScriptsOfASheetMayAsk(t *testing.T) {
 	s := serveTo(t, withTable(t, "sku,price\na,1\n"), "Bo")
 	bo := come(t, s, s.Guests()[0])
 	policy := func(page string) string {
-		answer, err := bo.client.Do(ask(t, http.MethodGet, bo.home+"/r/shop/-/"+page+"?table=prices", ""))
+		answer, err := bo.client.Do(ask(t, http.MethodGet, bo.home+"/r/shop/-/"+page, ""))
 		must.Do(t, err)
 		must.Do(t, answer.Body.Close())
 		return answer.Header.Get("Content-Security-Policy")
 	}
 
-	if plain, live := policy("table"), policy("sheet"); strings.Contains(plain, "connect-src") || live != plain+"; connect-src 'self'" {
-		t.Errorf("a table has the policy %q, and a sheet %q", plain, live)
+	if plain, live := policy("history"), policy("sheet?table=prices"); strings.Contains(plain, "connect-src") || live != plain+"; connect-src 'self'" {
+		t.Errorf("the history has the policy %q, and a sheet %q", plain, live)
 	}
 }

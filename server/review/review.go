@@ -32,7 +32,7 @@ func Part(act ActFunc) gateway.Part {
 	s := server{act}
 	return gateway.Part{
 		Files: files,
-		Tabs:  []gateway.Tab{{Title: "Proposals", Page: "proposals", Shown: hasProposals}},
+		Tabs:  []gateway.Tab{{Title: "Proposals", Page: "proposals", Shown: hasProposals, Count: newOpenCounter().count}},
 		Routes: []gateway.Route{
 			{
 				Name: "proposals", Page: true, Rest: true, Params: []string{"all", "before", "skip", "table", "row", "field"},

@@ -48,7 +48,10 @@ func (s *server) anyDesk(v gateway.Visit) (d *sheet.Session, readOnly string, er
 	seat, err := s.seat(v)
 	switch {
 	case seat.Branch == "":
-		return nil, "", err
+		if seat, err = revisionViewer(v); err != nil {
+			return nil, "", err
+		}
+		readOnly = "this is an old version of the table"
 	case v.Who() == object.Identity{}:
 		seat, readOnly = sheet.Viewer{Branch: seat.Branch}, "sign in to edit"
 	case gateway.IsDenial(err):

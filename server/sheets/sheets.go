@@ -8,9 +8,7 @@ package sheets
 import (
 	"embed"
 	"net/http"
-	"slices"
 
-	"aergo/branch"
 	"aergo/consensus/directory"
 	"aergo/ops/plumbing"
 	"aergo/ops/sheet"
@@ -51,9 +49,9 @@ func Part(opts Options) gateway.Part {
 	view := []string{"table", "branch", "sort", "order", "filter", "search", "only"}
 	return gateway.Part{
 		Files: files,
-		Tabs:  []gateway.Tab{{Title: "Sheets", Page: "sheet"}},
 		Routes: []gateway.Route{
 			{Name: "sheet", Page: true, Params: view, Handle: s.page},
+			{Name: "table", Page: true, Params: []string{"table", "at", "from", "columns", "cursor"}, Handle: redirectTable},
 			{Name: "sheet", Params: append([]string{"from", "limit"}, view...), Handle: s.window},
 			{Name: "sheet-stamp", Params: []string{"branch"}, Handle: s.stamp},
 			{Name: "drafts", Params: []string{"branch"}, Handle: s.drafts},
@@ -117,69 +115,4 @@ func (s *server) desk(v gateway.Visit) (*sheet.Session, error) {
 		return nil, err
 	}
 	return sheet.Open(v.Context(), v.Repository().Inside(), &s.cache, seat)
-}
-
-// pageView is what the page is made of. Its scripts ask for the rest.
-type pageView struct {
-	Table, Branch string
-	Tables        []repo.Table
-	Uncommitted   []string
-	Branches      []ref.Branch
-}
-
-// uncommittedTables returns the tables that are pending on the command line alone, if the sheets show what is
-// pending there.
-func (s *server) uncommittedTables(v gateway.Visit, b ref.Branch, committed []repo.Table) (names []string, err error) {
-	if !s.Local {
-		return nil, nil
-	}
-	now, err := v.Repository().Inside().CheckoutState(v.Context())
-	if err != nil || now.Pending == nil || now.Branch.ID != b.ID {
-		return nil, err
-	}
-
-	tables, err := v.Repository().Tables(v.Context(), "")
-	for _, t := range tables {
-		if !sheet.IsReserved(t.Name) && !slices.ContainsFunc(committed, func(c repo.Table) bool { return c.Name == t.Name }) {
-			names = append(names, t.Name)
-		}
-	}
-	return names, plumbing.Ignore(err, branch.ErrStale)
-}
-
-func (s *server) page(v gateway.Visit) (gateway.Answer, error) {
-	b, err := branchOf(v)
-	if err != nil {
-		return gateway.Answer{}, err
-	}
-	tables, err := v.Repository().Tables(v.Context(), b.Head.String())
-	if err != nil {
-		return gateway.Answer{}, err
-	}
-
-	m := pageView{Table: v.Param("table"), Branch: string(b.Name)}
-	if m.Uncommitted, err = s.uncommittedTables(v, b, tables); err != nil {
-		return gateway.Answer{}, err
-	}
-	for _, b := range v.Branches() {
-		if b.Name != plumbing.ProposalsBranch {
-			m.Branches = append(m.Branches, b)
-		}
-	}
-	for _, t := range tables {
-		if !sheet.IsReserved(t.Name) || t.Name == m.Table {
-			m.Tables = append(m.Tables, t)
-		}
-	}
-	if m.Table == "" && len(m.Tables) > 0 {
-		m.Table = m.Tables[0].Name
-	}
-	title := m.Table
-	if slices.Contains(m.Uncommitted, m.Table) {
-		m.Table = ""
-	}
-	if title == "" {
-		title = "Sheets"
-	}
-	return v.Render(gateway.Page{Template: "sheet", Title: title, Fetches: true, Main: m})
 }

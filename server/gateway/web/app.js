@@ -1,5 +1,5 @@
-// Pages work without this. It writes times in the reader's own zone, lets a click copy a hash,
-// chooses at once what is chosen from a list, and puts the cursor into the search at "/".
+// Conveniences for every page: times in the reader's zone, hashes that a click copies, lists that submit
+// their form, and the key "/" for the search. Pages work without this script.
 "use strict";
 
 const zoned = new Intl.DateTimeFormat(undefined, { dateStyle: "medium", timeStyle: "short" });
@@ -39,5 +39,12 @@ document.addEventListener("keydown", (event) => {
   search.focus();
   search.select();
 });
+
+// The menu of further pages closes like any menu.
+const menu = document.querySelector("details.more");
+if (menu) {
+  document.addEventListener("click", (event) => (menu.open &&= menu.contains(event.target)));
+  document.addEventListener("keydown", (event) => (menu.open &&= event.key !== "Escape"));
+}
 
 document.documentElement.classList.add("ready");

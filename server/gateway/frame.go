@@ -1,0 +1,235 @@
+package gateway
+
+import (
+	"cmp"
+	"errors"
+	"slices"
+	"strings"
+
+	"aergo/branch"
+	"aergo/ops/explain"
+	"aergo/ops/filetable"
+	"aergo/ops/plumbing"
+	"aergo/repo"
+	"aergo/repo/ref"
+)
+
+// pageFrame is the data of layout.html, which surrounds every page. A handler sets the first group of fields,
+// and render the second.
+type pageFrame struct {
+	Title string
+	Page  string // the page whose tab is open, if that is not the template's name
+	At    string // the revision that the page shows, if one was named
+	Query string // in the search box
+	Main  any
+
+	Repository string
+	Who        string   // empty for an anonymous caller
+	Branch     ref.Name // that the page shows; empty at a tag or an old commit
+	Names      []refChoice
+	Edit       bool // the page has forms that change the repository
+	Tabs, Menu []tabLink
+	HostMenu   []tabLink
+	Bar        any
+}
+
+// tabLink is a Tab as one page shows it.
+type tabLink struct {
+	Title, Link string
+	Count       int
+	IsOpen      bool
+}
+
+// refChoice is a branch or tag in the revision menu.
+type refChoice struct {
+	Name   string
+	Tag    bool
+	Chosen bool
+}
+
+// Titles of tabs whose counts the first page repeats.
+const (
+	conflictsTab = "Conflicts"
+	proposalsTab = "Proposals"
+)
+
+// Tab returns the main tab with a title, or the zero tabLink.
+func (f pageFrame) Tab(title string) tabLink {
+	for _, t := range f.Tabs {
+		if t.Title == title {
+			return t
+		}
+	}
+	return tabLink{}
+}
+
+// mainTabs returns the tabs that are not in the menu, in their order.
+func mainTabs() []Tab {
+	return []Tab{
+		{Title: "Tables", Page: "overview", Param: "at", Count: countTables},
+		{Title: conflictsTab, Page: "excluded", Param: "rev", Count: countConflicts},
+		{Title: "History", Page: "history", Param: "rev"},
+		{Title: proposalsTab, Shown: func(Visit) bool { return false }}, // reserves the position for a part's tab
+		{Title: "Query", Page: "query", Param: "at"},
+	}
+}
+
+// allTabs returns the main tabs, followed by the gateway's other tabs and those of parts.
+func allTabs(parts []Part) []Tab {
+	tabs := append(mainTabs(),
+		Tab{Title: "Compare", Page: "diff"},
+		Tab{Title: "Files", Page: "files", Param: "at", Shown: func(v Visit) bool { return v.v.hasFiles() }},
+		Tab{Title: "Contracts", Page: "contracts", Param: "at", Shown: func(v Visit) bool { return v.v.hasContracts() }},
+	)
+	for _, p := range parts {
+		for _, t := range p.Tabs {
+			i := slices.IndexFunc(tabs, func(old Tab) bool { return old.Title == t.Title && old.Host == t.Host })
+			if i >= 0 {
+				tabs[i] = t
+			} else {
+				tabs = append(tabs, t)
+			}
+		}
+	}
+	return tabs
+}
+
+// render executes a page's template within the layout.
+func (v *visit) render(a answer, name string, f pageFrame) (answer, error) {
+	f.Page = cmp.Or(f.Page, name)
+	f.Repository, f.Who = v.known, v.who.Name
+	if v.known != "" {
+		v.frameRepository(&f)
+	}
+	v.addTabs(&f)
+
+	body, err := v.g.pages.Render(name, f)
+	a.contentType, a.body = pageType, body
+	a.fetches = f.Bar != nil
+	return a, err
+}
+
+// frameRepository fills in the fields that only a repository's pages have.
+func (v *visit) frameRepository(f *pageFrame) {
+	f.Edit = v.mayEdit()
+	f.Names = v.refChoices(f.At)
+
+	// A frame without counts is better than no page, and the error page has a frame too.
+	v.shown, _ = v.resolveBlock(f.At)
+	b, _ := v.branchOrHome(f.At)
+	f.Branch = b.Name
+
+	bar := v.bar()
+	if bar != nil {
+		f.Bar = bar(Visit{v}, f.Branch)
+	}
+}
+
+// bar returns the Bar of the part that has one, or nil.
+func (v *visit) bar() func(Visit, ref.Name) any {
+	for _, p := range v.g.opts.Parts {
+		if p.Bar != nil {
+			return p.Bar
+		}
+	}
+	return nil
+}
+
+func (v *visit) addTabs(f *pageFrame) {
+	mainCount := len(mainTabs())
+	for i, t := range allTabs(v.g.opts.Parts) {
+		if !t.Host && v.known == "" || t.Shown != nil && !t.Shown(Visit{v}) {
+			continue
+		}
+
+		link := v.linkTab(t, f)
+		switch {
+		case t.Host:
+			f.HostMenu = append(f.HostMenu, link)
+		case i < mainCount:
+			f.Tabs = append(f.Tabs, link)
+		default:
+			f.Menu = append(f.Menu, link)
+		}
+	}
+}
+
+// linkTab returns a tab for one page. The link keeps the page's revision, unless that is the home branch.
+func (v *visit) linkTab(t Tab, f *pageFrame) tabLink {
+	link := tabLink{Title: t.Title, IsOpen: t.Page == f.Page && t.Host == (v.known == "")}
+	if t.Host {
+		link.Link = "/" + t.Page
+		return link
+	}
+
+	page, at := t.Page, f.At
+	if page == "overview" {
+		page = ""
+	}
+	home, _ := v.homeBranch()
+	if t.Param == "" || at == string(home.Name) {
+		at = ""
+	}
+	link.Link = Link(v.known, page, t.Param, at)
+
+	if t.Count != nil && !v.shown.ID.IsZero() {
+		link.Count = t.Count(Visit{v}, v.shown)
+	}
+	return link
+}
+
+func countTables(v Visit, at branch.Block) int {
+	tables, _ := v.Repository().Tables(v.Context(), at.ID.String())
+	return len(listedTables(tables))
+}
+
+// countConflicts returns the number that aergo status prints.
+func countConflicts(v Visit, at branch.Block) int {
+	chain, err := v.Repository().Inside().Chain()
+	if err != nil {
+		return 0
+	}
+	n, _ := explain.CountUndecided(v.Context(), chain, at)
+	return int(min(n, 1<<30))
+}
+
+func (v *visit) hasFiles() bool {
+	err := v.repo.ListFiles(v.ctx, filetable.ListRequest{At: v.shown.ID.String()}, func(filetable.File) error { return errFull })
+	return errors.Is(err, errFull)
+}
+
+func (v *visit) hasContracts() bool {
+	err := v.repo.Contracts(v.ctx, v.shown.ID.String(), func(repo.Contract) error { return errFull })
+	return errors.Is(err, errFull)
+}
+
+func (v *visit) refChoices(at string) []refChoice {
+	var out []refChoice
+	for _, b := range v.listedBranches() {
+		out = append(out, refChoice{Name: string(b.Name), Chosen: string(b.Name) == at})
+	}
+	for _, t := range v.tags {
+		out = append(out, refChoice{Name: string(t.Name), Tag: true, Chosen: string(t.Name) == at})
+	}
+	out = out[:min(len(out), v.g.opts.limits.choices)]
+	if at != "" && !slices.ContainsFunc(out, func(n refChoice) bool { return n.Chosen }) {
+		out = append([]refChoice{{Name: at, Chosen: true}}, out...)
+	}
+	return out
+}
+
+// IsInternalTable reports whether aergo keeps a table for its own records. Pages do not list such tables, but
+// show them if an address names them.
+func IsInternalTable(name string) bool {
+	return strings.HasPrefix(name, "aergo.") || strings.HasPrefix(name, "aergo-")
+}
+
+// listedTables removes the internal tables from a list.
+func listedTables(tables []repo.Table) []repo.Table {
+	return slices.DeleteFunc(tables, func(t repo.Table) bool { return IsInternalTable(t.Name) })
+}
+
+// listedBranches returns the readable branches, without the branch that records proposals.
+func (v *visit) listedBranches() []ref.Branch {
+	return slices.DeleteFunc(slices.Clone(v.branches), func(b ref.Branch) bool { return b.Name == plumbing.ProposalsBranch })
+}

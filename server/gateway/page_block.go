@@ -1,0 +1,121 @@
+package gateway
+
+import (
+	"bytes"
+	"html/template"
+	"strings"
+
+	"aergo/repo"
+	"aergo/repo/diagram"
+	"aergo/repo/object"
+	"aergo/server/gateway/cells"
+	"aergo/server/gateway/commitgraph"
+)
+
+// Limits of the page of a commit.
+const (
+	blockRows       = 100
+	blockExclusions = 50
+)
+
+type blockView struct {
+	repo.Block
+	Labels    []commitgraph.Label
+	Author    string
+	Message   string
+	Body      string // of the message, below its first line
+	Parent    object.Hash
+	Shown     []repo.Exclusion
+	More      int // exclusions that are not listed
+	Changes   []cells.TableDiff
+	Truncated bool
+	Tree      template.HTML
+	Schedule  *repo.Schedule
+}
+
+func (v *visit) blockPage() (answer, error) {
+	b, err := v.resolveBlock(v.query["rev"])
+	if err != nil {
+		return answer{}, err
+	}
+	at := b.ID.String()
+	m := blockView{}
+	if m.Block, err = v.repo.Show(v.ctx, at); err != nil {
+		return answer{}, err
+	}
+	m.Labels, m.Author, m.Message = v.blockLabels()[b.ID], authorOf(m.Block), messageOf(m.Block)
+	m.Shown = m.Block.Excluded[:min(len(m.Block.Excluded), blockExclusions)]
+	m.More = len(m.Block.Excluded) - len(m.Shown)
+	if !b.Parent.IsZero() {
+		m.Parent = b.Parent
+		m.Changes, m.Truncated, err = v.changes(b.Parent.String(), at, "", 0, blockRows)
+		if err != nil && !isMissingFromClone(err) {
+			return answer{}, err
+		}
+	}
+	if m.Schedule, m.Tree, err = v.treeDrawing(at, workersUsual); err != nil && !isMissingFromClone(err) {
+		return answer{}, err
+	}
+	return v.render(answer{}, "block", pageFrame{Title: "Block " + b.ID.Short(), At: v.query["rev"], Page: "history", Main: m})
+}
+
+// treeDrawing is the tree of a block, as a part of a page.
+func (v *visit) treeDrawing(at string, workers int) (*repo.Schedule, template.HTML, error) {
+	s, err := v.repo.Schedule(v.ctx, at)
+	if err != nil || s.Transactions == 0 {
+		return &s, "", err
+	}
+	var out bytes.Buffer
+	if err := diagram.Draw(&out, s, diagram.Options{Workers: workers}); err != nil {
+		return &s, "", err
+	}
+	return &s, template.HTML(out.String()), nil // diagram escapes what strangers wrote
+}
+
+type treeView struct {
+	Schedule *repo.Schedule
+	Tree     template.HTML
+	Workers  int
+	Choices  []int
+	Lines    []diagram.Line
+	Hot      []hotItem
+	Speed    []speedItem
+}
+
+type hotItem struct {
+	Letter, Row, Fields string
+	Count               int
+}
+
+type speedItem struct {
+	Workers int
+	Times   float64
+}
+
+func (v *visit) treePage() (answer, error) {
+	workers, err := v.numberParam("workers", workersUsual, diagram.WorkersMax)
+	if err != nil {
+		return answer{}, err
+	}
+	b, err := v.resolveBlock(v.query["rev"])
+	if err != nil {
+		return answer{}, err
+	}
+	m := treeView{Workers: workers, Choices: []int{1, 2, 4, 8, 16, 32, 64}}
+	if m.Schedule, m.Tree, err = v.treeDrawing(b.ID.String(), workers); err != nil {
+		return answer{}, err
+	}
+	if m.Schedule.Transactions > 0 {
+		view := diagram.NewView(*m.Schedule)
+		m.Lines = view.Lines
+		for _, row := range view.Hot {
+			m.Hot = append(m.Hot, hotItem{
+				view.Letters[row.ScheduleRow], diagram.ShortRowName(row.ScheduleRow), strings.Join(row.Fields, ", "), row.Transactions,
+			})
+		}
+	}
+	for _, n := range []int{2, 4, 8, 16} {
+		m.Speed = append(m.Speed, speedItem{n, float64(m.Schedule.Work) / float64(max(m.Schedule.Makespan[n], 1))})
+	}
+	return v.render(answer{}, "tree", pageFrame{Title: "Tree of " + b.ID.Short(), At: v.query["rev"], Page: "history", Main: m})
+}

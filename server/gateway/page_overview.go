@@ -1,0 +1,182 @@
+package gateway
+
+import (
+	"errors"
+	"strings"
+
+	"aergo/format/keyless"
+	"aergo/ops/filetable"
+	"aergo/ops/plumbing"
+	"aergo/repo"
+	"aergo/repo/ref"
+	"aergo/repo/shape"
+	"aergo/server/gateway/cells"
+)
+
+// Limits of the first page of a repository.
+const (
+	recentCommits  = 5
+	recentSearched = 50 // commits among which the recent ones are chosen
+	namedColumns   = 20 // of each table
+	readmeBytes    = cells.MaxTextBytes
+)
+
+// overviewView is the first page of a repository.
+type overviewView struct {
+	Tables       []tableItem
+	Readme       *readme // nil if there is none
+	Commits      []repo.Block
+	Branches     []branchItem
+	MoreBranches int // that are not listed
+	Tags         []ref.Tag
+	CanUpload    bool
+
+	// For a caller who may edit, on the checked-out branch:
+	Uncommitted uint64
+	Distances   []repo.Distance
+}
+
+type tableItem struct {
+	repo.Table
+	Columns string // their names, as far as the schema states them
+	IsFiles bool   // its rows are stored files
+}
+
+type readme struct {
+	Path, Text string
+	IsMarkdown bool
+	IsCut      bool
+}
+
+type branchItem struct {
+	Name  ref.Name
+	Head  repo.Block
+	Logic string // the name of its merge logic, if it has one
+}
+
+func (v *visit) overviewPage() (answer, error) {
+	var err error
+	if v.shown, err = v.resolveBlock(v.query["at"]); err != nil {
+		return answer{}, err
+	}
+
+	m := overviewView{Tags: v.tags[:min(len(v.tags), v.g.opts.limits.overview)]}
+	_, hasUpload := v.g.routes[routeKey{name: "upload", page: true, repository: true}]
+	m.CanUpload = hasUpload && v.mayEdit()
+
+	for _, read := range []func(*overviewView) error{v.readTables, v.readReadme, v.readCommits, v.readBranches, v.readLocalWork} {
+		if err := read(&m); err != nil && !isMissingFromClone(err) {
+			return answer{}, err
+		}
+	}
+	return v.render(answer{}, "overview", pageFrame{Title: v.name, At: v.query["at"], Main: m})
+}
+
+func (v *visit) readTables(m *overviewView) error {
+	at := v.shown.ID.String()
+	tables, err := v.repo.Tables(v.ctx, at)
+	if err != nil {
+		return err
+	}
+
+	for i, t := range listedTables(tables) {
+		item := tableItem{Table: t, IsFiles: t.Name == filetable.DefaultTable && v.hasFiles()}
+		if i < v.g.opts.limits.overview && !item.IsFiles {
+			if item.Columns, err = v.columnNames(t.Name, at); err != nil {
+				return err
+			}
+		}
+		m.Tables = append(m.Tables, item)
+	}
+	return nil
+}
+
+func (v *visit) columnNames(tableName, at string) (string, error) {
+	schema, err := v.schemaOf(tableName, at)
+	if err != nil {
+		return "", err
+	}
+
+	var names []string
+	for _, c := range schema.Columns[:min(len(schema.Columns), namedColumns)] {
+		if c.Name != keyless.Column {
+			names = append(names, c.Name)
+		}
+	}
+	return strings.Join(names, ", "), nil
+}
+
+// readReadme reads the README among the stored files. A README whose content is not on this machine is left
+// out.
+func (v *visit) readReadme(m *overviewView) error {
+	if !v.hasFiles() {
+		return nil
+	}
+	for _, path := range []string{"README.md", "Readme.md", "readme.md", "README.txt", "README"} {
+		f, err := v.fileAt("", path, v.shown.ID.String())
+		if errors.Is(err, filetable.ErrNoFile) || err == nil && !f.Here {
+			continue
+		}
+		if err != nil {
+			return err
+		}
+
+		text, isCut, err := ReadTextPrefix(v.ctx, v.repo, f.Ref(), readmeBytes)
+		m.Readme = &readme{Path: path, Text: text, IsMarkdown: strings.HasSuffix(path, ".md"), IsCut: isCut}
+		return err
+	}
+	return nil
+}
+
+// readCommits reads the latest commits that changed something.
+func (v *visit) readCommits(m *overviewView) error {
+	err := v.repo.Log(v.ctx, v.shown.ID.String(), recentSearched, func(b repo.Block) error {
+		if len(b.Batches) > 0 {
+			m.Commits = append(m.Commits, b)
+		}
+		if len(m.Commits) == recentCommits {
+			return errFull
+		}
+		return nil
+	})
+	return plumbing.Ignore(err, errFull)
+}
+
+func (v *visit) readBranches(m *overviewView) error {
+	branches := v.listedBranches()
+	listed := branches[:min(len(branches), v.g.opts.limits.overview)]
+	m.MoreBranches = len(branches) - len(listed)
+
+	for _, b := range listed {
+		head, err := v.repo.Show(v.ctx, b.Head.String())
+		if err != nil {
+			return err
+		}
+		logic, err := shape.LogicOf(v.ctx, v.repo, b)
+		if err != nil {
+			return err
+		}
+
+		item := branchItem{Name: b.Name, Head: head}
+		if logic != nil {
+			item.Logic = logic.Name
+		}
+		m.Branches = append(m.Branches, item)
+	}
+	return nil
+}
+
+// readLocalWork counts the uncommitted changes, and the commits that differ from each remote.
+func (v *visit) readLocalWork(m *overviewView) error {
+	if !v.mayEdit() {
+		return nil
+	}
+	status, err := v.repo.Status(v.ctx)
+	if err != nil || v.query["at"] != "" && v.query["at"] != string(status.Branch) {
+		return err
+	}
+
+	m.Uncommitted = status.Pending
+	m.Distances, err = v.repo.Distances(v.ctx)
+	return err
+}

@@ -1,0 +1,47 @@
+package review
+
+import (
+	"crypto/sha256"
+	"fmt"
+
+	lru "github.com/hashicorp/golang-lru/v2"
+
+	"aergo/branch"
+	"aergo/ops/proposal"
+	"aergo/server/gateway"
+)
+
+// maxCounted is the number of proposals from which the tab says "99+".
+const maxCounted = 100
+
+// openCounter counts open proposals for the tab. Reading a proposal plans its merge, which is too slow for
+// every page, so a count is cached until a branch moves.
+type openCounter struct {
+	counts *lru.Cache[[sha256.Size]byte, int] // by a digest of the branches
+}
+
+func newOpenCounter() openCounter {
+	counts, _ := lru.New[[sha256.Size]byte, int](256) // fails only for a size below 1
+	return openCounter{counts}
+}
+
+func (c openCounter) count(v gateway.Visit, _ branch.Block) int {
+	if v.Allow(gateway.Read, "") != nil {
+		return 0
+	}
+	heads := []byte(v.Name())
+	for _, b := range v.Branches() {
+		heads = fmt.Appendf(heads, " %q %s", b.Name, b.Head)
+	}
+	key := sha256.Sum256(heads)
+
+	n, isCached := c.counts.Get(key)
+	if isCached {
+		return n
+	}
+	open, err := v.Repository().Proposals(v.Context(), proposal.Query{Limit: maxCounted})
+	if err == nil {
+		c.counts.Add(key, len(open))
+	}
+	return len(open)
+}

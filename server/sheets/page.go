@@ -1,0 +1,89 @@
+package sheets
+
+import (
+	"cmp"
+	"slices"
+
+	"aergo/branch"
+	"aergo/ops/plumbing"
+	"aergo/ops/sheet"
+	"aergo/repo"
+	"aergo/repo/object"
+	"aergo/repo/ref"
+	"aergo/server/gateway"
+)
+
+// pageView is the data of the sheet's page. Its scripts fetch the rows.
+type pageView struct {
+	Table       string
+	Branch      string      // or another revision
+	Commit      object.Hash // of that other revision; zero for a branch
+	Tables      []repo.Table
+	Uncommitted []string
+	Branches    []ref.Branch
+}
+
+func (s *server) page(v gateway.Visit) (gateway.Answer, error) {
+	b, isBranch := v.Branch(v.Param("branch"))
+	m := pageView{Table: v.Param("table"), Branch: string(b.Name), Branches: v.ListedBranches()}
+	if !isBranch {
+		viewer, err := revisionViewer(v)
+		if err != nil {
+			return gateway.Answer{}, err
+		}
+		m.Branch, m.Commit = cmp.Or(v.Param("branch"), viewer.At.String()), viewer.At
+	}
+
+	tables, err := v.Repository().Tables(v.Context(), cmp.Or(m.Commit, b.Head).String())
+	if err != nil {
+		return gateway.Answer{}, err
+	}
+	if m.Uncommitted, err = s.uncommittedTables(v, b, tables); err != nil {
+		return gateway.Answer{}, err
+	}
+	m.Tables = slices.DeleteFunc(tables, func(t repo.Table) bool { return gateway.IsInternalTable(t.Name) && t.Name != m.Table })
+
+	if m.Table == "" && len(m.Tables) > 0 {
+		m.Table = m.Tables[0].Name
+	}
+	title := cmp.Or(m.Table, "Tables")
+	if slices.Contains(m.Uncommitted, m.Table) {
+		m.Table = ""
+	}
+	return v.Render(gateway.Page{Template: "sheet", Title: title, Tab: "overview", At: m.Branch, Fetches: true, Main: m})
+}
+
+// revisionViewer returns a read-only viewer for a parameter "branch" that names a tag or a commit instead.
+func revisionViewer(v gateway.Visit) (sheet.Viewer, error) {
+	b, err := v.Block(v.Param("branch"))
+	home, _ := v.Branch("")
+	return sheet.Viewer{Branch: home.Name, At: b.ID}, err
+}
+
+// uncommittedTables returns the tables that only the command line's uncommitted changes have, if the sheets
+// show those changes.
+func (s *server) uncommittedTables(v gateway.Visit, b ref.Branch, committed []repo.Table) (names []string, err error) {
+	if !s.Local {
+		return nil, nil
+	}
+	now, err := v.Repository().Inside().CheckoutState(v.Context())
+	if err != nil || now.Pending == nil || now.Branch.ID != b.ID {
+		return nil, err
+	}
+
+	tables, err := v.Repository().Tables(v.Context(), "")
+	for _, t := range tables {
+		if !sheet.IsReserved(t.Name) && !slices.ContainsFunc(committed, func(c repo.Table) bool { return c.Name == t.Name }) {
+			names = append(names, t.Name)
+		}
+	}
+	return names, plumbing.Ignore(err, branch.ErrStale)
+}
+
+// redirectTable leads from the address that other pages use for a table to its sheet. The key "from" becomes
+// a search.
+func redirectTable(v gateway.Visit) (gateway.Answer, error) {
+	table, err := v.RequireParam("table")
+	to := gateway.Link(v.Name(), "sheet", "table", table, "branch", v.Param("at"), "search", v.Param("from"))
+	return gateway.SeeOther(to), err
+}
