@@ -37,6 +37,11 @@ type Book interface {
 
 	// Sheets returns the sheets as they were when the workbook was opened.
 	Sheets() []Sheet
+	// NumberFormats calls fn for each of some ascending rows of a sheet, with the codes of the number formats
+	// in some columns. See package numfmt.
+	NumberFormats(sheet int, rows, columns []int, fn func(codes []string))
+	// NumberFormatOf returns the code of the number format in a detail of the aspect CellFormat.
+	NumberFormatOf(detail string) string
 	// Check refuses a value that no cell can hold. The key and the column are for the error.
 	Check(tuple []byte, column string, enc []byte) error
 	// Apply carries out edits, and returns notes for the user.

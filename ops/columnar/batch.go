@@ -28,15 +28,20 @@ func (v *Vector) At(row int) []byte {
 	return v.data[from:v.ends[row]:v.ends[row]]
 }
 
-func (v *Vector) add(enc []byte) {
+// Append adds the value of the next row.
+func (v *Vector) Append(enc []byte) {
 	v.data = append(v.data, enc...)
 	v.ends = append(v.ends, uint32(len(v.data)))
 }
 
-func (v *Vector) sizeBytes() int { return len(v.data) + 4*len(v.ends) }
+// Len returns the number of rows.
+func (v *Vector) Len() int { return len(v.ends) }
 
-// clone returns a vector that takes no more memory than it needs.
-func (v *Vector) clone() Vector {
+// SizeBytes returns about how much memory the values take.
+func (v *Vector) SizeBytes() int { return len(v.data) + 4*len(v.ends) }
+
+// Clone returns a vector that takes no more memory than it needs.
+func (v *Vector) Clone() Vector {
 	return Vector{data: slices.Clone(v.data), ends: slices.Clone(v.ends), irregular: v.irregular}
 }
 
@@ -53,9 +58,9 @@ func (b *Batch) Len() int { return len(b.Keys.ends) }
 
 // SizeBytes returns about how much memory the rows take.
 func (b *Batch) SizeBytes() int {
-	size := b.Keys.sizeBytes()
+	size := b.Keys.SizeBytes()
 	for i := range b.Columns {
-		size += b.Columns[i].sizeBytes()
+		size += b.Columns[i].SizeBytes()
 	}
 	return size
 }
@@ -70,10 +75,10 @@ func (b *Batch) reset() {
 
 // add appends a row of another batch, which may have fewer columns.
 func (b *Batch) add(from *Batch, row int) {
-	b.Keys.add(from.Keys.At(row))
+	b.Keys.Append(from.Keys.At(row))
 	for i := range from.Columns {
 		to := &b.Columns[i]
-		to.add(from.Columns[i].At(row))
+		to.Append(from.Columns[i].At(row))
 		to.irregular = to.irregular || from.Columns[i].irregular
 	}
 }
@@ -118,7 +123,7 @@ func (s *Splitter) Split(to *Batch, tuple, row []byte) {
 
 // add appends a row to a batch. It walks through the row once, and no further than it has to.
 func (s *Splitter) add(to *Batch, tuple, row []byte) {
-	to.Keys.add(tuple)
+	to.Keys.Append(tuple)
 	if len(s.keyed) > 0 {
 		s.addKey(to, tuple)
 	}
@@ -137,7 +142,7 @@ func (s *Splitter) add(to *Batch, tuple, row []byte) {
 			s.put(to, i, c.Value)
 		} else {
 			s.scratch = value.AppendNull(s.scratch[:0])
-			to.Columns[i].add(s.scratch)
+			to.Columns[i].Append(s.scratch)
 		}
 	}
 }
@@ -156,7 +161,7 @@ func (s *Splitter) addKey(to *Batch, tuple []byte) {
 
 func (s *Splitter) put(to *Batch, column int, enc []byte) {
 	v := &to.Columns[column]
-	v.add(enc)
+	v.Append(enc)
 	v.irregular = v.irregular || !s.fields[column].isRegular(enc)
 }
 

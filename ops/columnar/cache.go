@@ -101,7 +101,7 @@ func (s *sharedCache) get(k sharedCacheKey) (Vector, bool) {
 }
 
 func (s *sharedCache) add(k sharedCacheKey, v Vector) {
-	size := v.sizeBytes() + cacheOverheadBytes
+	size := v.SizeBytes() + cacheOverheadBytes
 	if size > s.maxBytes/2 {
 		return
 	}
@@ -118,7 +118,7 @@ func (s *sharedCache) drop(owner *cache) {
 	for k, v := range s.young {
 		if k.owner == owner {
 			delete(s.young, k)
-			s.youngBytes -= v.sizeBytes() + cacheOverheadBytes
+			s.youngBytes -= v.SizeBytes() + cacheOverheadBytes
 		}
 	}
 }

@@ -74,8 +74,8 @@ func TestSummaryIsBounded(t *testing.T) {
 	for groups, want := range map[int]error{maxGroups: nil, maxGroups + 1: ErrNoSummary} {
 		b := newBatch(1)
 		for i := range groups {
-			b.Keys.add(nil)
-			b.Columns[0].add(value.AppendInt(nil, int64(i)))
+			b.Keys.Append(nil)
+			b.Columns[0].Append(value.AppendInt(nil, int64(i)))
 		}
 		if err := newSummary(fields, []int{0}, []Measure{{}}, MaxBatchBytes).add(b); !errors.Is(err, want) {
 			t.Errorf("%d groups: %v", groups, err)
@@ -94,7 +94,7 @@ func TestHashFindsRows(t *testing.T) {
 		b := newBatch(1)
 		values := make([]int, rows) // -1 is an irregular one
 		for row := range values {
-			b.Keys.add(fmt.Append(nil, row))
+			b.Keys.Append(fmt.Append(nil, row))
 			values[row] = rng.IntN(rows+1) - 1
 			enc := value.AppendInt(nil, int64(values[row]))
 			if values[row] < 0 {

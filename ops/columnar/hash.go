@@ -58,7 +58,7 @@ func rowKeys(b *Batch, fields []Field, by []int) (keys Vector) {
 				key = fields[column].AppendKey(key, b.Columns[column].At(row))
 			}
 		}
-		keys.add(key)
+		keys.Append(key)
 	}
 	return keys
 }

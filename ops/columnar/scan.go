@@ -177,7 +177,7 @@ func (s *scan) readPart(part state.Part, scratch *Batch) (*Batch, error) {
 	}
 
 	keep := func(field Field, read *Vector) Vector {
-		v := read.clone()
+		v := read.Clone()
 		if !s.table.shown {
 			s.cache.put(cacheKey{part: part.Hash, table: s.table.rows.Name, field: field}, v, s.erasures)
 		}

@@ -240,7 +240,7 @@ func (s *summary) finish() (*Batch, error) {
 				return nil, ErrNoSummary // no value has that many digits
 			}
 		}
-		s.firsts.Columns[len(s.fields)+at].add(enc)
+		s.firsts.Columns[len(s.fields)+at].Append(enc)
 	}
 	return s.firsts, nil
 }

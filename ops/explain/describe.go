@@ -4,10 +4,10 @@ import (
 	"context"
 	"errors"
 	"slices"
-	"strings"
 
 	"aergo/branch"
 	"aergo/merge"
+	"aergo/ops/display"
 	"aergo/ops/exchange"
 	"aergo/ops/plumbing"
 	"aergo/ops/query"
@@ -97,12 +97,8 @@ func (d *describer) describeCell(ctx context.Context, o *OpenRecord, to *exchang
 		v.Fields = d.names.renameFields(to.Table, v.Fields)
 		v.Edited = d.names.renameFields(to.Table, v.Edited)
 	}
-	for _, f := range d.names.renameFields(to.Table, table.FieldList(o.Fields)) {
-		isName := strings.EqualFold(f.Name, "name") || strings.EqualFold(f.Name, "title")
-		if text, ok := value.AsText(f.Enc); ok && isName && to.Name == "" && f.Name != to.Field {
-			to.Name = string(text)
-		}
-	}
+	fields := d.names.renameFields(to.Table, table.FieldList(o.Fields))
+	to.Name = display.RowName(slices.DeleteFunc(fields, func(f value.Field) bool { return f.Name == to.Field }), "")
 	return nil
 }
 

@@ -5,21 +5,33 @@ import (
 	"slices"
 	"sync"
 
+	"aergo/ops/display"
 	"aergo/repo/object"
 )
 
 // Limits of a cache.
 const (
-	cacheBytes   = 128 << 20 // beside the newest entry
+	cacheBytes   = 128 << 20 // of orders, beside the newest
+	segmentBytes = 256 << 20 // of the segments of all tables
 	cacheEntries = 64
 )
 
-// Cache is shared by the sessions of a process. It holds the orders of views, the blocks without open cells,
-// and locks. The zero value is ready. It is safe for concurrent use, also across repositories.
+// Cache is shared by the sessions of a process. It holds the orders of views, the columns of the tables that
+// were sorted or searched, the blocks without open cells, and locks. The zero value is ready. It is safe for
+// concurrent use, also across repositories.
 type Cache struct {
+	formats           display.Cache
+	results, segments lruList
+	maxSegmentBytes   int // replaces segmentBytes in tests
+
+	mu    sync.Mutex
+	locks map[object.Hash]chan struct{}
+}
+
+// lruList holds values by name, and drops the least recently used first.
+type lruList struct {
 	mu      sync.Mutex
 	entries []cacheEntry // the last used last
-	locks   map[object.Hash]chan struct{}
 }
 
 type cacheEntry struct {
@@ -28,29 +40,36 @@ type cacheEntry struct {
 	sizeBytes int
 }
 
-func (c *Cache) get(name string) any {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	at := slices.IndexFunc(c.entries, func(e cacheEntry) bool { return e.name == name })
+func (l *lruList) get(name string) any {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	at := slices.IndexFunc(l.entries, func(e cacheEntry) bool { return e.name == name })
 	if at < 0 {
 		return nil
 	}
 
-	e := c.entries[at]
-	c.entries = append(slices.Delete(c.entries, at, at+1), e)
+	e := l.entries[at]
+	l.entries = append(slices.Delete(l.entries, at, at+1), e)
 	return e.value
 }
 
-func (c *Cache) put(e cacheEntry) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	c.entries = slices.DeleteFunc(c.entries, func(old cacheEntry) bool { return old.name == e.name })
-	first, size := len(c.entries), 0
-	for first > 0 && len(c.entries)-first < cacheEntries-1 && size+c.entries[first-1].sizeBytes <= cacheBytes {
+// put adds an entry, and drops others until they take at most othersBytes.
+func (l *lruList) put(e cacheEntry, othersBytes int) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.entries = slices.DeleteFunc(l.entries, func(old cacheEntry) bool { return old.name == e.name })
+	first, size := len(l.entries), 0
+	for first > 0 && len(l.entries)-first < cacheEntries-1 && size+l.entries[first-1].sizeBytes <= othersBytes {
 		first--
-		size += c.entries[first].sizeBytes
+		size += l.entries[first].sizeBytes
 	}
-	c.entries = append(slices.Delete(c.entries, 0, first), e)
+	l.entries = append(slices.Delete(l.entries, 0, first), e)
+}
+
+// lockScans acquires the lock under which tables are scanned. One scan at a time bounds the memory, and lets
+// a second request for the same view wait for the first.
+func (c *Cache) lockScans(ctx context.Context) (done func(), err error) {
+	return c.lock(ctx, object.Hash{})
 }
 
 // lock acquires the lock for a name. done gives it back.

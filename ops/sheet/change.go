@@ -10,6 +10,7 @@ import (
 
 	"aergo/branch"
 	"aergo/format"
+	"aergo/ops/display"
 	"aergo/ops/draft"
 	"aergo/ops/plumbing"
 	"aergo/ops/query"
@@ -38,19 +39,20 @@ type Problem string
 
 // The problems of rows.
 const (
-	Gone      Problem = "somebody has deleted this row in the meantime"
-	Overtaken Problem = "somebody has changed this row in the meantime"
+	Gone      Problem = "someone deleted this row after you edited it"
+	Overtaken Problem = "someone changed this row after you deleted it"
 	NoKey     Problem = "this row needs a key"
 	KeyTaken  Problem = "another row has this key"
 	// NoTable holds no commit up: the row stays in the draft.
-	NoTable Problem = "somebody has renamed or deleted this table, so the row is not committed"
+	NoTable Problem = "the table was renamed or deleted, so this row will not be committed"
 )
 
 // Change is what a draft would do to a row of the head.
 type Change struct {
 	Table   string       `json:"table"`
-	Row     string       `json:"row"`  // Row.ID
-	Name    string       `json:"name"` // the key, or the first cell where the table shows none
+	Row     string       `json:"row"`             // Row.ID
+	Name    string       `json:"name"`            // the key, or the first cell where the table shows none
+	Title   string       `json:"title,omitempty"` // see display.RowName
 	Kind    Kind         `json:"kind"`
 	Cells   []CellChange `json:"cells,omitempty"`
 	Problem Problem      `json:"problem,omitempty"`
@@ -64,11 +66,29 @@ type CellChange struct {
 	Column string `json:"column"`
 	Was    string `json:"was"` // at the head
 	Now    string `json:"now"`
+	// WasShown and NowShown are the two as the file shows them, if that differs.
+	WasShown string `json:"was_shown,omitempty"`
+	NowShown string `json:"now_shown,omitempty"`
 	// Clash says that the author saw another value than Was.
 	Clash bool `json:"clash,omitempty"`
 
 	column *Column
 	value  []byte
+}
+
+func newCellChange(c *Column, tuple, was, now []byte) CellChange {
+	x := CellChange{Column: c.Name, Was: c.text(was), Now: c.text(now), column: c, value: now}
+	shown := c.formats.Format(tuple).Contrast(was, now)
+	x.WasShown, x.NowShown = unlessEqual(shown[0], x.Was), unlessEqual(shown[1], x.Now)
+	return x
+}
+
+// unlessEqual returns shown, or "" if it is the same as the text beside it.
+func unlessEqual(shown, text string) string {
+	if shown == text {
+		return ""
+	}
+	return shown
 }
 
 // IsBlocked reports whether the author has to look at the row before a commit.
@@ -164,7 +184,7 @@ func (g *grid) describeAdded(r *draft.Row) *Change {
 	for _, column := range g.columns {
 		cell, typed := r.Cell(column.field)
 		if typed {
-			c.Cells = append(c.Cells, CellChange{Column: column.Name, Now: column.text(cell.Value), column: column, value: cell.Value})
+			c.Cells = append(c.Cells, newCellChange(column, nil, nil, cell.Value))
 		}
 		if column.Key {
 			part, ok := format.KeyOf(column.stated.Type, cell.Value)
@@ -250,6 +270,7 @@ func (g *grid) describeEdited(ctx context.Context, c *Change, r *draft.Row) (err
 		}
 	}
 	c.Name = g.label(c.tuple, c.stored)
+	c.Title = g.title(c.Name, c.stored)
 	return err
 }
 
@@ -282,7 +303,9 @@ func (g *grid) editedCells(ctx context.Context, c *Change, r *draft.Row) (err er
 
 		if !sameValue(was, now) {
 			c.Kind = Changed
-			c.Cells = append(c.Cells, CellChange{column.Name, column.text(was), column.text(now), !sameValue(seen, was), column, now})
+			x := newCellChange(column, c.tuple, was, now)
+			x.Clash = !sameValue(seen, was)
+			c.Cells = append(c.Cells, x)
 		}
 	}
 	return nil
@@ -295,6 +318,11 @@ func (g *grid) label(tuple, row []byte) string {
 	}
 	first, _ := table.Lookup(row, g.columns[0].field)
 	return g.columns[0].text(first)
+}
+
+// title returns the name of a row beside its label, if it has one.
+func (g *grid) title(label string, row []byte) string {
+	return inputerr.Abbreviate(display.RowName(table.FieldList(g.Schema.Show(row)), label))
 }
 
 func (g *grid) rowName(tuple, row []byte) string {
@@ -358,7 +386,7 @@ func (g *grid) difference(tuple, before, after []byte) *Change {
 	for _, column := range g.columns {
 		was, _ := table.Lookup(before, column.field)
 		if now, _ := table.Lookup(after, column.field); !sameValue(was, now) {
-			c.Cells = append(c.Cells, CellChange{Column: column.Name, Was: column.text(was), Now: column.text(now), column: column})
+			c.Cells = append(c.Cells, newCellChange(column, tuple, was, now))
 		}
 	}
 	return c

@@ -5,24 +5,25 @@ import (
 	"strings"
 
 	"aergo/format/locale"
+	"aergo/ops/display"
 	"aergo/table"
 	"aergo/table/normalize"
 	"aergo/table/value"
 )
 
-type notation = locale.Style
-
 // Column is a column of a sheet.
 type Column struct {
 	Name    string `json:"name"`
 	Type    string `json:"type"`
-	Key     bool   `json:"key,omitempty"`     // it is typed in new rows alone
+	Key     bool   `json:"key,omitempty"`     // can be edited only in new rows
 	Counter bool   `json:"counter,omitempty"` // an edit adds its difference
+	// Checkbox has the texts for false and true, if the column holds those.
+	Checkbox []string `json:"checkbox,omitempty"`
 
 	stated  table.Column
 	field   string // as rows and drafts name it
 	part    int    // of the key
-	written notation
+	formats display.Column
 }
 
 func isBlank(enc []byte) bool {
@@ -44,30 +45,22 @@ func isTypable(enc []byte) bool {
 	return kind != value.KindLong && kind != value.KindFile && len(enc) <= MaxCellBytes+8
 }
 
-// appendText appends a value as the working file writes it.
-func (c *Column) appendText(dst, enc []byte) []byte {
-	var plain [40]byte
-	text, isText := value.AsText(enc)
-	switch {
-	case isBlank(enc):
-		return dst
-	case isText && c.written.Date != "":
-		return c.written.Date.Append(dst, text)
-	case isText:
-		return append(dst, text...)
-	case value.IsNumber(enc) || value.KindOf(enc) == value.KindBool:
-		return c.written.Append(dst, value.AppendPlain(plain[:0], enc))
+// text returns a value as programs read and write it: see display.Format.
+func (c *Column) text(enc []byte) string { return c.formats.Format(nil).Text(enc) }
+
+// typingFormat returns the format in which to read a text for the row with a key.
+func (c *Column) typingFormat(tuple []byte, isFormatted bool) display.Format {
+	if isFormatted {
+		return c.formats.Format(tuple)
 	}
-	return value.AppendPlain(dst, enc)
+	return c.formats.Format(nil).Plain()
 }
 
-func (c *Column) text(enc []byte) string { return string(c.appendText(nil, enc)) }
-
-// parse returns the value of a text that was typed over another value. A text stays one, whatever it looks
-// like.
-func (c *Column) parse(text string, before []byte) ([]byte, error) {
+// parse returns the value of a text that replaces another value. If that value was a text, so is the new one,
+// whatever it looks like.
+func (c *Column) parse(f display.Format, text string, before []byte) ([]byte, error) {
 	if len(text) > MaxCellBytes {
-		return nil, userErrorf("aergo put takes longer ones", "a cell of a sheet has at most %d bytes", MaxCellBytes)
+		return nil, userErrorf("use aergo put for longer texts", "a cell can hold at most %d bytes here", MaxCellBytes)
 	}
 	t := c.stated.Type
 	if t == value.TypeAny && value.KindOf(before) == value.KindText {
@@ -83,78 +76,80 @@ func (c *Column) parse(text string, before []byte) ([]byte, error) {
 	case t.HasExceptions() && c.stated.Found && locale.IsGap([]byte(text)):
 		return value.AppendText(nil, text), nil
 	case t.IsNumber():
-		return c.parseNumber(text)
+		return c.parseNumber(f, text)
 	}
 
 	plain := []byte(text)
 	if t.IsDate() {
-		plain = c.isoDate(plain)
+		plain = c.isoDate(f, text)
 	} else if word, ok := locale.Words.AppendPlain(nil, plain); ok && t == value.TypeBool {
 		plain = word
 	}
 
 	enc, err := value.ParsePlain(nil, t, plain)
 	if err != nil || value.CheckGiven(enc) != nil {
-		return nil, userErrorf(c.example(), "%.60q does not fit %s, a column of type %s", text, c.Name, t)
+		return nil, userErrorf(c.example(f), "%.60q is not a valid %s for column %s", text, t, c.Name)
 	}
 	return enc, nil
 }
 
-// parseNumber reads a number with the marks of the column.
-func (c *Column) parseNumber(text string) ([]byte, error) {
-	w, mark, other := c.written, byte('.'), ","
+// parseNumber reads a number with the marks of a format. It never rounds.
+func (c *Column) parseNumber(f display.Format, text string) ([]byte, error) {
+	typed, w := f.Unformat(text, c.stated.Type)
+	mark, other := byte('.'), ","
 	if w.Decimal == "," {
 		mark, other = ',', "."
 	}
-	typed := text
-	if strings.Contains(w.After, "%") && !strings.Contains(text, "%") {
+	if strings.Contains(w.After, "%") && !strings.Contains(typed, "%") {
 		typed += "%"
 	}
 
 	n, ok := locale.ReadNumeral([]byte(typed), mark)
 	switch {
 	case !ok || n.Cut:
-		return nil, userErrorf(c.example(), "%.60q is not a number in the format of %s", text, c.Name)
-	case w.Group != other && strings.Count(text, other) == 1 && strings.IndexByte(text, mark) < 0 && n.Group == rune(other[0]):
-		return nil, userErrorf(c.example(), "%.60q can be read in two ways in %s", text, c.Name)
+		return nil, userErrorf(c.example(f), "%.60q is not a valid number for column %s", text, c.Name)
+	case w.Group != other && strings.Count(typed, other) == 1 && strings.IndexByte(typed, mark) < 0 && n.Group == rune(other[0]):
+		return nil, userErrorf(c.example(f), "%.60q is ambiguous: %q could separate thousands or decimals", text, other)
 	case n.Unit != "" && w.Before+w.After != "" && !strings.Contains(w.Before+w.After, n.Unit):
-		return nil, userErrorf(c.example(), "%.60q has another currency than %s", text, c.Name)
+		return nil, userErrorf(c.example(f), "%.60q is not in the currency of column %s", text, c.Name)
 	}
 
 	enc, err := value.ParsePlain(nil, value.TypeAny, n.AppendPlain(nil))
 	if err != nil || !value.IsNumber(enc) {
-		return nil, userErrorf(c.example(), "%.60q is too large for %s", text, c.Name)
+		return nil, userErrorf(c.example(f), "%.60q is too large for column %s", text, c.Name)
 	}
 	if fitted, fits := normalize.Fit(enc, c.stated.Type, int(c.stated.Digits)); fits {
 		return fitted, nil
 	}
 	if !c.stated.Found || c.Key { // else the commit makes the column one of decimals
-		return nil, userErrorf(c.example(), "%s holds whole numbers, and %.60q is none", c.Name, text)
+		return nil, userErrorf(c.example(f), "%.60q is not a whole number, which column %s requires", text, c.Name)
 	}
 	return enc, nil
 }
 
-// isoDate returns a date in ISO 8601, and the text itself if neither it nor the column says where the day
-// stands.
-func (c *Column) isoDate(text []byte) []byte {
+// isoDate returns a date in ISO 8601. It returns the text itself if neither the text nor the format tells the
+// day from the month.
+func (c *Column) isoDate(f display.Format, typed string) []byte {
+	typed, style := f.Unformat(typed, c.stated.Type)
+	text := []byte(typed)
 	var seen locale.Dates
 	if _, _, isISO := value.ParseDate(text); isISO {
 		return text
 	}
 
-	order, known := c.written.Date.Order(), true
+	order, known := style.Date.Order(), true
 	if seen.Observe(0, text) && order == locale.NoOrder {
 		order, known = seen.Order()
 	}
-	reading := locale.DateParser{Type: c.stated.Type, Order: order, Layout: c.written.Date}
+	reading := locale.DateParser{Type: c.stated.Type, Order: order, Layout: style.Date}
 	if iso, ok := reading.AppendISO(nil, text); ok && known {
 		return iso
 	}
 	return text
 }
 
-// example is a hint with a value that the column would take.
-func (c *Column) example() string {
+// example returns a hint with a value that the column accepts.
+func (c *Column) example(f display.Format) string {
 	plain, known := map[value.Type]string{
 		value.TypeInteger: "1234", value.TypeDecimal: "1234.56", value.TypeBool: "true", value.TypeList: `["a","b"]`,
 		value.TypeDate: "2026-12-31", value.TypeTime: "23:59:00", value.TypeTimestamp: "2026-12-31T23:59:00",
@@ -162,7 +157,7 @@ func (c *Column) example() string {
 	}[c.stated.Type]
 	enc, err := value.ParsePlain(nil, c.stated.Type, []byte(plain))
 	if !known || err != nil {
-		return "aergo put takes values of every type"
+		return "use aergo put to enter a value of any type"
 	}
-	return "write it like " + c.text(enc)
+	return "for example, type " + f.Exact(enc)
 }

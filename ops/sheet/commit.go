@@ -64,10 +64,10 @@ func (d *Session) Commit(ctx context.Context, to API, message string) (CommitRes
 		return out, err
 	}
 	if status.Refusal != "" {
-		return out, userErrorf("the draft is kept", "no block takes the commit: %s", status.Refusal)
+		return out, userErrorf("your draft is unchanged", "the commit was rejected: %s", status.Refusal)
 	}
 	if status.State == mempool.SubmissionTakenBack {
-		return out, userErrorf("the draft is kept", "the branch was moved back before the commit was done")
+		return out, userErrorf("your draft is unchanged", "the branch was reset before the commit finished")
 	}
 
 	out.Block, out.Excluded = status.Block, len(status.Excluded)
@@ -155,21 +155,21 @@ func (d *Session) orderedChanges(ctx context.Context, f *draft.Draft) ([]*Change
 
 	changes = slices.DeleteFunc(changes, func(c *Change) bool { return c.Problem == NoTable || c.Kind == Added && len(c.Cells) == 0 })
 	if at := slices.IndexFunc(f.Rows, func(r *draft.Row) bool { return r.Unsent }); at >= 0 && len(changes) == 0 {
-		return nil, userErrorf("aergo drafts shows what was typed", "somebody has renamed or deleted table %s", f.Rows[at].Table)
+		return nil, userErrorf("aergo drafts shows your edits", "table %s was renamed or deleted", f.Rows[at].Table)
 	}
 	if len(changes) == 0 {
-		return nil, userError{plumbing.ErrNothing, d.Who.Name + " has nothing pending in a sheet", "aergo drafts lists who has"}
+		return nil, userError{plumbing.ErrNothing, d.Who.Name + " has no uncommitted edits", "aergo drafts lists all drafts"}
 	}
 
 	added := map[[2]string]*Change{}
 	for i, c := range changes {
 		if c.IsBlocked() {
-			why := "somebody has changed the same cell in the meantime"
+			why := "someone changed the same cell after you edited it"
 			if c.Problem != "" {
 				why = string(c.Problem)
 			}
 			return nil, userError{
-				edit.ErrConflict, fmt.Sprintf("row %s of %s: %s", inputerr.Abbreviate(c.Name), c.Table, why), "decide it in the sheet: aergo web",
+				edit.ErrConflict, fmt.Sprintf("row %s of %s: %s", inputerr.Abbreviate(c.Name), c.Table, why), "resolve the conflict in the table, with aergo web",
 			}
 		}
 
@@ -210,8 +210,8 @@ func (d *Session) checkLocal(ctx context.Context, changes []*Change) error {
 			})
 		}
 		if meets {
-			message := fmt.Sprintf("row %s of %s is also changed on the command line, and pending there", inputerr.Abbreviate(c.Name), c.Table)
-			return userError{edit.ErrConflict, message, "aergo commit or aergo restore settles that first"}
+			message := fmt.Sprintf("row %s of %s also has uncommitted changes on the command line", inputerr.Abbreviate(c.Name), c.Table)
+			return userError{edit.ErrConflict, message, "run aergo commit or aergo restore first"}
 		}
 	}
 	return nil

@@ -3,6 +3,7 @@ package sheet
 import (
 	"cmp"
 	"context"
+	"encoding/hex"
 	"errors"
 	"fmt"
 	"slices"
@@ -30,6 +31,9 @@ type Edit struct {
 	Row    string `json:"row"` // Row.ID; for a new row, new- and any word
 	Column string `json:"column,omitempty"`
 	Text   string `json:"text,omitempty"`
+	// Formatted says that Text follows the cell's number format, as when a person types it: in a column of
+	// percentages, 31 is then 31%. See display.Format.
+	Formatted bool `json:"formatted,omitempty"`
 	// At is the block in which the author saw the row; zero is the head.
 	At object.Hash `json:"at,omitzero"`
 }
@@ -41,9 +45,9 @@ const maxIDBytes = 64
 // them.
 func (d *Session) Edit(ctx context.Context, tableName string, edits []Edit) (undo []Edit, err error) {
 	if IsReserved(tableName) {
-		return nil, userErrorf("aergo help lists the commands that change it", "table %s is kept by the program itself", tableName)
+		return nil, userErrorf("aergo help lists the commands that change it", "table %s is internal and cannot be edited", tableName)
 	}
-	tooMany := userError{plumbing.ErrTooLarge, fmt.Sprintf("a draft has at most %d cells", MaxCells), "commit in between, or use aergo import"}
+	tooMany := userError{plumbing.ErrTooLarge, fmt.Sprintf("a draft can hold at most %d cells", MaxCells), "commit first, or use aergo import"}
 	if len(edits) > 2*MaxCells {
 		return nil, tooMany
 	}
@@ -116,7 +120,7 @@ func (e *editor) apply(ctx context.Context, edit Edit) error {
 		e.setDeleted(r, object.Hash{})
 		return nil
 	case edit.Do != Set && edit.Do != Revert:
-		return userErrorf("an edit does set, revert, delete or restore", "no edit does %.40q", edit.Do)
+		return userErrorf("use set, revert, delete or restore", "unknown action %.40q", edit.Do)
 	}
 
 	c, err := e.column(edit.Column)
@@ -192,20 +196,22 @@ func (e *editor) typeInto(ctx context.Context, r *draft.Row, c *Column, edit Edi
 	if err != nil {
 		return err
 	}
-	if edit.Text == c.text(seen) {
+	tuple, _ := hex.DecodeString(r.ID) // nothing for a new row
+	f := c.typingFormat(tuple, edit.Formatted)
+	if edit.Text == f.Exact(seen) {
 		e.setCell(r, c, nil)
 		return nil
 	}
 
-	enc, err := c.parse(edit.Text, seen)
+	enc, err := c.parse(f, edit.Text, seen)
 	switch {
 	case err != nil:
 	case sameValue(enc, seen):
 		e.setCell(r, c, nil)
 	case c.Key && !r.IsNew():
-		err = userErrorf("add a row with the new key, and delete this one", "%s is the key, which stays as it is", c.Name)
+		err = userErrorf("add a row with the new key, and delete this one", "%s is the key, which cannot be edited", c.Name)
 	case !isTypable(seen):
-		err = userErrorf("aergo put changes it", "%s holds more than a sheet shows", c.Name)
+		err = userErrorf("change it with aergo put", "%s is too large to edit here", c.Name)
 	default:
 		e.setCell(r, c, &draft.Cell{Field: c.field, Value: enc, At: edit.At})
 	}

@@ -5,12 +5,12 @@ import (
 	"context"
 	"encoding/hex"
 	"errors"
+	"fmt"
 	"slices"
 
 	"aergo/format"
-	"aergo/format/form"
 	"aergo/format/keyless"
-	"aergo/ops/importer"
+	"aergo/ops/display"
 	"aergo/ops/plumbing"
 	"aergo/ops/query"
 	"aergo/repo/object"
@@ -28,6 +28,7 @@ const sampleRows = 1000
 type grid struct {
 	*query.TableReader
 	session *Session
+	formats *display.Table
 	columns []*Column
 	parts   int // of the key, which are among them
 	keyless bool
@@ -47,12 +48,11 @@ func (d *Session) openGrid(ctx context.Context, name string) (*grid, error) {
 	if err != nil {
 		return nil, err
 	}
-	layout, err := d.layoutOf(ctx, name)
-	if err != nil {
+	if g.formats, err = d.cache.formats.At(d.reader, d.head.ID.String()).Table(ctx, name); err != nil {
 		return nil, err
 	}
 
-	g.arrangeColumns(found, layout)
+	g.arrangeColumns(found)
 	d.grids[name] = g
 	return g, nil
 }
@@ -82,41 +82,9 @@ func (g *grid) findColumns(ctx context.Context) ([]format.Column, error) {
 	return stated, c.Err()
 }
 
-// layoutOf returns how the working file of a table is written; the zero layout if there is none.
-func (d *Session) layoutOf(ctx context.Context, name string) (form.Layout, error) {
-	tracked, err := d.reader.Table(ctx, importer.TrackedFilesTable, d.head.ID.String())
-	if errors.Is(err, query.ErrNoTable) || plumbing.IsLacking(err) {
-		return form.Layout{}, nil
-	}
-	if err != nil {
-		return form.Layout{}, err
-	}
-
-	c := tracked.Rows(ctx)
-	for ok := c.Seek(nil, nil); ok; ok = c.Next() {
-		trackedTable, _ := table.Lookup(c.Stored(), importer.TrackedTableField)
-		_, hasLayout := table.Lookup(c.Stored(), form.LayoutField)
-		_, isWorkbook := table.Lookup(c.Stored(), form.WorkbookField)
-		if text, _ := value.AsText(trackedTable); string(text) == name && hasLayout && !isWorkbook {
-			f, err := form.FromRow(c.Stored(), func(enc []byte) ([]byte, error) { return d.reader.ReadValue(ctx, enc) })
-			return f.Layout, err
-		}
-	}
-	return form.Layout{}, c.Err()
-}
-
-// arrangeColumns makes the columns, in the order and the notation that they have in the file. Without one the
-// key comes first.
-func (g *grid) arrangeColumns(found []format.Column, layout form.Layout) {
-	comma := layout.Decimal == ","
-	notations, positions := map[string]notation{}, map[string]int{} // by field
-	for name, w := range layout.Notations {
-		notations[cmp.Or(layout.Fields[name], name)], comma = w, comma || w.Decimal == ","
-	}
-	for i, name := range layout.Columns {
-		positions[cmp.Or(layout.Fields[name], name)] = i - len(layout.Columns) // before those that the file does not have
-	}
-
+// arrangeColumns makes the columns, in the order and with the formats that they have in the file. Without a
+// file the key comes first.
+func (g *grid) arrangeColumns(found []format.Column) {
 	schema := g.Schema.Copy()
 	g.keyless = keyless.Is(schema.Key)
 	var fields []*Column
@@ -126,8 +94,9 @@ func (g *grid) arrangeColumns(found []format.Column, layout form.Layout) {
 			stated = table.Column{Name: f.Name}
 		}
 		c := &Column{Name: f.Name, Type: f.Type.String(), Key: f.Key, Counter: stated.Counter, stated: stated, field: stated.Field()}
-		if c.written = notations[c.field]; comma && c.written == (notation{}) && f.Type.IsNumber() {
-			c.written.Decimal = ","
+		c.formats = g.formats.Column(f.Name)
+		if f.Type == value.TypeBool {
+			c.Checkbox = []string{c.text(value.AppendBool(nil, false)), c.text(value.AppendBool(nil, true))}
 		}
 
 		switch {
@@ -146,7 +115,7 @@ func (g *grid) arrangeColumns(found []format.Column, layout form.Layout) {
 	}
 	g.parts = len(g.columns)
 	g.columns = append(g.columns, fields...)
-	slices.SortStableFunc(g.columns, func(a, b *Column) int { return cmp.Compare(positions[a.field], positions[b.field]) })
+	slices.SortStableFunc(g.columns, func(a, b *Column) int { return cmp.Compare(a.formats.Position, b.formats.Position) })
 }
 
 func (g *grid) column(name string) (*Column, error) {
@@ -154,6 +123,15 @@ func (g *grid) column(name string) (*Column, error) {
 		return g.columns[at], nil
 	}
 	return nil, userErrorf("aergo schema "+g.Name+" lists the columns", "table %s has no column %.100q", g.Name, name)
+}
+
+// cacheName identifies the table with its columns and their formats, at any commit of the branch.
+func (g *grid) cacheName() string {
+	name := fmt.Appendf(nil, "%s %q %s", g.session.id, g.Name, g.formats.Form)
+	for _, c := range g.columns {
+		name = fmt.Appendf(name, " %q %t %d %#v", c.field, c.Key, c.part, c.stated)
+	}
+	return string(name)
 }
 
 // tree returns the state at the head, and what the keys of the table's rows begin with.
@@ -215,7 +193,7 @@ func tupleOf(id string) ([]byte, error) {
 		_, err = rowkey.Decode(tuple)
 	}
 	if err != nil || len(tuple) == 0 || hex.EncodeToString(tuple) != id {
-		return nil, userErrorf("name a row by the id that the sheet gives it, and a new one by new- and a word", "%.100q names no row", id)
+		return nil, userErrorf("use the id from the sheet route, or new-NAME for a new row", "%.100q is not a row id", id)
 	}
 	return tuple, nil
 }

@@ -21,8 +21,10 @@ import (
 // Option is one way to decide what a merge has left open.
 type Option struct {
 	Text string `json:"text"`
-	By   string `json:"by,omitempty"`
-	Of   string `json:"of"` // names it in a Decision
+	// Shown is Text as the file shows it, if that differs.
+	Shown string `json:"shown,omitempty"`
+	By    string `json:"by,omitempty"`
+	Of    string `json:"of"` // names it in a Decision
 }
 
 // ours is the Of of what the branch shows.
@@ -32,7 +34,7 @@ const ours = "ours"
 func (g *grid) openRows(ctx context.Context) (map[string][]*explain.OpenRecord, error) {
 	d := g.session
 	name := "open " + d.head.ID.String()
-	records, known := d.cache.get(name).(*explain.Records)
+	records, known := d.cache.results.get(name).(*explain.Records)
 	if !known {
 		var err error
 		if records, err = explain.RecordsAt(ctx, d.ledger, d.head); plumbing.IsLacking(err) {
@@ -41,7 +43,7 @@ func (g *grid) openRows(ctx context.Context) (map[string][]*explain.OpenRecord, 
 			return nil, err
 		}
 		if len(records.Cells) == 0 { // values are not kept, since they may be erased
-			d.cache.put(cacheEntry{name: name, value: records})
+			d.cache.results.put(cacheEntry{name: name, value: records}, cacheBytes)
 		}
 	}
 
@@ -73,9 +75,9 @@ func (g *grid) markOpen(ctx context.Context, row *Row, cells []*explain.OpenReco
 		at := slices.IndexFunc(g.columns, func(c *Column) bool { return !c.Key && c.field == o.Field })
 		switch {
 		case o.Field == cellmerge.Existence || o.IsHidden && row.Open == nil:
-			row.Open = cellOptions(described[i], nil)
+			row.Open = cellOptions(described[i], nil, nil)
 		case at >= 0 && !o.IsHidden:
-			row.mark(at).Open = cellOptions(described[i], g.columns[at])
+			row.mark(at).Open = cellOptions(described[i], g.columns[at], rowkey.Append(nil, described[i].Key...))
 		}
 	}
 	return nil
@@ -83,9 +85,19 @@ func (g *grid) markOpen(ctx context.Context, row *Row, cells []*explain.OpenReco
 
 // cellOptions returns the values of an open cell, the shown one first. Without a column it is open whether
 // the row is there.
-func cellOptions(cell exchange.OpenCell, c *Column) []Option {
+func cellOptions(cell exchange.OpenCell, c *Column, tuple []byte) []Option {
+	claims := append([]exchange.Claim{{Version: cell.Ours}}, cell.Others...)
+	var shown []string
+	if c != nil {
+		values := make([][]byte, len(claims))
+		for i, claim := range claims {
+			values[i] = claim.Value
+		}
+		shown = c.formats.Format(tuple).Contrast(values...)
+	}
+
 	var out []Option
-	for i, claim := range append([]exchange.Claim{{Version: cell.Ours}}, cell.Others...) {
+	for i, claim := range claims {
 		o := Option{Of: ours}
 		if claim.By != nil {
 			o.By = claim.By.Author.Name
@@ -102,6 +114,7 @@ func cellOptions(cell exchange.OpenCell, c *Column) []Option {
 			o.Text = describeWaiting(claim, cell, c)
 		case c != nil:
 			o.Text = c.text(claim.Value)
+			o.Shown = unlessEqual(shown[i], o.Text)
 		case claim.Exists:
 			o.Text = "Keep the row"
 		default:
@@ -118,10 +131,10 @@ func describeWaiting(claim exchange.Claim, cell exchange.OpenCell, c *Column) st
 		at := slices.IndexFunc(op.Fields, func(f value.Field) bool { return f.Name == cell.Field })
 		isHere := op.Table == cell.Table && string(rowkey.Append(nil, op.Key...)) == string(rowkey.Append(nil, cell.Key...))
 		if c != nil && isHere && at >= 0 && !op.Code.IsDelta() && op.Code != table.Del {
-			return c.text(op.Fields[at].Enc) + ", with the rest of its change"
+			return c.text(op.Fields[at].Enc) + " (and the other changes made with it)"
 		}
 	}
-	return "Do the change that waits"
+	return "Apply the excluded change"
 }
 
 // Decision decides what a merge has left open in a cell, or in a row if there is no column.
@@ -130,16 +143,18 @@ type Decision struct {
 	Column string `json:"column,omitempty"`
 	Of     string `json:"of,omitempty"`   // an Option's
 	Text   string `json:"text,omitempty"` // typed, if there is no Of
+	// Formatted is as in Edit.
+	Formatted bool `json:"formatted,omitempty"`
 }
 
 // Request translates a decision for the API, which applies it to the branch that is checked out.
 func (d *Session) Request(ctx context.Context, tableName string, x Decision) (resolve.Request, error) {
 	req := resolve.Request{Table: tableName, Field: x.Column, Of: x.Of}
 	if IsReserved(tableName) {
-		return req, userErrorf("aergo resolve decides it", "table %s is kept by the program itself", tableName)
+		return req, userErrorf("resolve it with aergo resolve", "table %s is internal and cannot be edited", tableName)
 	}
 	if b, err := d.r.CurrentBranch(ctx); err != nil || b.ID != d.id {
-		return req, userErrorf("aergo checkout "+string(d.Branch), "conflicts are decided on the branch that is checked out")
+		return req, userErrorf("aergo checkout "+string(d.Branch), "conflicts can be resolved only on the branch that is checked out")
 	}
 	g, err := d.openGrid(ctx, tableName)
 	if err != nil {
@@ -151,7 +166,7 @@ func (d *Session) Request(ctx context.Context, tableName string, x Decision) (re
 	}
 
 	req.Key = keyText(tuple)
-	req.Message = fmt.Sprintf("Resolve %s/%s, as %s has chosen", tableName, req.Key, d.Who.Name)
+	req.Message = fmt.Sprintf("Resolve %s/%s, chosen by %s", tableName, req.Key, d.Who.Name)
 	switch x.Of {
 	case ours:
 		req.Side, req.Of = object.ModeOurs, ""
@@ -173,6 +188,6 @@ func (g *grid) parseDecision(ctx context.Context, tuple []byte, x Decision) ([]v
 	}
 
 	before, _ := table.Lookup(row, c.field)
-	enc, err := c.parse(x.Text, before)
+	enc, err := c.parse(c.typingFormat(tuple, x.Formatted), x.Text, before)
 	return []value.Field{{Name: c.Name, Enc: enc}}, err
 }

@@ -2,9 +2,7 @@ package sheet
 
 import (
 	"bytes"
-	"cmp"
 	"context"
-	"encoding/binary"
 	"fmt"
 	"slices"
 
@@ -33,26 +31,21 @@ type span struct{ rank, key, end uint32 }
 func (o *rowOrder) tuple(s span) []byte { return o.data[s.key:s.end] }
 func (o *rowOrder) rank(s span) []byte  { return o.data[s.rank:s.key] }
 
-// sortedRows returns the rows of a view at the head. The first time it reads the whole table, and from then
-// on what has changed.
+// sortedRows returns the rows of a view at the head. A new view scans the table's segments, and a known one
+// applies the rows that have changed since.
 func (g *grid) sortedRows(ctx context.Context, v View) (*rowOrder, error) {
 	cache, root := g.session.cache, g.session.head.Header.State
-	about := fmt.Appendf(nil, "%s %q %#v", g.session.id, g.Name, v)
-	for _, c := range g.columns {
-		about = fmt.Appendf(about, "%#v", *c)
-	}
-	name := string(about)
-	if o, _ := cache.get(name).(*rowOrder); o != nil && o.root == root {
+	name := fmt.Sprintf("%s %s %#v", g.cacheName(), g.Erasures.Sum(), v)
+	if o, _ := cache.results.get(name).(*rowOrder); o != nil && o.root == root {
 		return o, nil
 	}
 
-	// One is made at a time, which bounds the memory, and has those who ask for the same wait for the first.
-	done, err := cache.lock(ctx, object.Hash{})
+	done, err := cache.lockScans(ctx)
 	if err != nil {
 		return nil, err
 	}
 	defer done()
-	old, _ := cache.get(name).(*rowOrder)
+	old, _ := cache.results.get(name).(*rowOrder)
 	if old != nil && old.root == root {
 		return old, nil
 	}
@@ -67,7 +60,7 @@ func (g *grid) sortedRows(ctx context.Context, v View) (*rowOrder, error) {
 		}
 	}
 	s.root = root
-	cache.put(cacheEntry{name, s.rowOrder, cap(s.data) + 12*cap(s.rows)})
+	cache.results.put(cacheEntry{name, s.rowOrder, cap(s.data) + 12*cap(s.rows)}, cacheBytes)
 	return s.rowOrder, nil
 }
 
@@ -75,7 +68,7 @@ func (g *grid) sortedRows(ctx context.Context, v View) (*rowOrder, error) {
 type sorter struct {
 	*rowOrder
 	grid       *grid
-	chooser    *rowFilter
+	filter     *rowFilter
 	by         int // column; -1 for the key
 	descending bool
 	values     [][]byte
@@ -84,14 +77,14 @@ type sorter struct {
 func (g *grid) newSorter(v View) (*sorter, error) {
 	ch, err := g.newRowFilter(v)
 	if err != nil || v.Sort == "" {
-		return &sorter{grid: g, chooser: ch, by: -1}, err
+		return &sorter{grid: g, filter: ch, by: -1}, err
 	}
 
 	c, err := g.column(v.Sort)
 	if err != nil {
 		return nil, err
 	}
-	s := &sorter{grid: g, chooser: ch, by: slices.Index(g.columns, c), descending: v.Descending}
+	s := &sorter{grid: g, filter: ch, by: slices.Index(g.columns, c), descending: v.Descending}
 	ch.reads[s.by] = true
 	return s, nil
 }
@@ -101,80 +94,90 @@ func (s *sorter) add(list []span, tuple, row []byte) (_ []span, err error) {
 	if row == nil {
 		return list, nil
 	}
-	if s.values, err = s.grid.appendValues(s.values[:0], s.chooser.reads, tuple, row); err != nil || !s.chooser.matches(s.values) {
+	if s.values, err = s.grid.appendValues(s.values[:0], s.filter.reads, tuple, row); err != nil || !s.filter.matches(tuple, s.values) {
 		return list, err
 	}
-
-	from := len(s.data)
+	var enc []byte
 	if s.by >= 0 {
-		s.data = s.chooser.appendRank(s.data, s.grid.columns[s.by], s.values[s.by])
-		s.data = s.data[:min(len(s.data), from+maxSortBytes)]
+		enc = s.values[s.by]
 	}
+	return append(list, s.appendRow(tuple, enc)), s.checkSize()
+}
+
+// appendRow appends a row to data, given its key and its value in the column that is sorted by.
+func (s *sorter) appendRow(tuple, enc []byte) span {
+	from := len(s.data)
+	s.data = s.appendRank(s.data, enc)
 	key := len(s.data)
-	if s.data = append(s.data, tuple...); len(s.data) > maxOrderBytes {
-		return nil, userError{plumbing.ErrTooLarge, "these are too many rows to sort in a sheet", "add a filter, or use aergo sql"}
+	s.data = append(s.data, tuple...)
+	return span{uint32(from), uint32(key), uint32(len(s.data))}
+}
+
+func (s *sorter) appendRank(dst, enc []byte) []byte {
+	if s.by < 0 {
+		return dst
 	}
-	return append(list, span{uint32(from), uint32(key), uint32(len(s.data))}), nil
+	end := len(dst) + maxSortBytes
+	dst = s.filter.appendRank(dst, s.grid.columns[s.by], enc)
+	return dst[:min(len(dst), end)]
+}
+
+func (s *sorter) checkSize() error {
+	if len(s.data) > maxOrderBytes {
+		return userError{plumbing.ErrTooLarge, "there are too many rows to sort here", "add a filter, or use a query"}
+	}
+	return nil
 }
 
 // compare leaves rows with the same value in the order of their keys, and empty cells last in both
 // directions.
-func (s *sorter) compare(a, b span) int {
-	x, y := s.rank(a), s.rank(b)
-	switch by := bytes.Compare(x, y); {
+func (s *sorter) compare(a, b span) int { return s.compareTo(s.rank(a), s.tuple(a), b) }
+
+// compareTo is compare for a row that is not in data.
+func (s *sorter) compareTo(rank, tuple []byte, b span) int {
+	other := s.rank(b)
+	switch by := bytes.Compare(rank, other); {
 	case by == 0:
-		return bytes.Compare(s.tuple(a), s.tuple(b))
-	case s.descending && x[0] == y[0]:
+		return bytes.Compare(tuple, s.tuple(b))
+	case s.descending && rank[0] == other[0]:
 		return -by
 	default:
 		return by
 	}
 }
 
-// scan makes the order of the whole table.
-func (s *sorter) scan(ctx context.Context) (err error) {
-	s.rowOrder = &rowOrder{}
-	c := s.grid.Rows(ctx)
-	for ok := c.Seek(nil, nil); ok && err == nil; ok = c.Next() {
-		s.rows, err = s.add(s.rows, c.Tuple(), c.Stored())
+// sortValue returns the value by which a row of a segment is sorted.
+func (s *sorter) sortValue(in *segment, row int) []byte {
+	if s.by < 0 {
+		return nil
 	}
-	if err = cmp.Or(err, c.Err()); err == nil && s.by >= 0 {
-		s.sort()
+	return in.values[s.by].At(row)
+}
+
+// scan makes the order of the whole table.
+func (s *sorter) scan(ctx context.Context) error {
+	s.rowOrder = &rowOrder{}
+	var rows []int
+	err := s.grid.eachSegment(ctx, s.filter.reads, func(in *segment) error {
+		rows = s.filter.selectRows(rows[:0], in)
+		s.rows, s.data = double(s.rows, len(rows)), double(s.data, in.keys.SizeBytes()+maxSortBytes*len(rows))
+		for _, row := range rows {
+			s.rows = append(s.rows, s.appendRow(in.keys.At(row), s.sortValue(in, row)))
+		}
+		return s.checkSize()
+	})
+	if err == nil && s.by >= 0 {
+		s.sortByRank(s.descending)
 	}
 	return err
 }
 
-// sort is compare for many rows. Each takes the start of its rank along, since a look into data misses the
-// processor's caches.
-func (s *sorter) sort() {
-	type item struct {
-		high, low uint64
-		span
+// double makes room for n more elements. It copies less than append, which grows large slices by a quarter.
+func double[T any](list []T, n int) []T {
+	if cap(list)-len(list) >= n {
+		return list
 	}
-	items := make([]item, len(s.rows))
-	for i, row := range s.rows {
-		var start [16]byte
-		copy(start[:], s.rank(row))
-		items[i] = item{binary.BigEndian.Uint64(start[:]), binary.BigEndian.Uint64(start[8:]), row}
-		if s.descending { // all but the first byte
-			items[i].high, items[i].low = items[i].high^(1<<56-1), ^items[i].low
-		}
-	}
-
-	slices.SortFunc(items, func(a, b item) int {
-		switch {
-		case a.high != b.high:
-			return cmp.Compare(a.high, b.high)
-		case a.low != b.low:
-			return cmp.Compare(a.low, b.low)
-		case a.key-a.rank == b.key-b.rank && a.key-a.rank <= 16:
-			return cmp.Compare(a.key, b.key) // which is the order in which they were read
-		}
-		return s.compare(a.span, b.span)
-	})
-	for i := range items {
-		s.rows[i] = items[i].span
-	}
+	return slices.Grow(list, max(n, len(list)))
 }
 
 // updateOrder makes the order of that of another state, and of the rows in which the two differ.

@@ -29,7 +29,7 @@ func (d *Session) Proposes() bool {
 // checkTitle refuses a message that no proposal can have for its title, before a branch is made for it.
 func checkTitle(message string) error {
 	if strings.TrimSpace(message) == "" || len(message) > proposal.MaxTitleBytes || strings.ContainsAny(message, "\t\r\n") {
-		return userErrorf("write one short line", "the message of a proposal is its title, of 1 to %d bytes", proposal.MaxTitleBytes)
+		return userErrorf("write one short line", "the message becomes the proposal's title, and must have 1 to %d bytes", proposal.MaxTitleBytes)
 	}
 	return nil
 }
@@ -43,7 +43,7 @@ func (d *Session) branchFor(ctx context.Context, to API, batch object.Hash) (ref
 func (d *Session) propose(ctx context.Context, to API, from ref.Name, title string) (number uint64, err error) {
 	p, err := to.Review(ctx, proposal.Request{Kind: proposal.Open, From: from, Into: d.Branch, Title: title})
 	if err != nil {
-		return 0, fmt.Errorf("the draft is committed on branch %s, which could not be proposed: %w", from, err)
+		return 0, fmt.Errorf("committed the draft on branch %s, but could not open a proposal: %w", from, err)
 	}
 	return p.Number, nil
 }

@@ -5,9 +5,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"strings"
 
 	"aergo/branch"
+	"aergo/ops/display"
 	"aergo/ops/draft"
 	"aergo/ops/edit"
 	"aergo/ops/plumbing"
@@ -72,14 +72,7 @@ func (d *Session) refresh(ctx context.Context) error {
 }
 
 // IsReserved reports whether aergo keeps a table for itself, so that no sheet changes it.
-func IsReserved(table string) bool {
-	for _, prefix := range [...]string{"aergo.", "aergo-", "aergo_"} {
-		if strings.HasPrefix(table, prefix) {
-			return true
-		}
-	}
-	return false
-}
+func IsReserved(table string) bool { return display.IsInternal(table) }
 
 // userError is an error worded for the user of a sheet. It wraps one that internal/problem knows.
 type userError struct {

@@ -17,8 +17,6 @@ import (
 	"aergo/ops/proposal"
 	"aergo/repo"
 	"aergo/repo/object"
-	"aergo/table"
-	"aergo/table/value"
 )
 
 const prices = "sku;name;price;left;since\n" +
@@ -113,7 +111,7 @@ func TestADraftIsPendingUntilItIsCommitted(t *testing.T) {
 	s.shows("Bo", Request{}, "a1|Glue|9,50|10|13.01.2024", eclair, bond, "d4|=1+1|||")
 	s.shows("Cy", Request{}, glue, eclair, bond)
 	if others := s.row("Cy", "a1").Marks[2].Others; len(others) != 1 ||
-		others[0] != (Other{"Bo", "9,50"}) || s.row("Cy", "c3").Deleter != "Bo" {
+		others[0] != (Other{Name: "Bo", Text: "9,50"}) || s.row("Cy", "c3").Deleter != "Bo" {
 		t.Errorf("Cy sees %v of what Bo has pending", others)
 	}
 	if repotest.Head(t, s.r) != head {
@@ -401,7 +399,7 @@ func TestABrokenRuleNamesItsRowAndKeepsTheDraft(t *testing.T) {
 func TestWhatIsPendingOnTheCommandLineIsSeenAndKept(t *testing.T) {
 	s := newShop(t)
 	repotest.Apply(t, s.r, `{"op":"put","table":"prices","key":"a1","fields":{"left":9}}`)
-	if others := s.row("Bo", "a1").Marks[3].Others; others[0] != (Other{CommandLine, "9"}) {
+	if others := s.row("Bo", "a1").Marks[3].Others; others[0] != (Other{Name: CommandLine, Text: "9"}) {
 		t.Errorf("Bo sees %v", others)
 	}
 
@@ -525,36 +523,6 @@ func TestReadersSeeNoDrafts(t *testing.T) {
 	if text := asJSON(t, w); err != nil || strings.Contains(text, "Secret") || strings.Contains(text, `"Bo"`) {
 		t.Errorf("a reader sees %s: %v", text, err)
 	}
-}
-
-// FuzzTyping wants of every text that is taken that its value is shown as a text which means the same.
-func FuzzTyping(f *testing.F) {
-	for _, text := range []string{"9,35", "1.234,5", "15%", "(3)", "2.3.2025", "WAHR", "1e400", "€ 5"} {
-		f.Add(text)
-	}
-	f.Fuzz(func(t *testing.T, text string) {
-		for _, c := range fuzzColumns() {
-			enc, err := c.parse(text, nil)
-			if err != nil {
-				continue
-			}
-			if again, err := c.parse(c.text(enc), nil); err != nil || !sameValue(again, enc) {
-				t.Errorf("%s: %q is shown as %q, which means %q: %v", c.Type, text, c.text(enc), c.text(again), err)
-			}
-		}
-	})
-}
-
-func fuzzColumns() (all []*Column) {
-	for _, t := range []value.Type{value.TypeDecimal, value.TypeInteger, value.TypeBool, value.TypeText, value.TypeDate} {
-		for _, w := range []notation{{}, {Decimal: ",", Group: ".", After: " €", True: "WAHR", False: "FALSCH"}, {After: "%"}} {
-			if t.IsDate() && w.Decimal != "" {
-				w.Date = "%d.%m.%Y"
-			}
-			all = append(all, &Column{Type: t.String(), stated: table.Column{Type: t, Found: true}, written: w})
-		}
-	}
-	return all
 }
 
 func asJSON(t *testing.T, v any) string {

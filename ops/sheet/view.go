@@ -16,7 +16,8 @@ type View struct {
 	Sort       string // a column; empty cells come last
 	Descending bool
 	Filters    []Filter // which all hold
-	Search     string   // in any cell as it is shown, whatever its capitals and accents
+	Search     string   // in any cell, ignoring case and accents
+	Formatted  bool     // applies to the texts of the filters, as in Edit
 }
 
 // Filter is a condition on a column.
@@ -29,93 +30,124 @@ type Filter struct {
 // maxFilters bounds those of a view.
 const maxFilters = 20
 
-func (v View) hasFilter() bool { return len(v.Filters) > 0 || v.Search != "" }
+// isAll reports whether the view has all rows, in the order of their keys.
+func (v View) isAll() bool { return v.Sort == "" && len(v.Filters) == 0 && v.Search == "" }
 
-// rowFilter says which rows a view has. It is for one goroutine.
+// rowFilter selects the rows of a view. It is for one goroutine.
 type rowFilter struct {
-	columns      []*Column
-	reads        []bool // for each column, whether a test looks at it
-	tests        []func(values [][]byte) bool
+	columns []*Column
+	reads   []bool // for each column, whether a test looks at it
+	words   []wordTest
+	tests   []valueTest
+
 	text, folded []byte
+	found        []bool
+}
+
+// wordTest asks whether a folded word occurs in one of some columns.
+type wordTest struct {
+	columns []int
+	word    []byte
+	want    bool
+}
+
+// valueTest is any other condition on a column.
+type valueTest struct {
+	column int
+	passes func(enc []byte) bool
 }
 
 func (g *grid) newRowFilter(v View) (*rowFilter, error) {
 	if len(v.Filters) > maxFilters {
-		return nil, userError{plumbing.ErrTooLarge, fmt.Sprintf("a sheet takes at most %d filters", maxFilters), "aergo sql takes more"}
+		return nil, userError{plumbing.ErrTooLarge, fmt.Sprintf("a table can have at most %d filters", maxFilters), "use a query for more"}
 	}
 
-	ch := &rowFilter{columns: g.columns, reads: make([]bool, len(g.columns))}
+	rf := &rowFilter{columns: g.columns, reads: make([]bool, len(g.columns))}
 	for _, f := range v.Filters {
 		c, err := g.column(f.Column)
 		if err != nil {
 			return nil, err
 		}
-		test, err := ch.filterPredicate(c, f)
+		at := slices.Index(g.columns, c)
+		rf.reads[at] = true
+		if f.Is == "contains" || f.Is == "lacks" {
+			rf.words = append(rf.words, wordTest{[]int{at}, fulltext.AppendFolded(nil, []byte(f.Text)), f.Is == "contains"})
+			continue
+		}
+		passes, err := rf.filterPredicate(c, f, v.Formatted)
 		if err != nil {
 			return nil, err
 		}
-		at := slices.Index(g.columns, c)
-		ch.reads[at] = true
-		ch.tests = append(ch.tests, func(values [][]byte) bool { return test(values[at]) })
+		rf.tests = append(rf.tests, valueTest{at, passes})
 	}
 
-	if word := fulltext.AppendFolded(nil, []byte(v.Search)); len(word) > 0 {
-		ch.tests = append(ch.tests, ch.searchPredicate(word))
-	}
-	return ch, nil
-}
-
-// searchPredicate returns the test for a word in any cell. It formats no number or date whose notation cannot
-// spell the word.
-func (rf *rowFilter) searchPredicate(word []byte) func(values [][]byte) bool {
-	spells := make([]bool, len(rf.columns))
-	for i, c := range rf.columns {
-		letters := fulltext.AppendFolded(nil, fmt.Append([]byte("0123456789+-.: amptzuc"), c.written))
-		spells[i] = !bytes.ContainsFunc(word, func(r rune) bool { return !bytes.ContainsRune(letters, r) })
-		rf.reads[i] = true
-	}
-
-	return func(values [][]byte) bool {
-		for i, c := range rf.columns {
-			text, isText := value.AsText(values[i])
-			switch {
-			case spells[i] || !isText && !value.IsNumber(values[i]):
-				rf.foldedText(c, values[i])
-			case isText:
-				rf.folded = fulltext.AppendFolded(rf.folded[:0], text)
-			default:
-				continue
-			}
-			if bytes.Contains(rf.folded, word) {
-				return true
-			}
+	search := wordTest{word: fulltext.AppendFolded(nil, []byte(v.Search)), want: true}
+	if len(search.word) > 0 {
+		for i := range g.columns {
+			search.columns, rf.reads[i] = append(search.columns, i), true
 		}
-		return false
+		rf.words = append(rf.words, search)
 	}
+	return rf, nil
 }
 
-func (rf *rowFilter) matches(values [][]byte) bool {
-	for _, test := range rf.tests {
-		if !test(values) {
+// matches reports whether the view has a row.
+func (rf *rowFilter) matches(tuple []byte, values [][]byte) bool {
+	for _, t := range rf.tests {
+		if !t.passes(values[t.column]) {
+			return false
+		}
+	}
+	for _, t := range rf.words {
+		found := slices.ContainsFunc(t.columns, func(i int) bool {
+			rf.folded = rf.appendSearchText(rf.folded[:0], rf.columns[i], tuple, values[i])
+			return bytes.Contains(rf.folded, t.word)
+		})
+		if found != t.want {
 			return false
 		}
 	}
 	return true
 }
 
-// foldedText returns the folded text of a cell, which is valid until the next call.
-func (rf *rowFilter) foldedText(c *Column, enc []byte) []byte {
-	rf.text = c.appendText(rf.text[:0], enc)
-	rf.folded = fulltext.AppendFolded(rf.folded[:0], rf.text)
-	return rf.folded
+// selectRows appends the positions of the rows of a segment that match.
+func (rf *rowFilter) selectRows(rows []int, s *segment) []int {
+	for row := range s.keys.Len() {
+		rows = append(rows, row)
+	}
+	for _, t := range rf.words {
+		rf.found = append(rf.found[:0], make([]bool, s.keys.Len())...)
+		for _, column := range t.columns {
+			s.find(rf.found, column, t.word)
+		}
+		rows = slices.DeleteFunc(rows, func(row int) bool { return rf.found[row] != t.want })
+	}
+	for _, t := range rf.tests {
+		rows = slices.DeleteFunc(rows, func(row int) bool { return !t.passes(s.values[t.column].At(row)) })
+	}
+	return rows
 }
 
-func (rf *rowFilter) filterPredicate(c *Column, f Filter) (func(enc []byte) bool, error) {
-	word := fulltext.AppendFolded(nil, []byte(f.Text))
-	switch f.Is {
-	case "contains", "lacks":
-		return func(enc []byte) bool { return bytes.Contains(rf.foldedText(c, enc), word) == (f.Is == "contains") }, nil
-	case "empty", "filled":
+// These bytes are not part of any folded text, which is valid UTF-8. So no word matches across them.
+const (
+	textSeparator = 0xfe
+	cellEnd       = 0xff
+)
+
+// appendSearchText appends the folded texts by which a cell is found: its value, and how it is shown.
+func (rf *rowFilter) appendSearchText(dst []byte, c *Column, tuple, enc []byte) []byte {
+	f := c.formats.Format(tuple)
+	rf.text = f.AppendText(rf.text[:0], enc)
+	dst = fulltext.AppendFolded(dst, rf.text)
+	if f.IsPlain() {
+		return dst
+	}
+	rf.text = f.AppendShown(rf.text[:0], enc)
+	return fulltext.AppendFolded(append(dst, textSeparator), rf.text)
+}
+
+func (rf *rowFilter) filterPredicate(c *Column, f Filter, isFormatted bool) (func(enc []byte) bool, error) {
+	if f.Is == "empty" || f.Is == "filled" {
 		return func(enc []byte) bool { return isEmpty(enc) == (f.Is == "empty") }, nil
 	}
 
@@ -124,9 +156,9 @@ func (rf *rowFilter) filterPredicate(c *Column, f Filter) (func(enc []byte) bool
 		"<": {true, false, false}, "<=": {true, true, false}, ">": {false, false, true}, ">=": {false, true, true},
 	}[f.Is]
 	if !known {
-		return nil, userErrorf("a filter is contains, lacks, =, !=, <, <=, >, >=, empty or filled", "no filter is %.40q", f.Is)
+		return nil, userErrorf("use contains, lacks, =, !=, <, <=, >, >=, empty or filled", "unknown filter %.40q", f.Is)
 	}
-	with, err := c.parse(f.Text, nil)
+	with, err := c.parse(c.typingFormat(nil, isFormatted), f.Text, nil)
 	if err != nil {
 		return nil, err
 	}
@@ -166,5 +198,6 @@ func (rf *rowFilter) appendRank(dst []byte, c *Column, enc []byte) []byte {
 	case t.IsDate() && t.Fits(enc):
 		return (&columnar.Field{Type: t}).AppendKey(append(dst, rankOrdered), enc)
 	}
-	return append(append(dst, rankText), rf.foldedText(c, enc)...)
+	rf.text = c.formats.Format(nil).AppendText(rf.text[:0], enc)
+	return fulltext.AppendFolded(append(dst, rankText), rf.text)
 }

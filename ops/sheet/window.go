@@ -46,6 +46,8 @@ type Row struct {
 	ID      string        `json:"id"`            // the encoded key in hex, or what a draft calls a new row
 	Key     string        `json:"key,omitempty"` // as commands take it
 	Cells   []string      `json:"cells"`
+	Shown   []string      `json:"shown,omitempty"`   // see display.Format; nil if it equals Cells
+	Exact   []string      `json:"exact,omitempty"`   // nil if it equals Shown
 	Marks   map[int]*Mark `json:"marks,omitempty"`   // by column
 	Kind    Kind          `json:"kind,omitempty"`    // what the draft does to it
 	Problem Problem       `json:"problem,omitempty"` // of the draft
@@ -56,17 +58,19 @@ type Row struct {
 
 // Mark is what there is to know of a cell beside its text.
 type Mark struct {
-	Was    *string  `json:"was,omitempty"`    // what is committed, if the draft has another value
-	Clash  bool     `json:"clash,omitempty"`  // see CellChange
-	Cut    bool     `json:"cut,omitempty"`    // the text is not all of the value
-	Others []Other  `json:"others,omitempty"` // what others have pending
-	Open   []Option `json:"open,omitempty"`   // what a merge has left to choose from
+	Was      *string  `json:"was,omitempty"`       // what is committed, if the draft has another value
+	WasShown string   `json:"was_shown,omitempty"` // see CellChange
+	Clash    bool     `json:"clash,omitempty"`     // see CellChange
+	Cut      bool     `json:"cut,omitempty"`       // the text is not all of the value
+	Others   []Other  `json:"others,omitempty"`    // what others have pending
+	Open     []Option `json:"open,omitempty"`      // what a merge has left to choose from
 }
 
 // Other is what somebody else has typed into a cell.
 type Other struct {
-	Name string `json:"name"`
-	Text string `json:"text"`
+	Name  string `json:"name"`
+	Text  string `json:"text"`
+	Shown string `json:"shown,omitempty"` // Text as the file shows it, if that differs
 }
 
 func (r *Row) mark(column int) *Mark {
@@ -101,7 +105,7 @@ type authoredChange struct {
 // window and in drafts.
 func (d *Session) Window(ctx context.Context, req Request) (Window, error) {
 	if req.From < 0 || req.Count < 0 || req.Count > MaxRows {
-		return Window{}, userError{plumbing.ErrTooLarge, fmt.Sprintf("a window has at most %d rows", MaxRows), "ask for fewer"}
+		return Window{}, userError{plumbing.ErrTooLarge, fmt.Sprintf("a request can return at most %d rows", MaxRows), "lower the limit"}
 	}
 	g, err := d.openGrid(ctx, req.Table)
 	if err != nil {
@@ -196,9 +200,9 @@ func (b *windowBuilder) selectRows(ctx context.Context, req Request) (ids []stri
 		b.tail = slices.Compact(slices.Sorted(slices.Values(b.tail)))
 		return nil, 0, nil
 	default:
-		return nil, 0, userErrorf("only is pending or conflicts", "no rows are %.40q", req.Only)
+		return nil, 0, userErrorf("use pending or conflicts", "unknown value %.40q for only", req.Only)
 	}
-	if req.Sort == "" && !req.hasFilter() {
+	if req.isAll() {
 		return b.selectByKey(ctx, req)
 	}
 
@@ -247,7 +251,7 @@ func (b *windowBuilder) addTyped(v View) error {
 		if err != nil {
 			return err
 		}
-		if !ch.matches(values) && ch.matches(b.overlay(values, c)) {
+		if !ch.matches(c.tuple, values) && ch.matches(c.tuple, b.overlay(values, c)) {
 			found = append(found, id)
 		}
 	}
@@ -275,7 +279,7 @@ func (b *windowBuilder) buildRow(ctx context.Context, id string) (*Row, error) {
 		row.Kind, row.Problem, values = c.Kind, c.Problem, b.overlay(values, c)
 		for _, x := range c.Cells {
 			m := row.mark(slices.Index(b.columns, x.column))
-			m.Was, m.Clash = &x.Was, x.Clash
+			m.Was, m.WasShown, m.Clash = &x.Was, x.WasShown, x.Clash
 		}
 	}
 	for _, c := range b.others[id] {
@@ -284,7 +288,7 @@ func (b *windowBuilder) buildRow(ctx context.Context, id string) (*Row, error) {
 		}
 		for _, x := range c.Cells {
 			m := row.mark(slices.Index(b.columns, x.column))
-			m.Others = append(m.Others, Other{c.name, x.Now})
+			m.Others = append(m.Others, Other{c.name, x.Now, x.NowShown})
 		}
 	}
 
@@ -295,7 +299,27 @@ func (b *windowBuilder) buildRow(ctx context.Context, id string) (*Row, error) {
 		}
 		row.Cells = append(row.Cells, text)
 	}
+	b.formatCells(row, values)
 	return row, b.markOpen(ctx, row, b.open[id])
+}
+
+// formatCells adds the shown and the exact texts of a row's cells, where they differ from its plain texts.
+func (b *windowBuilder) formatCells(row *Row, values [][]byte) {
+	tuple, _ := hex.DecodeString(row.ID) // nothing for a new row
+	shown, exact := slices.Clone(row.Cells), slices.Clone(row.Cells)
+	for i, c := range b.columns {
+		f := c.formats.Format(tuple)
+		isCut := row.Marks[i] != nil && row.Marks[i].Cut
+		if !f.IsPlain() && !isCut {
+			shown[i], exact[i] = f.Shown(values[i]), f.Exact(values[i])
+		}
+	}
+	if !slices.Equal(shown, row.Cells) {
+		row.Shown = shown
+	}
+	if !slices.Equal(exact, shown) {
+		row.Exact = exact
+	}
 }
 
 // committedValues returns the values of a row without the draft, and gives the row its key.

@@ -37,6 +37,7 @@ func BenchmarkSheet(b *testing.B) {
 	defer s.listener.Close()
 
 	const rows = "sheet?table=prices"
+	const anew = `&filter=[{"column":"left","is":"!=","text":"-#"}]` // keeps all rows, and makes each view a new one
 	const one = `{"edits":[{"do":"set","row":"new-1","column":"price","text":"#"}]}`
 	edits := make([]string, sheet.MaxCells-1)
 	for i := range edits {
@@ -49,8 +50,13 @@ func BenchmarkSheet(b *testing.B) {
 		{"first rows", http.MethodGet, rows, ""},
 		{"rows anywhere", http.MethodGet, rows + "&from=#777", ""},
 		{"store a cell", http.MethodPost, "draft?table=prices", one},
-		{"sort", http.MethodGet, rows + `&sort=price&filter=[{"column":"left","is":"!=","text":"-#"}]`, ""},
-		{"search", http.MethodGet, rows + "&search=item+#", ""},
+		{"first sort", http.MethodGet, rows + "&sort=left" + anew, ""},
+		{"sort numbers", http.MethodGet, rows + "&sort=price" + anew, ""},
+		{"sort texts", http.MethodGet, rows + "&sort=name&order=descending" + anew, ""},
+		{"filter", http.MethodGet, rows + `&filter=[{"column":"price","is":">","text":"#"}]`, ""},
+		{"search a word", http.MethodGet, rows + "&search=item+#", ""},
+		{"search a number", http.MethodGet, rows + "&search=#", ""},
+		{"sum a column", http.MethodGet, "sheet-sum?table=prices&limit=1000000&left=2&right=2", ""},
 		{"fill a draft", http.MethodPost, "draft?table=prices", full},
 		{"store a cell in a full draft", http.MethodPost, "draft?table=prices", one},
 		{"rows with a full draft", http.MethodGet, rows + "&from=#777", ""},

@@ -53,7 +53,7 @@ func TestBrowserSheetByKeyboard(t *testing.T) {
 
 		// What is no number comes back.
 		h.press("ArrowRight", "cheap", "Enter")
-		h.says("#alert", "write it like 1234,56")
+		h.says("#alert", "for example, type 1234,56")
 		h.until(`document.activeElement.value`, "cheap")
 		h.look("refused")
 		h.press("11", "ArrowDown")
@@ -96,12 +96,12 @@ func TestBrowserSheetByKeyboard(t *testing.T) {
 		h.press("Ctrl+f", "TACK", "Enter")
 		h.row(0, "i9|Tacks||")
 		h.press("Escape", "Tab")
-		h.until(`document.activeElement.id`, "history")
+		h.until(`document.activeElement.textContent`, "Query this table")
 
 		// A browser reports late that a dialog has closed. By then the keyboard may be elsewhere, and stays
 		// there.
 		h.press("Ctrl+s")
-		h.says("#drafts", "You have nothing pending")
+		h.says("#drafts", "You have no uncommitted changes")
 		focused := h.await(`new Promise((resolve) => {
 			const dialog = document.querySelector("#pending");
 			dialog.close();
@@ -145,7 +145,7 @@ func TestBrowserSheetByMouseAndFinger(t *testing.T) {
 
 		// Bo sees what Cy has pending, types another price, and Cy is faster.
 		h.click(cell(0, 2))
-		h.says("#about", "Pending from Cy: “9,99”")
+		h.says("#about", "Uncommitted edit by Cy: “9,99”")
 		h.look("others")
 		h.press("ArrowDown")
 		h.open(0, 2)

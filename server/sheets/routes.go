@@ -32,7 +32,7 @@ func (s *server) window(v gateway.Visit) (gateway.Answer, error) {
 		return gateway.Answer{}, err
 	}
 	if sheet.IsReserved(req.Table) {
-		readOnly = "this table is kept by the program itself"
+		readOnly = "aergo maintains this table itself"
 	}
 
 	// The stamp comes first, so that what changes in between is asked for again.
@@ -65,7 +65,6 @@ func (s *server) anyDesk(v gateway.Visit) (d *sheet.Session, readOnly string, er
 }
 
 func parseRequest(v gateway.Visit) (req sheet.Request, err error) {
-	usage := func(message string) error { return gateway.NewError(http.StatusBadRequest, "usage", message, "") }
 	if req.Table, err = v.RequireParam("table"); err != nil {
 		return req, err
 	}
@@ -73,21 +72,68 @@ func parseRequest(v gateway.Visit) (req sheet.Request, err error) {
 	order := v.Param("order")
 	req.Sort, req.Descending, req.Search, req.Only = v.Param("sort"), order == "descending", v.Param("search"), v.Param("only")
 	if order != "" && order != "ascending" && order != "descending" {
-		return req, usage("order is ascending or descending")
+		return req, usageError("order must be ascending or descending")
 	}
 	if text := v.Param("filter"); text != "" && json.Unmarshal([]byte(text), &req.Filters) != nil {
-		return req, usage(`filter is a list like [{"column":"price","is":">","text":"5"}]`)
+		return req, usageError(`filter must be a list like [{"column":"price","is":">","text":"5"}]`)
 	}
 
-	req.Count = usualRows
-	for name, into := range map[string]*int{"from": &req.From, "limit": &req.Count} {
-		if text := v.Param(name); text != "" {
-			if *into, err = strconv.Atoi(text); err != nil || *into < 0 {
-				return req, usage(name + " must be a number, 0 or more")
-			}
-		}
+	req.Formatted = v.Param("formatted") == "true"
+	if !req.Formatted && v.Param("formatted") != "" && v.Param("formatted") != "false" {
+		return req, usageError("formatted must be true or false")
 	}
-	return req, nil
+	req.Count = usualRows
+	return req, parseNumbers(v, map[string]*int{"from": &req.From, "limit": &req.Count})
+}
+
+// parseNumbers reads the parameters that are given, and leaves the others as they are.
+func parseNumbers(v gateway.Visit, params map[string]*int) error {
+	for name, into := range params {
+		text := v.Param(name)
+		if text == "" {
+			continue
+		}
+		n, err := strconv.Atoi(text)
+		if err != nil || n < 0 {
+			return usageError(name + " must be a number, 0 or more")
+		}
+		*into = n
+	}
+	return nil
+}
+
+func usageError(message string) error {
+	return gateway.NewError(http.StatusBadRequest, "usage", message, "")
+}
+
+func (s *server) sum(v gateway.Visit) (gateway.Answer, error) {
+	var left, right int
+	req, err := parseRequest(v)
+	if err == nil {
+		err = parseNumbers(v, map[string]*int{"left": &left, "right": &right})
+	}
+	if err != nil {
+		return gateway.Answer{}, err
+	}
+	d, _, err := s.anyDesk(v)
+	if err != nil {
+		return gateway.Answer{}, err
+	}
+	summary, err := d.Summarize(v.Context(), req, left, right)
+	return gateway.JSON(summary), err
+}
+
+func (s *server) history(v gateway.Visit) (gateway.Answer, error) {
+	table, err := v.RequireParam("table")
+	if err != nil {
+		return gateway.Answer{}, err
+	}
+	d, _, err := s.anyDesk(v)
+	if err != nil {
+		return gateway.Answer{}, err
+	}
+	h, err := d.History(v.Context(), table, v.Param("row"), v.Param("column"))
+	return gateway.JSON(h), err
 }
 
 func (s *server) stamp(v gateway.Visit) (gateway.Answer, error) {

@@ -52,7 +52,9 @@ func Part(opts Options) gateway.Part {
 		Routes: []gateway.Route{
 			{Name: "sheet", Page: true, Params: view, Handle: s.page},
 			{Name: "table", Page: true, Params: []string{"table", "at", "from", "columns", "cursor"}, Handle: redirectTable},
-			{Name: "sheet", Params: append([]string{"from", "limit"}, view...), Handle: s.window},
+			{Name: "sheet", Params: append([]string{"from", "limit", "formatted"}, view...), Handle: s.window},
+			{Name: "sheet-sum", Params: append([]string{"from", "limit", "formatted", "left", "right"}, view...), Handle: s.sum},
+			{Name: "sheet-history", Params: []string{"table", "branch", "row", "column"}, Handle: s.history},
 			{Name: "sheet-stamp", Params: []string{"branch"}, Handle: s.stamp},
 			{Name: "drafts", Params: []string{"branch"}, Handle: s.drafts},
 			{Name: "draft", Post: true, Params: []string{"table", "branch"}, Handle: s.edit},
@@ -67,7 +69,7 @@ func branchOf(v gateway.Visit) (ref.Branch, error) {
 	b, known := v.Branch(v.Param("branch"))
 	if !known {
 		return b, gateway.NewError(http.StatusNotFound, "no-revision",
-			"there is no such branch", "a sheet shows a branch; the overview lists them")
+			"there is no such branch", "the Tables page lists the branches")
 	}
 	return b, nil
 }
@@ -78,7 +80,7 @@ func (s *server) checkEdit(v gateway.Visit, name ref.Name) error {
 		return err
 	}
 	if name == plumbing.ProposalsBranch {
-		return gateway.NewError(http.StatusForbidden, "not-permitted", "this branch is kept by the program itself", "aergo proposals changes it")
+		return gateway.NewError(http.StatusForbidden, "not-permitted", "this branch is internal and cannot be edited", "aergo proposals changes it")
 	}
 
 	err := v.Allow(Edit, name)

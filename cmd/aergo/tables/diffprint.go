@@ -4,10 +4,10 @@ import (
 	"cmp"
 	"context"
 	"slices"
-	"strings"
 
 	"aergo/cmd/aergo/cli"
 	"aergo/cmd/aergo/ui"
+	"aergo/ops/display"
 	"aergo/repo"
 	"aergo/repo/shape"
 	"aergo/table/keytext"
@@ -27,31 +27,10 @@ func (a Commands) DiffPrinter(ctx context.Context, r repo.API, rev string) func(
 		}
 		row := rowDiffOf(d)
 		slices.SortStableFunc(row.Fields, func(x, y ui.FieldDiff) int { return order.Compare(ctx, d.Table, x.Name, y.Name) })
-		row.Name = rowName(ctx, r, rev, row)
+		row.Name = display.DifferenceName(d, func(key string) (repo.Row, error) { return r.Get(ctx, d.Table, key, rev) })
 		a.UI.PrintRowDiff(row)
 		return a.UI.Failed()
 	}
-}
-
-// rowName returns the value of a row's field "name" or "title", or "" if it has none besides its key.
-func rowName(ctx context.Context, r repo.API, rev string, d ui.RowDiff) string {
-	values := map[string]string{}
-	if d.Kind == ui.Changed {
-		row, _ := r.Get(ctx, d.Table, d.Key, rev) // the difference is complete without a name
-		for _, f := range row.Fields {
-			values[strings.ToLower(f.Name)] = cli.Plain(f.Enc)
-		}
-	}
-	for _, f := range d.Fields {
-		if text := cmp.Or(f.New, f.Old); text != nil {
-			values[strings.ToLower(f.Name)] = *text
-		}
-	}
-
-	if name := cmp.Or(values["name"], values["title"]); name != d.Key {
-		return name
-	}
-	return ""
 }
 
 // ColumnOrder sorts fields like the columns of their tables at a revision.

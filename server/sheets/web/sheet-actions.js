@@ -2,6 +2,7 @@
 
 import { Refusal } from "./sheet-api.js";
 import * as clipboard from "./sheet-clipboard.js";
+import { counted } from "./sheet-dom.js";
 
 const MOST_CELLS = 20_000; // that a draft takes
 const MOST_COPIED = 20_000; // rows
@@ -25,22 +26,33 @@ export class Actions {
 
   // obstacle says why a cell cannot be typed into, and nothing if it can.
   obstacle(row, column) {
-    if (this.#rows.readOnly) return `This sheet is for reading: ${this.#rows.readOnly}.`;
+    if (this.#rows.readOnly) return `This table is read-only: ${this.#rows.readOnly}.`;
     if (row.kind === "deleted" || row.hidden) return "This row is deleted.";
-    if (row.marks?.[column]?.cut) return "This cell holds more than a sheet shows. aergo put changes it.";
-    if (this.#rows.columns[column].key && row.kind !== "added") return "The key of a row stays as it is. Add a row with the new key, and delete this one.";
+    if (row.marks?.[column]?.cut) return "This value is too large to edit here. Change it with aergo put.";
+    if (this.#rows.columns[column].key && row.kind !== "added") return "A key cannot be edited. Add a row with the new key, and delete this one.";
   }
 
   // type stores a text. In a cell that a merge has left open it decides at once.
   type(row, column, text) {
-    if (row.marks?.[column]?.open) return this.decide({ row: row.id, column: this.#rows.columns[column].name, text });
-    return this.#rows.edit([{ do: "set", row, column, text }]);
+    if (row.marks?.[column]?.open) return this.decide({ row: row.id, column: this.#rows.columns[column].name, text, formatted: true });
+    return this.#rows.edit([{ do: "set", row, column, text, formatted: true }]);
+  }
+
+  // toggle ticks the selected check boxes, or clears them if the cursor's is ticked. It returns false if the cursor is on none.
+  toggle() {
+    const { columns } = this.#rows;
+    const [row, { column }] = [this.#rows.at(this.#grid.cursor.row), this.#grid.cursor];
+    if (!row || !columns[column].checkbox || row.marks?.[column]?.open || row.marks?.[column]?.clash) return false;
+
+    const state = this.#rows.checked(row, column) ? 0 : 1;
+    this.#fill(this.#grid.selection, (row, column) => (this.#isFixed(row, column) ? undefined : columns[column].checkbox?.[state]));
+    return true;
   }
 
   async decide(decision) {
     let block;
     const succeeded = await this.#rows.step(async () => ({ block } = await this.#api.decide(decision)));
-    if (succeeded) this.#status.announce("The decision is committed.", this.#api.page("block", { rev: block }));
+    if (succeeded) this.#status.announce("Resolved the conflict.", this.#api.page("block", { rev: block }));
     return succeeded;
   }
 
@@ -52,7 +64,7 @@ export class Actions {
 
   fillDown() {
     return this.#fill(this.#grid.selection, (row, column, rows) =>
-      this.#isFixed(row, column) || rows[0].marks?.[column]?.cut ? undefined : this.#rows.text(rows[0], column),
+      this.#isFixed(row, column) || rows[0].marks?.[column]?.cut ? undefined : this.#rows.exact(rows[0], column),
     );
   }
 
@@ -67,7 +79,8 @@ export class Actions {
   }
 
   // paste puts cells at the cursor, and adds rows where the table ends. A single cell fills the selection.
-  async paste(text) {
+  // Unless the texts are exact, a cell that already shows its text stays as it is: the text may be rounded.
+  async paste(text, isExact = false) {
     const cells = clipboard.parse(text);
     const width = cells.reduce((widest, row) => Math.max(widest, row.length), 0);
     const isSingle = cells.length === 1 && width === 1;
@@ -75,8 +88,12 @@ export class Actions {
     const area = isSingle ? this.#grid.selection : { top, left, bottom: top + cells.length - 1, right: left + width - 1 };
 
     const room = this.#rows.columns.length - left;
-    if (width > room) return this.#alert.show(`The clipboard has ${width} columns, and there is room for ${room} from here on.`);
-    if (!(await this.#fill(area, (row, column, _, i) => (isSingle ? cells[0][0] : cells[i][column - left])))) return;
+    if (width > room) return this.#alert.show(`Cannot paste ${width} columns here: there is room for ${room}.`);
+    const textOf = (row, column, _, i) => {
+      const pasted = isSingle ? cells[0][0] : cells[i][column - left];
+      return isExact || pasted !== this.#rows.text(row, column) ? pasted : undefined;
+    };
+    if (!(await this.#fill(area, textOf))) return;
 
     this.#grid.moveTo(top, left, { reveal: false });
     this.#grid.moveTo(area.bottom, area.right, { extend: true, reveal: false });
@@ -86,17 +103,20 @@ export class Actions {
   copy(data) {
     const { top, bottom: selected, left, right } = this.#grid.selection;
     const bottom = Math.min(selected, this.#rows.total - 1);
-    if (bottom - top >= MOST_COPIED) return this.#alert.show(`A sheet copies at most ${MOST_COPIED} rows. aergo export writes them all.`);
+    if (bottom - top >= MOST_COPIED) return this.#alert.show(`You can copy at most ${counted(MOST_COPIED, "row")}. Download the table to get them all.`);
 
     const rows = count(top, bottom).map((index) => this.#rows.at(index));
     if (rows.includes(undefined)) return void this.#copyLater(top, bottom);
     if (rows.some((row) => count(left, right).some((column) => row.marks?.[column]?.cut))) {
-      return this.#alert.show("A selected cell holds more than a sheet shows. aergo export writes all of it.");
+      return this.#alert.show("A selected value is too large to copy. Download the table to get it.");
     }
 
-    const cells = rows.map((row) => count(left, right).map((column) => this.#rows.text(row, column)));
+    const each = (fn) => rows.map((row) => count(left, right).map((column) => fn(row, column)));
+    const cells = each((row, column) => this.#rows.text(row, column));
+    const values = each((row, column) => this.#rows.unsaved(row, column) ?? row.cells[column] ?? "");
     data.setData("text/plain", clipboard.plain(cells));
-    data.setData("text/html", clipboard.html(cells, this.#rows.columns.slice(left)));
+    data.setData("text/html", clipboard.html(cells, values, this.#rows.columns.slice(left)));
+    data.setData(clipboard.EXACT, clipboard.plain(each((row, column) => this.#rows.exact(row, column))));
     return true;
   }
 
@@ -111,7 +131,7 @@ export class Actions {
   async #copyLater(top, bottom) {
     try {
       await this.#rows.range(top, bottom);
-      if (!document.execCommand("copy")) this.#alert.show("The rows are here now. Copy them again.");
+      if (!document.execCommand("copy")) this.#alert.show("The rows have loaded. Copy them again.");
     } catch (error) {
       this.#alert.show(error.message);
     }
@@ -126,8 +146,8 @@ export class Actions {
   #fill({ top, bottom, left, right }, textOf) {
     return this.#edit((bottom - top + 1) * (right - left + 1), async () => {
       const rows = await this.#rows.range(top, bottom);
-      const edits = rows.flatMap((row, i) => count(left, right).map((column) => ({ do: "set", row, column, text: textOf(row, column, rows, i) })));
-      const changes = edits.filter(({ row, column, text }) => text !== undefined && text !== this.#rows.text(row, column));
+      const edits = rows.flatMap((row, i) => count(left, right).map((column) => ({ do: "set", row, column, text: textOf(row, column, rows, i), formatted: true })));
+      const changes = edits.filter(({ row, column, text }) => text !== undefined && text !== this.#rows.exact(row, column));
 
       const obstacle = changes.map(({ row, column }) => this.obstacle(row, column)).find(Boolean);
       if (obstacle) throw new Refusal({ message: obstacle.slice(0, -1) });
@@ -137,7 +157,7 @@ export class Actions {
 
   async #edit(size, makeEdits) {
     if (this.#rows.readOnly) return this.#alert.show(this.obstacle());
-    if (size > MOST_CELLS) return this.#alert.show(`A sheet changes at most ${MOST_CELLS} cells at once. aergo sql and aergo import take more.`);
+    if (size > MOST_CELLS) return this.#alert.show(`You can change at most ${counted(MOST_CELLS, "cell")} at once. For more, use aergo sql or aergo import.`);
 
     this.#alert.hide();
     try {

@@ -13,7 +13,15 @@ export class Api {
   }
 
   rows(view, from, limit, signal) {
-    return this.#ask("sheet", { ...view, table: this.table, from, limit }, undefined, signal);
+    return this.#ask("sheet", { ...view, formatted: true, table: this.table, from, limit }, undefined, signal);
+  }
+
+  sum(view, area, signal) {
+    return this.#ask("sheet-sum", { ...view, formatted: true, table: this.table, ...area }, undefined, signal);
+  }
+
+  history(row, column, signal) {
+    return this.#ask("sheet-history", { table: this.table, row, column }, undefined, signal);
   }
 
   async stamp() {
@@ -55,7 +63,7 @@ export class Api {
     if (answer.ok) return answer.json();
 
     const { error } = await answer.json().catch(() => ({}));
-    if (answer.status === 429 || (answer.status >= 502 && error?.code !== "timeout")) throw new Error("The server is busy, or away.");
-    throw new Refusal(error ?? { message: `the server answers ${answer.status}`, hint: "sign in again" });
+    if (answer.status === 429 || (answer.status >= 502 && error?.code !== "timeout")) throw new Error("The server is busy or cannot be reached.");
+    throw new Refusal(error ?? { message: `the server returned status ${answer.status}`, hint: "sign in again" });
   }
 }

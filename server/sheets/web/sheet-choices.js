@@ -62,17 +62,17 @@ export class Choices {
     const { rows, actions } = this.#parts;
     const mark = row.marks?.[column] ?? {};
     const edit = (...edits) => () => rows.edit(edits);
-    const options = (list, name) => list.map(({ text, by, of }) => ({ text, by, choose: () => actions.decide({ row: row.id, column: name, of }) }));
+    const options = (list, name) => list.map(({ text, shown = text, by, of }) => ({ text: shown, by, choose: () => actions.decide({ row: row.id, column: name, of }) }));
 
-    if (row.open) return { text: "A merge has left open whether this row stays.", answers: options(row.open) };
-    if (mark.open) return { text: "A merge has left this cell open. Which value is right?", answers: options(mark.open, rows.columns[column].name), typable: true };
+    if (row.open) return { text: "Merge conflict: one side deleted this row, and the other changed it.", answers: options(row.open) };
+    if (mark.open) return { text: "Merge conflict. Which value do you want to keep?", answers: options(mark.open, rows.columns[column].name), typable: true };
 
     if (row.problem && row.kind === "deleted") {
       const answers = [
-        { text: "Delete it all the same", choose: edit({ do: "delete", row }) },
+        { text: "Delete it anyway", choose: edit({ do: "delete", row }) },
         { text: "Keep it", choose: edit({ do: "restore", row }) },
       ];
-      return { text: "Somebody has changed this row since you deleted it.", answers };
+      return { text: "Someone changed this row after you deleted it.", answers };
     }
 
     if (row.problem && row.kind === "changed") {
@@ -81,16 +81,16 @@ export class Choices {
         return rows.edit([{ do: "revert", row }, ...row.cells.map((text, column) => ({ do: "set", row: fresh, column, text }))]);
       };
       const answers = [{ text: "Leave it deleted", choose: edit({ do: "revert", row }) }];
-      if (!Object.values(row.marks).some((m) => m.cut)) answers.unshift({ text: "Add it again, with my changes", choose: again });
-      return { text: "Somebody has deleted this row since you changed it.", answers };
+      if (!Object.values(row.marks).some((m) => m.cut)) answers.unshift({ text: "Restore it with my changes", choose: again });
+      return { text: "Someone deleted this row after you edited it.", answers };
     }
 
     if (mark.clash) {
       const answers = [
-        { text: row.cells[column], by: "mine", choose: edit({ do: "set", row, column, text: row.cells[column] }) },
-        { text: mark.was, by: "committed", choose: edit({ do: "revert", row, column }) },
+        { text: rows.exact(row, column), by: "yours", choose: edit({ do: "set", row, column, text: row.cells[column] }) },
+        { text: mark.was_shown ?? mark.was, by: "committed", choose: edit({ do: "revert", row, column }) },
       ];
-      return { text: "Somebody has committed another value since you typed yours.", answers, typable: true };
+      return { text: "Someone committed a different value after you edited this cell.", answers, typable: true };
     }
   }
 }

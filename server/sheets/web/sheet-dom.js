@@ -10,6 +10,14 @@ export function make(tag, ...children) {
 
 export const counted = (n, noun) => `${n.toLocaleString("en")} ${noun}${n === 1 ? "" : "s"}`;
 
+export const short = (text) => (text.length > 120 ? text.slice(0, 120) + "…" : text);
+
+// valueChange returns the elements for the old and the new value of a cell, as the table's file shows them.
+export function valueChange({ was, now, was_shown = was, now_shown = now }) {
+  const value = (tag, shown, plain) => Object.assign(make(tag, short(shown) || "(empty)"), shown === plain ? {} : { title: plain });
+  return was ? [value("del", was_shown, was), " ", value("ins", now_shown, now)] : [value("ins", now_shown, now)];
+}
+
 // Alert says what has gone wrong, until somebody has dealt with it.
 export class Alert {
   shown = 0; // counts the messages

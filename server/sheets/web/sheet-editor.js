@@ -1,6 +1,6 @@
 // The field in which a cell is typed.
 
-import { parse } from "./sheet-clipboard.js";
+import { EXACT, parse } from "./sheet-clipboard.js";
 
 const ARROWS = { ArrowUp: [-1, 0], ArrowDown: [1, 0], ArrowLeft: [0, -1], ArrowRight: [0, 1] };
 
@@ -34,7 +34,7 @@ export class Editor {
     if (obstacle) return alert.show(obstacle);
 
     const field = this.#field;
-    field.value = rows.text(row, column);
+    field.value = rows.exact(row, column);
     this.#open = { row, column, began: field.value, arrowsLeave: text !== undefined };
     field.value = text ?? field.value;
     field.setAttribute("aria-label", rows.columns[column].name);
@@ -118,18 +118,19 @@ export class Editor {
 
   // A phone pastes into fields alone, so cells with tabs between them go to the sheet from here.
   #paste(event) {
-    const text = event.clipboardData.getData("text/plain");
-    if (!text.includes("\t")) return this.#pasteCell(event, text);
+    const exact = event.clipboardData.getData(EXACT);
+    const text = exact || event.clipboardData.getData("text/plain");
+    if (!text.includes("\t")) return this.#pasteCell(event, text, !!exact);
     event.preventDefault();
     event.stopPropagation();
     this.close(false);
-    this.#parts.actions.paste(text);
+    this.#parts.actions.paste(text, !!exact);
   }
 
   // Spreadsheets end even a single cell with a line break, which is no part of it.
-  #pasteCell(event, text) {
+  #pasteCell(event, text, isExact) {
     const rows = parse(text);
-    if (rows.length > 1 || !text.endsWith("\n")) return;
+    if (rows.length > 1 || !(isExact || text.endsWith("\n"))) return;
     event.preventDefault();
     document.execCommand("insertText", false, rows[0][0]);
   }

@@ -178,7 +178,7 @@ export class Grid extends EventTarget {
   #width(column) {
     const { name } = this.#rows.columns[column];
     if (!this.#widths.has(name)) {
-      const lengths = Array.from({ length: 50 }, (_, i) => this.#rows.at(i)?.cells[column]?.length ?? 0);
+      const lengths = Array.from({ length: 50 }, (_, i) => this.#rows.at(i)).map((row) => (row ? this.#rows.text(row, column).length : 0));
       const widest = Math.min(340, this.#scroller.clientWidth * 0.45);
       this.#widths.set(name, Math.round(clamp(8 * Math.max(name.length + 3, ...lengths) + 24, Math.min(120, widest / 2), widest)));
     }
@@ -237,7 +237,7 @@ export class Grid extends EventTarget {
 
     columns.forEach((index, i) => {
       const [cell, column] = [line.children[i + 1], this.#rows.columns[index]];
-      cell.className = classes({ frozen: index < this.#frozen, number: isNumber(column), keyed: column.key });
+      cell.className = classes({ frozen: index < this.#frozen, number: isNumber(column), centered: column.checkbox, keyed: column.key });
       cell.title = [column.name, column.type, column.key && "key", column.counter && "counter"].filter(Boolean).join(" · ");
       cell.setAttribute("aria-sort", column.name === sort ? (order ?? "ascending") : "none");
       setText(cell, column.name);
@@ -258,11 +258,14 @@ export class Grid extends EventTarget {
     columns.forEach((column, i) => {
       const [cell, mark] = [line.children[i + 1], row?.marks?.[column] ?? {}];
       const isCursor = index === this.cursor.row && column === this.cursor.column;
+      const checked = row && rows.checked(row, column);
       cell.id = `cell-${index}-${column}`;
       cell.setAttribute("aria-selected", index >= top && index <= bottom && column >= left && column <= right);
       cell.className = classes({
         frozen: column < this.#frozen,
         number: isNumber(rows.columns[column]),
+        checkbox: checked !== undefined,
+        checked,
         cursor: isCursor,
         typed: mark.was !== undefined,
         unsaved: row && rows.unsaved(row, column) !== undefined,

@@ -1,5 +1,9 @@
 // The keyboard, the mouse, fingers and the clipboard, on the grid.
 
+import { EXACT } from "./sheet-clipboard.js";
+
+const BOX_PIXELS = 12; // from the middle of a check box, within which a click ticks it
+
 export function listen(parts) {
   listenToKeys(parts);
   listenToPointer(parts);
@@ -39,6 +43,8 @@ function listenToKeys(parts) {
       if (leaves || control || !editor.tab(event.shiftKey)) return;
     } else if (event.key === " " && event.shiftKey) {
       grid.moveTo(grid.corner.row, grid.corner.column, { extend: true, wholeRows: true });
+    } else if (event.key === " " && !control && actions.toggle()) {
+      // The space has ticked a check box.
     } else if (action) {
       action(event);
     } else {
@@ -48,7 +54,7 @@ function listenToKeys(parts) {
       event.stopPropagation();
       if (isEarly || !rows.at(grid.cursor.row)) {
         tooEarly = true;
-        return alert.show("This row was not here yet. Press Escape, and type again.");
+        return alert.show("This row had not loaded yet. Press Escape and type again.");
       }
       return editor.open("");
     }
@@ -71,7 +77,7 @@ function targetOf(key, far, { row, column }, { rows, grid }) {
   }[key];
 }
 
-function listenToPointer({ grid, editor, view }) {
+function listenToPointer({ grid, editor, view, actions }) {
   const e = grid.element;
   let drag; // what a move of the pointer does while its button is down
   let isTouch = false;
@@ -106,11 +112,17 @@ function listenToPointer({ grid, editor, view }) {
   e.addEventListener("click", (event) => {
     const at = grid.cellAt(event);
     if (event.target.closest(".head")) return at.column >= 0 && !isGrip && view.sortBy(at.column);
-    if (!isTouch) return;
-    if (at.row === grid.cursor.row && at.column === grid.cursor.column) editor.open();
-    else select(at, false);
+    const isCursor = at.row === grid.cursor.row && at.column === grid.cursor.column;
+    if (!isTouch) return void (isCursor && !event.shiftKey && isOnCheckbox(event) && actions.toggle());
+    if (!isCursor) select(at, false);
+    else if (!event.target.matches(".checkbox") || !actions.toggle()) editor.open();
   });
-  e.addEventListener("dblclick", (event) => !isTouch && event.target.matches("[role=gridcell]") && editor.open());
+  e.addEventListener("dblclick", (event) => !isTouch && event.target.matches("[role=gridcell]") && !isOnCheckbox(event) && editor.open());
+}
+
+function isOnCheckbox({ target, clientX }) {
+  const { left, right } = target.getBoundingClientRect();
+  return target.matches(".checkbox") && Math.abs(clientX - (left + right) / 2) <= BOX_PIXELS;
 }
 
 function listenToClipboard({ grid, actions }) {
@@ -123,5 +135,8 @@ function listenToClipboard({ grid, actions }) {
 
   on("copy", (data) => actions.copy(data));
   on("cut", (data) => actions.copy(data) && actions.clear());
-  on("paste", (data) => data.types.includes("text/plain") && actions.paste(data.getData("text/plain")));
+  on("paste", (data) => {
+    const type = [EXACT, "text/plain"].find((type) => data.types.includes(type));
+    if (type) actions.paste(data.getData(type), type === EXACT);
+  });
 }

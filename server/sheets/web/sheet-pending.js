@@ -1,6 +1,6 @@
 // The dialog that lists what everybody has pending, and commits or discards one's own.
 
-import { counted, make } from "./sheet-dom.js";
+import { counted, make, short, valueChange } from "./sheet-dom.js";
 
 const LISTED = 200; // rows of one person
 
@@ -28,7 +28,7 @@ export class Pending {
     this.#say("");
     this.#form.elements.commit.disabled = false; // for who types faster than the list comes
     this.#form.elements.commit.textContent = rows.proposes ? "Propose" : "Commit";
-    this.#form.elements.drop.textContent = "Discard mine";
+    this.#form.elements.drop.textContent = "Discard my changes";
     this.#dialog.lastElementChild.replaceChildren();
     grid.focus(); // a dialog gives the keyboard back as it closes; its event "close" comes too late for that
     this.#dialog.showModal();
@@ -39,7 +39,7 @@ export class Pending {
     const mine = drafts.find((draft) => draft.mine);
     const others = drafts.filter((draft) => !draft.mine);
     this.#form.elements.commit.disabled = this.#form.elements.drop.disabled = !mine;
-    this.#dialog.lastElementChild.replaceChildren(...(mine ? section(mine) : [make("h3", "You have nothing pending.")]), ...others.flatMap(section));
+    this.#dialog.lastElementChild.replaceChildren(...(mine ? section(mine) : [make("h3", "You have no uncommitted changes.")]), ...others.flatMap(section));
   }
 
   async #commit() {
@@ -55,8 +55,8 @@ export class Pending {
     this.#finish();
     if (done.proposal) status.announce(`${counted(done.rows, "row")} proposed.`, api.page(`proposals/${done.proposal}`));
     else status.announce(`${counted(done.rows, "row")} committed.`, api.page("block", { rev: done.block }));
-    if (done.excluded) this.#parts.alert.show(`Somebody was faster with ${counted(done.excluded, "row")}. Your changes of them wait under Excluded.`);
-    if (done.removed_columns) this.#parts.alert.show(`Somebody has removed ${done.removed_columns.join(", ")}. What you typed there is left out.`);
+    if (done.excluded) this.#parts.alert.show(`Someone changed ${counted(done.excluded, "row")} at the same time. Resolve this on the Conflicts tab.`);
+    if (done.removed_columns) this.#parts.alert.show(`Someone dropped ${done.removed_columns.join(", ")}, so your edits there were not committed.`);
     if (rows.view.only) this.#parts.view.only("");
   }
 
@@ -88,15 +88,12 @@ function section({ name, mine, changes }) {
   return [make("h3", `${mine ? "You" : name} · ${counted(changes.length, "row")}`), list];
 }
 
-function line({ table, name, kind, cells = [], problem }) {
-  const short = (text) => (text.length > 120 ? text.slice(0, 120) + "…" : text);
-  const item = make("li", make("b", `${table} / ${short(name)}`));
+function line({ table, name, title, kind, cells = [], problem }) {
+  const item = make("li", make("b", `${table} / ${title ? `${title} (${short(name)})` : short(name)}`));
   if (kind !== "changed") item.append(make("em", kind));
 
-  for (const { column, was, now } of cells) {
-    item.append(" ", make("span", column, was && make("del", short(was)), make("ins", short(now) || "(empty)")));
-  }
-  const why = problem ?? (cells.some((cell) => cell.clash) && "somebody has committed another value");
+  for (const cell of cells) item.append(" ", make("span", make("i", cell.column), ...valueChange(cell)));
+  const why = problem ?? (cells.some((cell) => cell.clash) && "someone committed a different value");
   if (why) item.appendChild(make("strong", why)).className = "bad";
   return item;
 }

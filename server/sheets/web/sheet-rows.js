@@ -14,7 +14,7 @@ export class Rows extends EventTarget {
   columns = [];
   pending = []; // how many rows each person has
   conflicts = 0;
-  readOnly = "the sheet is not here yet";
+  readOnly = "the table is still loading";
   proposes = false; // a commit becomes a proposal
   view = {}; // as the route takes it
   busy = false; // another view is on its way
@@ -55,6 +55,11 @@ export class Rows extends EventTarget {
     return this.total + (this.readOnly || this.view.only ? 0 : 1);
   }
 
+  // stamp changes with the branch and with every draft.
+  get stamp() {
+    return this.#stamp;
+  }
+
   get isSaving() {
     return this.#waiting > 0;
   }
@@ -76,8 +81,20 @@ export class Rows extends EventTarget {
     return row === this.#blank;
   }
 
+  // text returns a cell as the table's file shows it, which may be rounded.
   text(row, column) {
-    return this.unsaved(row, column) ?? row.cells[column] ?? "";
+    return this.unsaved(row, column) ?? (row.shown ?? row.cells)[column] ?? "";
+  }
+
+  // exact returns a cell with all its digits. Typing that text gives the same value.
+  exact(row, column) {
+    return this.unsaved(row, column) ?? row.exact?.[column] ?? this.text(row, column);
+  }
+
+  // checked returns whether the check box of a cell is ticked, and nothing if the cell has none.
+  checked(row, column) {
+    const state = this.columns[column].checkbox?.indexOf(this.text(row, column));
+    return state >= 0 ? state === 1 : undefined;
   }
 
   unsaved(row, column) {
@@ -153,7 +170,7 @@ export class Rows extends EventTarget {
   }
 
   // edit shows edits at once, and stores them behind those before. Each is { do, row, column, text }, with a row of
-  // this sheet and the index of a column. It returns whether they were taken.
+  // this sheet and the index of a column, and has formatted if a person wrote the text. It returns whether they were taken.
   edit(edits) {
     const sent = edits.map(({ row, column, ...rest }) => ({ ...rest, row: row.id, at: row.block, column: this.columns[column]?.name }));
     for (const { row } of edits) this.#adopt(row);

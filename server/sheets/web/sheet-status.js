@@ -12,14 +12,14 @@ export class Status {
   }
 
   announce(text, address) {
-    const link = make("a", "Look at it");
+    const link = make("a", "View");
     link.href = address;
     byId("about").replaceChildren(text, link);
     this.#news = JSON.stringify(this.#parts.grid.cursor);
   }
 
   #draw() {
-    const { api, rows, grid } = this.#parts;
+    const { rows, grid } = this.#parts;
     const row = rows.at(grid.cursor.row);
     byId("sheet").classList.toggle("editable", !rows.readOnly);
     byId("sheet").dataset.state = rows.isSaving || rows.busy ? "working" : "ready";
@@ -29,14 +29,11 @@ export class Status {
     byId("delete").dataset.short = row?.kind === "deleted" ? "Restore" : "− Row";
     byId("count").textContent = counted(rows.total, "row") + (rows.view.search || rows.view.filter || rows.view.only ? " found" : "");
 
-    byId("history").hidden = !row?.key || row.hidden;
-    byId("history").href = api.page("row", { table: api.table, key: row?.key ?? "", at: api.branch });
-
     const mine = rows.pending.find((each) => each.mine);
     const verb = rows.proposes ? "Propose" : "Commit";
     byId("review").textContent = mine ? `${verb} ${counted(mine.rows, "row")}` : verb;
     this.#chip("conflicts", rows.conflicts > 0, counted(rows.conflicts, "conflict"));
-    this.#chip("pending", rows.pending.length > 0, "Pending: " + (rows.pending.map((each) => `${each.mine ? "you" : each.name} ${each.rows}`).join(", ") || "nothing"));
+    this.#chip("pending", rows.pending.length > 0, "Drafts: " + (rows.pending.map((each) => `${each.mine ? "you" : each.name} ${each.rows}`).join(", ") || "nothing"));
 
     if (this.#news !== JSON.stringify(grid.cursor) || rows.offline) {
       const text = this.#about(row, grid.cursor.column);
@@ -54,21 +51,23 @@ export class Status {
 
   #about(row, column) {
     const { rows } = this.#parts;
-    if (rows.offline) return rows.isSaving ? "Not stored yet: the server does not answer. Leave this page open." : "The server does not answer.";
-    if (rows.readOnly) return `For reading: ${rows.readOnly}.`;
+    if (rows.offline) return rows.isSaving ? "Not saved yet: the server cannot be reached. Keep this page open." : "The server cannot be reached.";
+    const exact = row && rows.exact(row, column) !== rows.text(row, column) && `Exact value: ${rows.exact(row, column)}`;
+    if (rows.readOnly) return [`Read-only: ${rows.readOnly}.`, exact].filter(Boolean).join(" ");
     if (!row) return "";
     if (rows.isBlank(row)) return "Type or paste here to add rows.";
 
     const mark = row.marks?.[column] ?? {};
-    const quoted = (text) => (text ? `“${text.slice(0, 200)}”` : "nothing");
+    const quoted = (text) => (text ? `“${text.slice(0, 200)}”` : "empty");
     return [
-      (row.open || mark.open || mark.clash) && "A conflict: Enter leads to the choices.",
+      (row.open || mark.open || mark.clash) && "Conflict: press Enter to choose a value.",
       row.problem && `${row.problem[0].toUpperCase()}${row.problem.slice(1)}.`,
-      row.kind === "deleted" && "You have deleted this row.",
-      row.kind === "changed" && mark.was !== undefined && `Pending; committed is ${quoted(mark.was)}.`,
-      ...(mark.others ?? []).map(({ name, text }) => `Pending from ${name}: ${quoted(text)}.`),
-      row.deleter && `Pending from ${row.deleter}: this row is deleted.`,
-      rows.columns[column].counter && "A counter: your difference is added.",
+      row.kind === "deleted" && "You deleted this row.",
+      row.kind === "changed" && mark.was !== undefined && `Not committed yet; the committed value is ${quoted(mark.was_shown ?? mark.was)}.`,
+      ...(mark.others ?? []).map(({ name, text, shown = text }) => `Uncommitted edit by ${name}: ${quoted(shown)}.`),
+      row.deleter && `Uncommitted deletion by ${row.deleter}.`,
+      rows.columns[column].counter && "This column is a counter: concurrent edits are summed.",
+      exact,
     ]
       .filter(Boolean)
       .join(" ");

@@ -116,7 +116,7 @@ export class View {
     const names = JSON.stringify(columns.map(({ name }) => name));
     if (names === this.#columns) return;
     this.#columns = names;
-    byId("sort").replaceChildren(new Option("the order of the table", ""), ...this.#options());
+    byId("sort").replaceChildren(new Option("Key", ""), ...this.#options());
     byId("sort").value = view.sort ?? "";
   }
 }

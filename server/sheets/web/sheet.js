@@ -6,10 +6,12 @@ import { Choices } from "./sheet-choices.js";
 import { Alert, byId } from "./sheet-dom.js";
 import { Editor } from "./sheet-editor.js";
 import { Grid } from "./sheet-grid.js";
+import { History } from "./sheet-history.js";
 import { listen } from "./sheet-input.js";
 import { Pending } from "./sheet-pending.js";
 import { Rows } from "./sheet-rows.js";
 import { Status } from "./sheet-status.js";
+import { Summary } from "./sheet-summary.js";
 import { View } from "./sheet-view.js";
 
 const api = new Api(byId("sheet").dataset);
@@ -24,6 +26,8 @@ parts.editor = new Editor(byId("editor"), parts);
 parts.choices = new Choices(byId("choices"), parts);
 parts.view = new View(parts);
 parts.pending = new Pending(byId("pending"), parts);
+parts.summary = new Summary(parts);
+parts.history = new History(byId("history"), parts);
 listen(parts);
 
 const { actions, editor, pending, view } = parts;
@@ -40,6 +44,8 @@ const buttons = { add: addRow, delete: () => actions.deleteRows(), undo: () => a
 for (const [id, press] of Object.entries(buttons)) {
   byId(id).addEventListener("click", () => (grid.focus(), press()));
 }
+
+byId("show-history").addEventListener("click", () => parts.history.toggle());
 
 // The browser's own search would find only the rows that are drawn.
 addEventListener("keydown", (event) => {

@@ -1,0 +1,225 @@
+package numfmt
+
+import (
+	"bytes"
+	"math"
+	"strings"
+
+	"aergo/format/locale"
+)
+
+// section is the format for the numbers of one sign.
+type section struct {
+	before, after string
+	hasDigits     bool
+
+	minWhole                 int // digits before the point
+	minDecimals, maxDecimals int
+	groups                   bool // thousands
+	shift                    int  // moves the point: 2 for a percentage, -3 for an amount in thousands
+}
+
+// allDecimals as maxDecimals never rounds.
+const allDecimals = math.MaxInt32
+
+func generalSection() section { return section{hasDigits: true, minWhole: 1, maxDecimals: allDecimals} }
+
+func parseSection(tokens []token) (s section, ok bool) {
+	commas, inDecimals := 0, false
+	for _, t := range tokens {
+		n := len(t.text)
+		switch symbol := t.symbol(); symbol {
+		case '0', '#', '?':
+			if s.after != "" {
+				return s, false
+			}
+			s.hasDigits, s.groups, commas = true, s.groups || commas > 0, 0
+			s.addDigits(n, symbol == '0', inDecimals)
+		case 'g':
+			s.hasDigits, s.minWhole, s.maxDecimals = true, 1, allDecimals
+		case '.', ',':
+			switch {
+			case s.after != "", symbol == ',' && !s.hasDigits:
+				s.addLiteral(t.text)
+			case symbol == '.':
+				inDecimals = true
+			default:
+				commas += n
+			}
+		case '%':
+			s.shift += 2 * n
+			s.addLiteral(t.text)
+		case 0:
+			s.addLiteral(t.text)
+		default:
+			return s, false
+		}
+	}
+
+	s.shift -= 3 * commas // those behind the last digit
+	s.before, s.after = strings.TrimLeft(s.before, " "), strings.TrimRight(s.after, " ")
+	return s, true
+}
+
+func (s *section) addDigits(n int, areRequired, areDecimals bool) {
+	switch {
+	case areDecimals && areRequired:
+		s.maxDecimals += n
+		s.minDecimals = s.maxDecimals
+	case areDecimals:
+		s.maxDecimals += n
+	case areRequired:
+		s.minWhole += n
+	}
+}
+
+func (s *section) addLiteral(text string) {
+	if s.hasDigits {
+		s.after += text
+	} else {
+		s.before += text
+	}
+}
+
+// hasSign reports whether the section's literals mark a number as negative.
+func (s *section) hasSign() bool { return strings.ContainsAny(s.before+s.after, "-\u2212(") }
+
+// AppendNumber appends a number, given in plain form, as a spreadsheet shows it. That may round it.
+func (f *Format) AppendNumber(dst, plain []byte) []byte {
+	if f.IsDate() {
+		return append(dst, plain...)
+	}
+	digits, isNegative := bytes.CutPrefix(plain, []byte("-"))
+	switch {
+	case len(f.sections) > 2 && isZero(digits):
+		return f.sections[2].append(dst, digits, false)
+	case len(f.sections) > 1 && isNegative:
+		// A spreadsheet may show the sign by the color alone.
+		return f.sections[1].append(dst, digits, f.sections[1].hasDigits && !f.sections[1].hasSign())
+	}
+	return f.sections[0].append(dst, digits, isNegative)
+}
+
+// AppendExactNumber is like AppendNumber, but keeps all digits, so that StripNumber leads back to the number.
+func (f *Format) AppendExactNumber(dst, plain []byte) []byte {
+	if f.IsDate() || !f.sections[0].isReadable() {
+		return append(dst, plain...)
+	}
+	s := f.sections[0]
+	s.minWhole, s.maxDecimals = 1, allDecimals
+	digits, isNegative := bytes.CutPrefix(plain, []byte("-"))
+	return s.append(dst, digits, isNegative)
+}
+
+// isReadable reports whether a typed number can have the section's literals. That is not so if they are a
+// unit such as "M" for millions, or could be taken for a part of the number.
+func (s *section) isReadable() bool {
+	isPercent := s.shift == 2 && strings.Contains(s.after, "%")
+	return (s.shift == 0 || isPercent) && !strings.ContainsAny(s.before+s.after, "0123456789") && !s.hasSign()
+}
+
+func isZero(digits []byte) bool { return len(bytes.Trim(digits, "0.")) == 0 }
+
+func (s *section) append(dst, unsigned []byte, withMinus bool) []byte {
+	if !s.hasDigits {
+		return append(dst, strings.TrimRight(s.before, " ")...)
+	}
+	var buf [48]byte
+	digits, point := s.round(buf[:0], unsigned)
+	if withMinus && !isZero(digits) {
+		dst = append(dst, '-')
+	}
+
+	whole, decimals := bytes.TrimLeft(digits[:point], "0"), bytes.TrimRight(digits[point:], "0")
+	dst = append(dst, s.before...)
+	width := max(len(whole), s.minWhole)
+	for left := width; left > 0; left-- {
+		if s.groups && left%3 == 0 && left < width {
+			dst = append(dst, ',')
+		}
+		if left > len(whole) {
+			dst = append(dst, '0')
+		} else {
+			dst = append(dst, whole[len(whole)-left])
+		}
+	}
+
+	if len(decimals) > 0 || s.minDecimals > 0 {
+		dst = appendZeros(append(append(dst, '.'), decimals...), s.minDecimals-len(decimals))
+	}
+	return append(dst, s.after...)
+}
+
+// round returns the digits of a number after the section has shifted it and rounded it half up, and the
+// position of the point among them. They begin with a spare zero, which takes the carry of 9.99.
+func (s *section) round(buf, unsigned []byte) (digits []byte, point int) {
+	whole, decimals, _ := bytes.Cut(unsigned, []byte("."))
+	digits = append(appendZeros(buf, 1+max(0, -s.shift)), whole...)
+	point = len(digits) + s.shift
+	digits = appendZeros(append(digits, decimals...), s.shift-len(decimals))
+	if len(digits)-point <= s.maxDecimals {
+		return digits, point
+	}
+
+	end := point + s.maxDecimals
+	if digits[end] >= '5' {
+		i := end - 1
+		for ; digits[i] == '9'; i-- {
+			digits[i] = '0'
+		}
+		digits[i]++
+	}
+	return digits[:end], point
+}
+
+func appendZeros(dst []byte, n int) []byte {
+	for range n {
+		dst = append(dst, '0')
+	}
+	return dst
+}
+
+// StripNumber removes the format's literals from a typed number, and returns the style in which to read the
+// rest. "(1,200.50 kg)" becomes "-1,200.50". A text without the literals stays as it is.
+func (f *Format) StripNumber(text string) (string, locale.Style) {
+	var style locale.Style
+	if f.IsDate() {
+		return text, style
+	}
+	first := &f.sections[0]
+	style.Before = strings.ReplaceAll(first.before+first.after, "%", "")
+	if first.groups {
+		style.Group = ","
+	}
+	if !first.isReadable() {
+		return text, style
+	}
+	if first.shift == 2 {
+		style.After = "%"
+	}
+
+	if len(f.sections) > 2 && text != "" && text == string(f.AppendNumber(nil, []byte("0"))) {
+		return "0", style
+	}
+	if len(f.sections) > 1 && f.sections[1].hasSign() && f.sections[1].shift == first.shift {
+		if digits, ok := f.sections[1].strip(text); ok {
+			return "-" + digits, style
+		}
+	}
+	unsigned := strings.TrimPrefix(text, "-")
+	if digits, ok := first.strip(unsigned); ok {
+		return text[:len(text)-len(unsigned)] + digits, style
+	}
+	return text, style
+}
+
+// strip returns the digits of a text that has the section's literals around them.
+func (s *section) strip(text string) (digits string, ok bool) {
+	digits, hasBefore := strings.CutPrefix(text, strings.TrimSpace(s.before))
+	digits, hasAfter := strings.CutSuffix(digits, strings.TrimSpace(s.after))
+	digits = strings.TrimSpace(digits)
+	for s.minWhole > 1 && len(digits) > 1 && digits[0] == '0' && digits[1] != '.' {
+		digits = digits[1:]
+	}
+	return digits, hasBefore && hasAfter && digits != ""
+}

@@ -1,0 +1,140 @@
+// Package numfmt shows numbers and dates in the number formats of spreadsheets, such as "$"#,##0.00, 0.0% or
+// d mmm yyyy, and reads them back. It works on decimal digits, so no value passes through a float.
+//
+// A workbook does not say which language its reader speaks, so the decimal mark is a point and months have
+// English names. Colors are ignored. Conditions, fractions, exponents, durations and text between digits are
+// not supported.
+package numfmt
+
+import (
+	"strings"
+	"unicode/utf8"
+)
+
+// Format is a parsed number format. It is safe for concurrent use.
+type Format struct {
+	code string
+	// Either sections or date is set. The sections are for positive numbers, negative numbers and zero.
+	sections []section
+	date     []token
+}
+
+// token is a literal text, or a run of one symbol such as "yyyy" or "00".
+type token struct {
+	text      string
+	isLiteral bool
+}
+
+// Parse returns the format with a code. It returns nil for General, and for a code that is not supported.
+func Parse(code string) *Format {
+	parts, ok := tokenize(code)
+	if !ok {
+		return nil
+	}
+	f := &Format{code: code}
+	if f.date, ok = parseDate(parts[0]); ok {
+		return f
+	}
+
+	for _, tokens := range parts[:min(len(parts), 3)] {
+		if hasSymbol(tokens, "@") { // the section for texts, which is the last
+			break
+		}
+		s, ok := parseSection(tokens)
+		if !ok {
+			return nil
+		}
+		f.sections = append(f.sections, s)
+	}
+	if len(f.sections) == 0 || !f.sections[0].hasDigits || len(f.sections) == 1 && f.sections[0] == generalSection() {
+		return nil
+	}
+	return f
+}
+
+// String returns the code of the format.
+func (f *Format) String() string { return f.code }
+
+// IsDate reports whether the format is for dates or times.
+func (f *Format) IsDate() bool { return f.date != nil }
+
+const (
+	general   = "general"
+	halfOfDay = "am/pm"
+	// maxCodeBytes is more than spreadsheets accept. It bounds the length of a formatted value.
+	maxCodeBytes = 1024
+)
+
+// tokenize splits a code into its sections. Symbols are in lower case.
+func tokenize(code string) (sections [][]token, ok bool) {
+	sections = [][]token{nil}
+	for ok = len(code) <= maxCodeBytes; ok && code != ""; {
+		if code[0] == ';' {
+			sections, code = append(sections, nil), code[1:]
+			continue
+		}
+		var t token
+		if t, code, ok = nextToken(code); t.text != "" {
+			sections[len(sections)-1] = append(sections[len(sections)-1], t)
+		}
+	}
+	return sections, ok
+}
+
+// nextToken cuts the first token off a code. The token has no text if it shows nothing.
+func nextToken(code string) (t token, rest string, ok bool) {
+	for _, word := range []string{general, halfOfDay} {
+		if len(code) >= len(word) && strings.EqualFold(code[:len(word)], word) {
+			return token{text: word}, code[len(word):], true
+		}
+	}
+
+	_, size := utf8.DecodeRuneInString(code)
+	first, rest := code[:size], code[size:]
+	_, next := utf8.DecodeRuneInString(rest)
+	switch symbol := strings.ToLower(first); {
+	case first == `"`:
+		t.text, rest, ok = strings.Cut(rest, `"`)
+		return token{t.text, true}, rest, ok
+	case first == "[":
+		inside, rest, closed := strings.Cut(rest, "]")
+		t, ok = bracketToken(inside)
+		return t, rest, ok && closed
+	case first == `\`:
+		return token{rest[:next], true}, rest[next:], true
+	case first == "*": // fills the cell
+		return token{" ", true}, rest[next:], true
+	case first == "_": // leaves the width of a character free
+		return token{}, rest[next:], true
+	case strings.Contains("0#?.,%@/ymdhse", symbol):
+		rest = strings.TrimLeft(code, symbol+strings.ToUpper(symbol))
+		return token{text: strings.Repeat(symbol, len(code)-len(rest))}, rest, true
+	}
+	return token{first, true}, rest, true
+}
+
+// bracketToken reads a currency such as $€-407, or a color. It returns false for a condition or a duration.
+func bracketToken(inside string) (token, bool) {
+	if currency, ok := strings.CutPrefix(inside, "$"); ok {
+		currency, _, _ = strings.Cut(currency, "-")
+		return token{currency, true}, true
+	}
+	return token{}, !strings.ContainsAny(inside, "<>=") && strings.Trim(strings.ToLower(inside), "hms") != ""
+}
+
+// symbol returns the first letter of a symbol, and 0 for a literal.
+func (t token) symbol() byte {
+	if t.isLiteral {
+		return 0
+	}
+	return t.text[0]
+}
+
+func hasSymbol(tokens []token, symbols string) bool {
+	for _, t := range tokens {
+		if strings.IndexByte(symbols, t.symbol()) >= 0 {
+			return true
+		}
+	}
+	return false
+}

@@ -1,0 +1,175 @@
+package ods
+
+import (
+	"strings"
+
+	"aergo/format/xmledit"
+)
+
+// NumberFormats implements workbook.Book.
+func (b *document) NumberFormats(sheet int, rows, columns []int, fn func(codes []string)) {
+	c, err := b.readContents()
+	if b.Fail(err); err != nil || sheet >= len(c.all) {
+		return
+	}
+	styles := newStyleSet(b.Tree(stylesPart).Find("styles"), c.root.Find("automatic-styles"))
+	inherited := make([]string, len(columns))
+	for i, column := range columns {
+		inherited[i] = styleOf(c.all[sheet], nil, column)
+	}
+
+	codes := make([]string, len(columns))
+	emit := func(row *xmledit.Node) {
+		for i, column := range columns {
+			name := peekCell(row, column).Get("style-name")
+			if name == "" {
+				name = inherited[i]
+			}
+			codes[i] = styles.codeOf(name)
+		}
+		fn(codes)
+	}
+	for first, row := range rowsIn(c.all[sheet]) {
+		for ; len(rows) > 0 && rows[0] < first+times(row, rowsRepeated); rows = rows[1:] {
+			emit(row)
+		}
+	}
+	for range rows { // below the last row of the sheet
+		emit(nil)
+	}
+}
+
+// NumberFormatOf implements workbook.Book.
+func (b *document) NumberFormatOf(detail string) string {
+	root, _ := xmledit.Parse([]byte(detail)) // a damaged detail has no format
+	return newStyleSet(b.Tree(stylesPart).Find("styles"), root).codeOf(root.Find("style").Get("name"))
+}
+
+const stylesPart = "styles.xml"
+
+// styleSet translates the number formats of cell styles into the codes that XLSX has for them.
+type styleSet struct {
+	byName map[string]*xmledit.Node
+	codes  map[string]string // by the names of cell styles
+}
+
+func newStyleSet(lists ...*xmledit.Node) *styleSet {
+	s := &styleSet{byName: map[string]*xmledit.Node{}, codes: map[string]string{}}
+	for _, list := range lists {
+		for _, e := range list.Elements() {
+			s.byName[e.Get("name")] = e
+		}
+	}
+	return s
+}
+
+// codeOf returns the number format that a cell style has or inherits.
+func (s *styleSet) codeOf(name string) string {
+	if code, ok := s.codes[name]; ok || name == "" {
+		return code
+	}
+	s.codes[name] = "" // which ends a cycle of parents
+	if data := s.byName[name].Get("data-style-name"); data != "" {
+		s.codes[name] = s.dataStyleCode(s.byName[data])
+	} else {
+		s.codes[name] = s.codeOf(s.byName[name].Get("parent-style-name"))
+	}
+	return s.codes[name]
+}
+
+// dataStyleCode returns the code of a data style. Its maps name the sections before its own.
+func (s *styleSet) dataStyleCode(style *xmledit.Node) string {
+	var sections []string
+	conditions := ""
+	for m := range style.All("map") {
+		conditions += strings.TrimPrefix(m.Get("condition"), "value()")
+		sections = append(sections, sectionCode(s.byName[m.Get("apply-style-name")]))
+	}
+	switch conditions {
+	case "", ">=0", ">0<0", ">0<0=0":
+		return strings.Join(append(sections, sectionCode(style)), ";")
+	}
+	return ""
+}
+
+// sectionCode returns the code of a data style without its maps.
+func sectionCode(style *xmledit.Node) string {
+	if style.Get("truncate-on-overflow") == "false" {
+		return "[h]" // a duration
+	}
+	var code strings.Builder
+	for _, e := range style.Elements() {
+		code.WriteString(partCode(e, style.Name == "percentage-style"))
+	}
+	return code.String()
+}
+
+func partCode(e *xmledit.Node, isPercentage bool) string {
+	pick := func(short, long string) string {
+		if e.Get("style") == "long" {
+			return long
+		}
+		return short
+	}
+	switch e.Name {
+	case "text", "currency-symbol":
+		quoted := `"` + strings.ReplaceAll(e.Text(), `"`, `"\""`) + `"`
+		if isPercentage {
+			return strings.Replace(quoted, "%", `"%"`, 1)
+		}
+		return quoted
+	case "number":
+		return numberCode(e)
+	case "year":
+		return pick("yy", "yyyy")
+	case "month":
+		if e.Get("textual") == "true" {
+			return pick("mmm", "mmmm")
+		}
+		return pick("m", "mm")
+	case "day":
+		return pick("d", "dd")
+	case "day-of-week":
+		return pick("ddd", "dddd")
+	case "hours":
+		return pick("h", "hh")
+	case "minutes":
+		return pick("m", "mm")
+	case "seconds":
+		return pick("s", "ss") + decimalsCode(e.Int("decimal-places"), e.Int("decimal-places"))
+	case "am-pm":
+		return "AM/PM"
+	case "fill-character":
+		return "* "
+	case "text-properties", "map":
+		return ""
+	}
+	return "@" // a text, or a part that has no code: the value is shown as it is
+}
+
+// maxDigits bounds the digits that a style can ask for.
+const maxDigits = 40
+
+func numberCode(e *xmledit.Node) string {
+	if e.Get("decimal-places") == "" && e.Get("grouping") != "true" || e.Find("embedded-text") != nil {
+		return "General"
+	}
+	code := "#"
+	if e.Get("grouping") == "true" {
+		code = "#,#"
+	}
+	required := e.Int("decimal-places")
+	if e.Get("min-decimal-places") != "" {
+		required = e.Int("min-decimal-places")
+	}
+	code += strings.Repeat("0", min(max(e.Int("min-integer-digits"), 0), maxDigits)) + decimalsCode(required, e.Int("decimal-places"))
+	return code + strings.Repeat(",", strings.Count(e.Get("display-factor"), "000"))
+}
+
+func decimalsCode(required, most int) string {
+	if most = min(most, maxDigits); most <= 0 {
+		return ""
+	}
+	required = min(max(required, 0), most)
+	return "." + strings.Repeat("0", required) + strings.Repeat("#", most-required)
+}

@@ -1,0 +1,136 @@
+package workbook
+
+import (
+	"errors"
+	"maps"
+	"slices"
+
+	"aergo/format/locale"
+	"aergo/format/numfmt"
+)
+
+// ColumnFormat holds the number formats of a table's column. It is safe for concurrent use.
+type ColumnFormat struct {
+	// Usual is the format of most cells, and of new rows. It is nil for General.
+	Usual *numfmt.Format
+	// TextDates is the layout of the column's dates, if the cells hold them as texts.
+	TextDates locale.Layout
+
+	// The cells with other formats. The stored workbook knows rows by their marks, and details by their keys.
+	byMark, byKey map[string]*numfmt.Format
+}
+
+// Of returns the format of the cell in the row with an encoded key.
+func (c *ColumnFormat) Of(tuple []byte) *numfmt.Format {
+	if len(c.byMark)+len(c.byKey) == 0 || tuple == nil {
+		return c.Usual
+	}
+	text, _ := keyText(tuple) // a damaged key has no exception
+	if f, ok := c.byKey[keyName(text)]; ok {
+		return f
+	}
+	if f, ok := c.byMark[markOf(text)]; ok {
+		return f
+	}
+	return c.Usual
+}
+
+// NumberFormats returns the formats of the tables in a stored form, after the shared details. The tables are
+// in the order of Manifest.TableSheets, and their columns have the names that they have in the form.
+func (f Format) NumberFormats(form []byte, details Changes) ([]map[string]*ColumnFormat, error) {
+	_, index, err := openIndex(form)
+	if err != nil || slices.Contains(index.Gaps, nil) {
+		return nil, errors.Join(ErrForm, err)
+	}
+	b, err := f.OpenBytes(form)
+	if err != nil {
+		return nil, err
+	}
+
+	r := formatReader{book: b, parsed: map[string]*numfmt.Format{}}
+	var tables []map[string]*ColumnFormat
+	for _, g := range append([]*Gap{index.Gap}, index.Gaps...) {
+		columns, err := r.readTable(g)
+		if err != nil {
+			return nil, err
+		}
+		r.applyDetails(g, columns, index.Outline.compile(), details)
+		tables = append(tables, columns)
+	}
+	return tables, b.Err()
+}
+
+// formatReader parses each code of a workbook once, so that equal formats are equal pointers.
+type formatReader struct {
+	book   Book
+	parsed map[string]*numfmt.Format
+}
+
+func (r *formatReader) parse(code string) *numfmt.Format {
+	f, ok := r.parsed[code]
+	if !ok {
+		f = numfmt.Parse(code)
+		r.parsed[code] = f
+	}
+	return f
+}
+
+func (r *formatReader) readTable(g *Gap) (map[string]*ColumnFormat, error) {
+	sheet, err := g.check(r.book.Sheets())
+	if err != nil {
+		return nil, err
+	}
+	rows, marks := g.Rows, g.Marks
+	if len(rows) == 0 {
+		rows, marks = []int{g.Header + 1}, []string{noMark}
+	}
+
+	names := slices.Collect(maps.Keys(g.Columns))
+	numbers, cells := make([]int, len(names)), make([][]*numfmt.Format, len(names))
+	for i, name := range names {
+		numbers[i] = g.Columns[name]
+	}
+	r.book.NumberFormats(sheet, rows, numbers, func(codes []string) {
+		for i, code := range codes {
+			cells[i] = append(cells[i], r.parse(code))
+		}
+	})
+
+	columns := map[string]*ColumnFormat{}
+	for i, name := range names {
+		var votes Votes[*numfmt.Format]
+		for _, f := range cells[i] {
+			votes.Add(f)
+		}
+		c := &ColumnFormat{TextDates: g.TextDates[numbers[i]], byMark: map[string]*numfmt.Format{}, byKey: map[string]*numfmt.Format{}}
+		c.Usual, _ = votes.Most()
+		for row, f := range cells[i] {
+			if f != c.Usual {
+				c.byMark[marks[row]] = f
+			}
+		}
+		columns[name] = c
+	}
+	return columns, nil
+}
+
+// applyDetails adds the formats that single cells of a table have got since the workbook was stored.
+func (r *formatReader) applyDetails(g *Gap, columns map[string]*ColumnFormat, sheets *sheetMap, details Changes) {
+	for a, text := range details {
+		if len(sheets.sheets) > 0 { // forms of aergo 0.3 have no outline
+			a, _ = sheets.locate(a)
+		}
+		if a.Aspect != CellFormat || !a.IsInTable() || a.Sheet != g.Sheet {
+			continue
+		}
+		for name, column := range g.Columns {
+			switch c := columns[name]; {
+			case column != a.Column:
+			case text == "":
+				c.byKey[a.Key] = c.Usual
+			default:
+				c.byKey[a.Key] = r.parse(r.book.NumberFormatOf(text))
+			}
+		}
+	}
+}

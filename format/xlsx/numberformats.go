@@ -1,0 +1,75 @@
+package xlsx
+
+import (
+	"slices"
+
+	"aergo/format/xmledit"
+)
+
+// NumberFormats implements workbook.Book.
+func (b *document) NumberFormats(sheet int, rows, columns []int, fn func(codes []string)) {
+	g, byStyle := b.readGrid(b.sheets[sheet]), b.formatCodes()
+	inherited := make([]int, len(columns)) // by the cells that the sheet leaves out
+	for col := range g.root.Find("cols").All("col") {
+		for i, column := range columns {
+			if col.Int("min") <= column && column <= col.Int("max") {
+				inherited[i] = col.Int("style")
+			}
+		}
+	}
+
+	codes := make([]string, len(columns))
+	for _, number := range rows {
+		var cells []cell
+		if found := g.between(number, number); len(found) > 0 {
+			cells = g.peek(found[0])
+		}
+		for i, column := range columns {
+			style := inherited[i]
+			if at, ok := slices.BinarySearchFunc(cells, column, func(c cell, column int) int { return c.column - column }); ok {
+				style = cells[at].style()
+			}
+			codes[i] = byStyle[style]
+		}
+		fn(codes)
+	}
+}
+
+// formatCodes returns the number format of each style.
+func (b *document) formatCodes() map[int]string {
+	all, own := b.Tree(stylesPart), map[int]string{}
+	for f := range all.Find("numFmts").All("numFmt") {
+		own[f.Int("numFmtId")] = f.Get("formatCode")
+	}
+
+	codes := map[int]string{}
+	for style, xf := range all.Find("cellXfs").Elements() {
+		code, ok := own[xf.Int("numFmtId")]
+		if !ok {
+			code = builtInFormat(xf.Int("numFmtId"))
+		}
+		codes[style] = code
+	}
+	return codes
+}
+
+// NumberFormatOf implements workbook.Book.
+func (b *document) NumberFormatOf(detail string) string {
+	parts, _ := xmledit.Parse([]byte(detail)) // a damaged detail has no format
+	if code := parts.Find("numFmt").Get("formatCode"); code != "" {
+		return code
+	}
+	return builtInFormat(parts.Find("numFmt").Int("numFmtId"))
+}
+
+// builtInFormat returns the code of a format that a workbook need not define. The short dates 14 and 22
+// follow the reader's system, so they have no code and are shown in ISO 8601.
+func builtInFormat(id int) string {
+	return map[int]string{
+		1: "0", 2: "0.00", 3: "#,##0", 4: "#,##0.00", 9: "0%", 10: "0.00%",
+		5: "$#,##0;($#,##0)", 6: "$#,##0;($#,##0)", 7: "$#,##0.00;($#,##0.00)", 8: "$#,##0.00;($#,##0.00)",
+		15: "d-mmm-yy", 16: "d-mmm", 17: "mmm-yy", 18: "h:mm AM/PM", 19: "h:mm:ss AM/PM", 20: "h:mm", 21: "h:mm:ss", 45: "mm:ss",
+		37: "#,##0;(#,##0)", 38: "#,##0;(#,##0)", 39: "#,##0.00;(#,##0.00)", 40: "#,##0.00;(#,##0.00)",
+		41: "#,##0;(#,##0);-", 42: "$ #,##0;$ (#,##0);$ -", 43: "#,##0.00;(#,##0.00);-", 44: "$ #,##0.00;$ (#,##0.00);$ -",
+	}[id]
+}

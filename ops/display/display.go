@@ -1,0 +1,162 @@
+// Package display decides how people see the rows of a table: values look as they do in the table's file, and
+// rows have names. The formats come from the file's shared form (see package form), so a clone or a daemon
+// without the file shows the same.
+//
+// Formats only decorate. If a form is missing from a partial clone or is damaged, values are shown plain.
+package display
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"slices"
+
+	"aergo/format/form"
+	"aergo/format/locale"
+	"aergo/format/workbook"
+	"aergo/ops/plumbing"
+	"aergo/ops/query"
+	"aergo/repo/object"
+	"aergo/table"
+	"aergo/table/value"
+)
+
+// Revision reads the formats of tables at a revision, each once. It is for one goroutine.
+type Revision struct {
+	cache  *Cache
+	reader *query.Reader
+	rev    string
+	tables map[string]*Table
+}
+
+// At returns the formats at a revision.
+func (c *Cache) At(reader *query.Reader, rev string) *Revision {
+	return &Revision{cache: c, reader: reader, rev: rev, tables: map[string]*Table{}}
+}
+
+// Table holds the formats of a table. The zero value shows all values plain.
+type Table struct {
+	Schema *table.Schema // nil if the table has none
+	Form   object.Hash   // changes whenever the formats do
+
+	// All by field, since columns can be renamed after the form was stored.
+	notations map[string]locale.Style
+	positions map[string]int // negative, so that the fields that the file lacks come last
+	numbers   map[string]*workbook.ColumnFormat
+	hasComma  bool // as its decimal mark
+}
+
+// Table returns the formats of a table. A table that does not exist has none.
+func (r *Revision) Table(ctx context.Context, name string) (*Table, error) {
+	if t, ok := r.tables[name]; ok {
+		return t, nil
+	}
+	t := &Table{}
+	rows, err := r.reader.Table(ctx, name, r.rev)
+	if err == nil {
+		t.Schema = rows.Schema
+		err = r.readForm(ctx, name, t)
+	}
+	if err != nil && !errors.Is(err, query.ErrNoTable) && !plumbing.IsLacking(err) {
+		return nil, err
+	}
+	r.tables[name] = t
+	return t, nil
+}
+
+// readForm finds the file that shows a table. A file's row names only its main table, so the other sheets of
+// workbooks are searched last.
+func (r *Revision) readForm(ctx context.Context, name string, t *Table) error {
+	files, err := r.reader.Table(ctx, query.TrackedFilesTable, r.rev)
+	if err != nil {
+		return err
+	}
+
+	var own, others []trackedFile
+	c := files.Rows(ctx)
+	for ok := c.Seek(nil, nil); ok; ok = c.Next() {
+		file := newTrackedFile(c.Tuple(), c.Stored())
+		switch {
+		case file.isWorkbook && file.table == name:
+			own = append(own, file)
+		case file.isWorkbook:
+			others = append(others, file)
+		case file.table == name && file.hasLayout:
+			f, err := form.FromRow(file.row, func(enc []byte) ([]byte, error) { return r.reader.ReadValue(ctx, enc) })
+			t.useLayout(f.Layout)
+			t.Form = object.Sum(file.row)
+			return err
+		}
+	}
+
+	for _, file := range append(own, others...) {
+		tables, err := r.cache.numberFormats(ctx, r.reader, file)
+		if err != nil {
+			return err
+		}
+		if numbers, ok := tables[name]; ok {
+			t.numbers, t.Form = numbers, object.Sum(file.row)
+			break
+		}
+	}
+	return c.Err()
+}
+
+func (t *Table) useLayout(l form.Layout) {
+	t.notations, t.positions, t.hasComma = map[string]locale.Style{}, map[string]int{}, l.Decimal == ","
+	for name, style := range l.Notations {
+		t.notations[cmp.Or(l.Fields[name], name)] = style
+		t.hasComma = t.hasComma || style.Decimal == ","
+	}
+	for i, name := range l.Columns {
+		t.positions[cmp.Or(l.Fields[name], name)] = i - len(l.Columns)
+	}
+}
+
+// Column holds the formats of a column's cells. The zero value shows them plain. It is safe for concurrent
+// use.
+type Column struct {
+	// Position orders the columns as their CSV file does. It is the same for all columns of other tables.
+	Position int
+
+	notation locale.Style
+	numbers  *workbook.ColumnFormat
+}
+
+// Column returns the formats of the column with a name.
+func (t *Table) Column(name string) Column {
+	stated, ok := t.Schema.Column(name)
+	if !ok {
+		stated = table.Column{Name: name}
+	}
+	field := stated.Field()
+	c := Column{Position: t.positions[field], notation: t.notations[field], numbers: t.numbers[field]}
+	if t.hasComma && c.notation == (locale.Style{}) && stated.Type.IsNumber() {
+		c.notation.Decimal = ","
+	}
+	if stated.Type == value.TypeText { // whose values stay as typed, even if they look like dates
+		c.numbers = nil
+	}
+	return c
+}
+
+// CompareColumns orders two columns as the table's file does, or else as its schema does. Other fields come
+// last, and are equal.
+func (t *Table) CompareColumns(a, b string) int {
+	return cmp.Or(cmp.Compare(t.Column(a).Position, t.Column(b).Position), cmp.Compare(t.schemaPosition(a), t.schemaPosition(b)))
+}
+
+func (t *Table) schemaPosition(name string) uint {
+	if t.Schema == nil {
+		return 0
+	}
+	return uint(slices.IndexFunc(t.Schema.Columns, func(c table.Column) bool { return c.Name == name })) // -1 is the largest
+}
+
+// Format returns the format of the cell in the row with an encoded key. For nil, that is a new row.
+func (c Column) Format(tuple []byte) Format {
+	if c.numbers == nil {
+		return Format{Notation: c.notation}
+	}
+	return Format{Number: c.numbers.Of(tuple), TextDates: c.numbers.TextDates}
+}

@@ -1,0 +1,56 @@
+package display
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"time"
+
+	"aergo/ops/plumbing"
+	"aergo/ops/query"
+	"aergo/repo/object"
+)
+
+// RowEdit is the change that one commit made to a row.
+type RowEdit struct {
+	Block   object.Hash
+	Author  string
+	Time    time.Time
+	Message string
+	Fields  []query.FieldDifference // in the order of the table's columns
+}
+
+var errEnough = errors.New("enough")
+
+// RowHistory returns the newest edits of a row, or of one of its columns if column is not empty. It reports
+// whether there are more than limit.
+func (r *Revision) RowHistory(ctx context.Context, tableName, key, column string, limit int) (edits []RowEdit, more bool, err error) {
+	t, err := r.Table(ctx, tableName)
+	if err != nil {
+		return nil, false, err
+	}
+
+	type origin struct{ block, batch object.Hash }
+	positions := map[origin]int{} // a merge may bring several authors' edits of a row
+	err = query.History(ctx, r.reader.Repository(), tableName, key, r.rev, func(c query.Change) error {
+		if column != "" && c.Field != column || isBlank(c.Before) && isBlank(c.Value) {
+			return nil
+		}
+		at, ok := positions[origin{c.Block, c.Batch}]
+		if !ok && len(edits) == limit {
+			more = true
+			return errEnough
+		}
+		if !ok {
+			at, positions[origin{c.Block, c.Batch}] = len(edits), len(edits)
+			edits = append(edits, RowEdit{Block: c.Block, Author: c.Author.Name, Time: c.Time, Message: c.Note})
+		}
+		edits[at].Fields = append(edits[at].Fields, query.FieldDifference{Name: c.Field, Old: slices.Clone(c.Before), New: slices.Clone(c.Value)})
+		return nil
+	})
+
+	for _, e := range edits {
+		slices.SortStableFunc(e.Fields, func(a, b query.FieldDifference) int { return t.CompareColumns(a.Name, b.Name) })
+	}
+	return edits, more, plumbing.Ignore(err, errEnough)
+}

@@ -1,0 +1,59 @@
+package display
+
+import (
+	"strings"
+
+	"aergo/ops/query"
+	"aergo/table/keytext"
+	"aergo/table/value"
+)
+
+// RowName returns the name by which people know a row: the text in its field "name", or else in "title". It
+// returns "" if the row has neither, or if that text is its key.
+func RowName(fields []value.Field, key string) string {
+	for _, wanted := range [...]string{"name", "title"} {
+		for _, f := range fields {
+			text, ok := value.AsText(f.Enc)
+			switch {
+			case !ok || len(text) == 0 || !strings.EqualFold(f.Name, wanted):
+			case string(text) == key:
+				return ""
+			default:
+				return string(text)
+			}
+		}
+	}
+	return ""
+}
+
+// DifferenceName returns the name of a row that differs. get reads a row of the later revision.
+func DifferenceName(d query.Difference, get func(key string) (query.Row, error)) string {
+	return RowName(FieldsOf(d, get), keytext.Format(d.Key))
+}
+
+// FieldsOf returns all fields of a row that differs: as they are now, or were before the row was removed.
+func FieldsOf(d query.Difference, get func(key string) (query.Row, error)) (fields []value.Field) {
+	if d.Kind == query.Changed {
+		row, _ := get(keytext.Format(d.Key)) // the difference is complete without them
+		fields = row.Fields
+	}
+	for _, f := range d.Fields {
+		switch {
+		case d.Kind == query.Added:
+			fields = append(fields, value.Field{Name: f.Name, Enc: f.New})
+		case isBlank(f.New):
+			fields = append(fields, value.Field{Name: f.Name, Enc: f.Old})
+		}
+	}
+	return fields
+}
+
+// IsInternal reports whether aergo maintains a table for its own use, such as aergo-files or aergo.contracts.
+func IsInternal(table string) bool {
+	for _, prefix := range [...]string{"aergo.", "aergo-", "aergo_"} {
+		if strings.HasPrefix(table, prefix) {
+			return true
+		}
+	}
+	return false
+}

@@ -1,0 +1,101 @@
+package display
+
+import (
+	"cmp"
+	"context"
+	"sync"
+
+	lru "github.com/hashicorp/golang-lru/v2"
+
+	"aergo/format/form"
+	"aergo/format/formats"
+	"aergo/format/workbook"
+	"aergo/ops/plumbing"
+	"aergo/ops/query"
+	"aergo/repo/object"
+	rowkey "aergo/repo/state/key"
+	"aergo/table"
+	"aergo/table/value"
+)
+
+// trackedFile is a row of query.TrackedFilesTable.
+type trackedFile struct {
+	path, table           string
+	row                   []byte
+	hasLayout, isWorkbook bool
+}
+
+func newTrackedFile(tuple, row []byte) trackedFile {
+	f := trackedFile{row: row}
+	if key, err := rowkey.Decode(tuple); err == nil && len(key) == 1 {
+		f.path = key[0].String()
+	}
+	enc, _ := table.Lookup(row, query.TrackedTableField)
+	name, _ := value.AsText(enc)
+	f.table = string(name)
+	_, f.hasLayout = table.Lookup(row, form.LayoutField)
+	_, f.isWorkbook = table.Lookup(row, form.WorkbookField)
+	return f
+}
+
+// bookFormats are the number formats of a workbook, by table and field.
+type bookFormats map[string]map[string]*workbook.ColumnFormat
+
+// cachedBooks is the number of workbooks whose formats a Cache keeps.
+const cachedBooks = 256
+
+// Cache holds the formats of workbooks by the hash of the file's row, since reading a large workbook takes
+// longer than a request should. The zero value is ready. It is safe for concurrent use, also across
+// repositories.
+type Cache struct {
+	once  sync.Once
+	books *lru.Cache[object.Hash, bookFormats]
+}
+
+func (c *Cache) numberFormats(ctx context.Context, reader *query.Reader, file trackedFile) (bookFormats, error) {
+	c.once.Do(func() { c.books, _ = lru.New[object.Hash, bookFormats](cachedBooks) }) // the size is positive
+	id := object.Sum(file.row)
+	if tables, ok := c.books.Get(id); ok {
+		return tables, nil
+	}
+
+	var readErr error
+	f, err := form.FromRow(file.row, func(enc []byte) ([]byte, error) {
+		enc, readErr = reader.ReadValue(ctx, enc)
+		return enc, readErr
+	})
+	switch {
+	case plumbing.IsLacking(readErr):
+		return nil, nil
+	case readErr != nil:
+		return nil, readErr
+	}
+
+	var tables bookFormats
+	if kind, ok := formats.ByFileName(file.path).(workbook.Format); ok && err == nil {
+		tables = readBook(kind, file.table, &f)
+	}
+	c.books.Add(id, tables)
+	return tables, nil
+}
+
+// readBook returns nil for a damaged workbook.
+func readBook(kind workbook.Format, mainTable string, f *form.Form) bookFormats {
+	m, err := kind.ReadManifest(f.Workbook)
+	if err != nil {
+		return nil
+	}
+	all, err := kind.NumberFormats(f.Workbook, f.Details)
+	if err != nil {
+		return nil
+	}
+
+	tables := bookFormats{}
+	for i, sheet := range append([]workbook.TableSheet{{Table: mainTable, Fields: f.Fields}}, m.Tables...) {
+		tables[sheet.Table] = map[string]*workbook.ColumnFormat{}
+		for name, c := range all[i] {
+			tables[sheet.Table][cmp.Or(sheet.Fields[name], name)] = c
+		}
+	}
+	return tables
+}

@@ -1,0 +1,158 @@
+package sheet
+
+import (
+	"bytes"
+	"cmp"
+	"os"
+	"slices"
+	"strings"
+	"testing"
+
+	"aergo/format/locale"
+	"aergo/format/numfmt"
+	"aergo/internal/test/must"
+	"aergo/internal/test/repotest"
+	"aergo/ops/display"
+	"aergo/repo"
+	"aergo/table"
+	"aergo/table/value"
+)
+
+// newBookShop returns a shop whose prices come from a workbook. The ODS file is the XLSX file after
+// LibreOffice has converted it.
+func newBookShop(t *testing.T, kind string) *shop {
+	t.Helper()
+	data, err := os.ReadFile("testdata/prices." + kind)
+	must.Do(t, err)
+	s := &shop{t: t, r: repotest.New(t)}
+	req := repo.ImportRequest{Table: "prices", Format: kind, Key: []string{"sku"}, Sheet: "Prices", File: "prices." + kind}
+	_, err = s.r.Import(t.Context(), bytes.NewReader(data), req)
+	must.Do(t, err)
+	repotest.Commit(t, s.r, "Add prices")
+	return s
+}
+
+func (s *shop) typed(key, column, text string) Edit {
+	e := s.set(key, column, text)
+	e.Formatted = true
+	return e
+}
+
+func wantCells(t *testing.T, got []string, want string) {
+	t.Helper()
+	if text := strings.Join(got, "|"); text != want {
+		t.Errorf("got  %s\nwant %s", text, want)
+	}
+}
+
+func TestValuesLookAsInTheWorkbook(t *testing.T) {
+	for _, kind := range []string{"xlsx", "ods"} {
+		s := newBookShop(t, kind)
+		wantCells(t, s.row("Bo", "A2").Cells, "A2|Éclair|1200.5|0.337524264596088|2024-02-14|false|2.5|-1234.5")
+		wantCells(t, s.row("Bo", "A2").Shown, "A2|Éclair|$1,200.50|33.8%|14 Feb 2024|false|2.5 kg|€ (1,234.50)")
+		wantCells(t, s.row("Bo", "A2").Exact, "A2|Éclair|$1,200.50|33.7524264596088%|14 Feb 2024|false|2.5 kg|-€ 1,234.50")
+		wantCells(t, s.row("Bo", "A1").Shown[6:], "1.3 kg|€ -")
+		wantCells(t, s.row("Bo", "A4").Shown[2:3], "£24") // the cell has a format of its own
+		wantCells(t, s.window("Bo", Request{}).Columns[5].Checkbox, "false|true")
+
+		found := s.window("Bo", Request{View: View{Search: "$1,2", Formatted: true, Filters: []Filter{{"margin", ">", "33"}}}})
+		if found.Total != 1 || found.Rows[0].Key != "A2" {
+			t.Errorf("%s: the search finds %s", kind, asJSON(t, found.Rows))
+		}
+	}
+}
+
+func TestFormatsFollowRenamesAndDetails(t *testing.T) {
+	s := newBookShop(t, "xlsx")
+	repotest.Apply(t, s.r, `{"op":"put","table":"aergo-files","key":"prices.xlsx","fields":{"Prices!C[A1] format":"<numFmt numFmtId=\"9\"/>"}}`)
+	_, err := s.r.Execute(t.Context(), repo.ExecuteRequest{SQL: "ALTER TABLE prices RENAME COLUMN margin TO gain"}, nil)
+	must.Do(t, err)
+	repotest.Commit(t, s.r, "Rename and format")
+	wantCells(t, s.row("Bo", "A1").Shown[2:4], "935%|31.0%")
+
+	repotest.Apply(t, s.r, `{"op":"put","table":"aergo-files","key":"prices.xlsx","fields":{"workbook":"damaged"}}`)
+	repotest.Commit(t, s.r, "Damage the form")
+	if row := s.row("Bo", "A1"); row.Shown != nil || row.Cells[2] != "9.35" {
+		t.Errorf("without a form the row is %+v", row)
+	}
+}
+
+func TestTypingFollowsTheNumberFormat(t *testing.T) {
+	s := newBookShop(t, "xlsx")
+	for _, c := range []struct{ column, typed, want string }{
+		{"margin", "31.1%", "0.311"}, {"margin", "12", "0.12"}, {"margin", "12.3456789%", "0.123456789"}, {"margin", "$5", "refused"},
+		{"price", "$1,200.50", "1200.50"}, {"price", "1,200", "1200"}, {"price", "0.125", "0.125"}, {"price", "-$3", "-3"},
+		{"price", "€5", "refused"}, {"price", "9,35", "refused"}, {"weight", "7.25 kg", "7.25"}, {"weight", "7 lb", "refused"},
+		{"balance", "€ (12.50)", "-12.50"}, {"balance", "€ -", "0"}, {"active", "FALSE", "false"},
+		{"since", "2 Mar 2025", "2025-03-02"}, {"since", "2025-12-31", "2025-12-31"}, {"since", "1/2/2025", "refused"},
+	} {
+		got := "refused"
+		if _, err := s.session("Bo").Edit(t.Context(), "prices", []Edit{s.typed("A3", c.column, c.typed)}); err == nil {
+			at := slices.IndexFunc(s.window("Bo", Request{}).Columns, func(column *Column) bool { return column.Name == c.column })
+			got = s.row("Bo", "A3").Cells[at]
+		}
+		if got != c.want {
+			t.Errorf("%q in %s is %s, want %s", c.typed, c.column, got, c.want)
+		}
+	}
+
+	s.edit("Cy", s.set("A3", "margin", "12")) // programs write plain values
+	wantCells(t, s.row("Cy", "A3").Shown[3:4], "1200.0%")
+}
+
+func TestEditingNeverRounds(t *testing.T) {
+	s := newBookShop(t, "xlsx")
+	w := s.window("Bo", Request{})
+	for _, row := range w.Rows {
+		for i, text := range row.Exact {
+			s.edit("Bo", Edit{Do: Set, Row: row.ID, Column: w.Columns[i].Name, Text: text + strings.Repeat(" ", i/2), Formatted: true})
+		}
+	}
+	if pending := s.window("Bo", Request{}).Pending; len(pending) > 0 {
+		t.Errorf("typing the exact texts has changed %+v", pending)
+	}
+
+	// Both values are shown as 31.0%, so a change shows all digits.
+	s.edit("Bo", s.typed("A1", "margin", "31%"))
+	must.Do(t, s.commit("Bo"))
+	h, err := s.session("Cy").History(t.Context(), "prices", w.Rows[0].ID, "margin")
+	must.Do(t, err)
+	var got []string
+	for _, c := range h.Commits {
+		got = append(got, c.Author, c.Message, c.Cells[0].WasShown, c.Cells[0].NowShown)
+	}
+	wantCells(t, append(got, h.Title), "Bo|By Bo|31.0497237569061%|31.0%|ada|Add prices||31.0%|Glue")
+}
+
+// FuzzTyping checks that the exact text of every accepted value is read as the same value.
+func FuzzTyping(f *testing.F) {
+	for _, text := range []string{"9,35", "1.234,5", "15%", "(3)", "2.3.2025", "WAHR", "1e400", "€ 5", "0.00049", "1950-02-03"} {
+		f.Add(text, "")
+		for _, code := range []string{"0.0%", `#,##0" kg";(0);"-"`, "0.0,,\\M", `0"%"`, "yy/mm/dd", "mmm-yy", "00000", "#.##"} {
+			f.Add(text, code)
+		}
+	}
+	f.Fuzz(func(t *testing.T, text, code string) {
+		formats := []display.Format{
+			{Number: numfmt.Parse(code)}, {Notation: locale.Style{After: "%"}},
+			{Notation: locale.Style{Decimal: ",", Group: ".", After: " €", True: "WAHR", False: "FALSCH"}},
+		}
+		for _, kind := range []value.Type{value.TypeDecimal, value.TypeInteger, value.TypeBool, value.TypeText, value.TypeDate} {
+			c := &Column{stated: table.Column{Type: kind, Found: true}}
+			for _, format := range formats {
+				if kind.IsDate() && format.Notation.Decimal != "" {
+					format.Notation.Date = "%d.%m.%Y"
+				}
+				enc, err := c.parse(format, text, nil)
+				if err != nil || kind == value.TypeText && format.Number != nil { // display gives texts no format
+					continue
+				}
+				format.Shown(enc)
+				again, err := c.parse(format, format.Exact(enc), nil)
+				if err != nil || !sameValue(again, enc) {
+					t.Errorf("%s: %q is edited as %q, which means %q: %v", kind, text, format.Exact(enc), cmp.Or(c.text(again), "nothing"), err)
+				}
+			}
+		}
+	})
+}

@@ -1,0 +1,106 @@
+package sheet
+
+import (
+	"cmp"
+	"encoding/binary"
+	"slices"
+)
+
+// sortItem is a row with a part of its rank. Sorting these items reads memory in order, whereas comparing
+// ranks would miss the processor's caches at every step.
+type sortItem struct {
+	// digits are digitBytes of the rank, padded with zeros, and a last byte that counts how many bytes the
+	// rank has left, up to digitBytes+1. The count sorts "a" before "a\x00", and shows if a tie is final.
+	digits uint64
+	row    uint32 // the position in rowOrder.rows, which breaks ties
+}
+
+const (
+	digitBytes = 7
+	// minRadixItems is the number of items from which counting is faster than comparing.
+	minRadixItems = 128
+)
+
+// sortByRank sorts rows that are in the order of their keys as sorter.compare would.
+func (o *rowOrder) sortByRank(descending bool) {
+	items := make([]sortItem, len(o.rows))
+	for i := range items {
+		items[i].row = uint32(i)
+	}
+	o.sortFrom(0, items, make([]sortItem, len(items)), descending)
+
+	sorted := make([]span, len(items))
+	for i, item := range items {
+		sorted[i] = o.rows[item.row]
+	}
+	o.rows = sorted
+}
+
+// sortFrom sorts items whose ranks are equal up to an offset: by the next digits, and each tie by the rest.
+func (o *rowOrder) sortFrom(offset int, items, spare []sortItem, descending bool) {
+	var flip uint64
+	switch {
+	case descending && offset == 0:
+		flip = 1<<56 - 1 // not the kind of value, so that empty cells stay last
+	case descending:
+		flip = 1<<64 - 1
+	}
+	for i := range items {
+		rest := o.rank(o.rows[items[i].row])[offset:]
+		var digits [digitBytes + 1]byte
+		copy(digits[:], rest)
+		digits[digitBytes] = byte(min(len(rest), digitBytes+1))
+		items[i].digits = binary.BigEndian.Uint64(digits[:]) ^ flip
+	}
+	sortByDigits(items, spare)
+
+	for len(items) > 0 {
+		n := 1
+		for n < len(items) && items[n].digits == items[0].digits {
+			n++
+		}
+		if n > 1 && byte(items[0].digits^flip) > digitBytes {
+			o.sortFrom(offset+digitBytes, items[:n], spare, descending)
+		}
+		items = items[n:]
+	}
+}
+
+// sortByDigits is a stable radix sort that skips the bytes in which no items differ.
+func sortByDigits(items, spare []sortItem) {
+	if len(items) < minRadixItems {
+		slices.SortFunc(items, func(a, b sortItem) int {
+			if a.digits != b.digits {
+				return cmp.Compare(a.digits, b.digits)
+			}
+			return cmp.Compare(a.row, b.row)
+		})
+		return
+	}
+
+	var differing uint64
+	for _, item := range items {
+		differing |= item.digits ^ items[0].digits
+	}
+	from, to := items, spare[:len(items)]
+	for shift := 0; shift < 64; shift += 8 {
+		if byte(differing>>shift) == 0 {
+			continue
+		}
+		var next [256]int
+		for _, item := range from {
+			next[byte(item.digits>>shift)]++
+		}
+		start := 0
+		for b, count := range next {
+			next[b], start = start, start+count
+		}
+		for _, item := range from {
+			b := byte(item.digits >> shift)
+			to[next[b]] = item
+			next[b]++
+		}
+		from, to = to, from
+	}
+	copy(items, from)
+}

@@ -1,0 +1,198 @@
+package sheet
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"fmt"
+	"runtime"
+	"slices"
+
+	"aergo/internal/parallel"
+	"aergo/ops/columnar"
+	"aergo/repo/object"
+	"aergo/repo/state"
+)
+
+// segment holds the rows of one state.Part, column by column. It never changes.
+//
+// Reading and decoding the rows is most of the cost of a sort or a search, so segments are cached by the hash
+// of their part. A commit changes few parts, and all other segments stay valid.
+type segment struct {
+	keys   columnar.Vector
+	values []columnar.Vector // by column; empty if the column was not read
+	texts  [][]byte          // by column: the search text of each cell, followed by cellEnd
+}
+
+func (s *segment) sizeBytes() int {
+	const overhead = 80 // of a column
+	size := s.keys.SizeBytes() + overhead
+	for i := range s.values {
+		size += s.values[i].SizeBytes() + len(s.texts[i]) + overhead
+	}
+	return size
+}
+
+// find marks the rows that have a folded word in a column.
+func (s *segment) find(found []bool, column int, word []byte) {
+	rest := s.texts[column]
+	for row := 0; len(rest) > 0; row++ {
+		at := bytes.Index(rest, word)
+		if at < 0 {
+			return
+		}
+		row += bytes.Count(rest[:at], []byte{cellEnd})
+		found[row] = true
+		rest = rest[at+bytes.IndexByte(rest[at:], cellEnd)+1:]
+	}
+}
+
+// segmentSet holds the cached segments of a table. Cache.lockScans guards it.
+type segmentSet struct {
+	erasures  object.Hash // under which they were read; an erasure changes the rows behind a hash
+	byPart    map[object.Hash]*segment
+	sizeBytes int
+}
+
+const (
+	// partsPerTask are read by one goroutine, since neighbours share the frames of a pack.
+	partsPerTask = 8
+	// maxEagerColumns is the width up to which a scan reads the columns that it does not need yet.
+	maxEagerColumns = 64
+)
+
+// eachSegment calls fn for the segments of the table in key order, with at least the wanted columns. The
+// caller holds Cache.lockScans.
+//
+// A table that is larger than the cache keeps its first segments there. Replacing the least recently used
+// ones would drop each segment just before the next scan needs it.
+func (g *grid) eachSegment(ctx context.Context, wanted []bool, fn func(*segment) error) error {
+	parts, err := g.listParts(ctx)
+	if err != nil || len(parts) == 0 {
+		return err
+	}
+	cache := g.session.cache
+	maxBytes := cmp.Or(cache.maxSegmentBytes, segmentBytes)
+	if wanted, err = g.widenColumns(ctx, parts, wanted, maxBytes); err != nil {
+		return err
+	}
+
+	name := fmt.Sprint(g.cacheName(), wanted)
+	set := g.cachedSegments(name, parts)
+	// Also a cancelled scan keeps its segments: a search is cancelled by the next letter.
+	defer func() { cache.segments.put(cacheEntry{name, set, set.sizeBytes}, maxBytes-set.sizeBytes) }()
+
+	for wave := range slices.Chunk(parts, 2*partsPerTask*runtime.GOMAXPROCS(0)) {
+		segments, err := g.loadSegments(ctx, set, wave, wanted)
+		if err != nil {
+			return err
+		}
+		for i, s := range segments {
+			if set.byPart[wave[i].Hash] == nil && set.sizeBytes+s.sizeBytes() <= maxBytes {
+				set.byPart[wave[i].Hash] = s
+				set.sizeBytes += s.sizeBytes()
+			}
+			if err := fn(s); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+func (g *grid) listParts(ctx context.Context) (parts []state.Part, err error) {
+	tree, rows := g.State()
+	for from := rows.From; bytes.Compare(from, rows.To) < 0; {
+		part, ok, err := tree.PartAt(ctx, from)
+		if err != nil || !ok {
+			return parts, err
+		}
+		parts, from = append(parts, part), append(slices.Clone(part.Last), 0)
+	}
+	return parts, nil
+}
+
+// widenColumns returns all columns if they are likely to fit into the cache, so that the next view is fast
+// whichever columns it needs. Otherwise it returns the wanted ones.
+func (g *grid) widenColumns(ctx context.Context, parts []state.Part, wanted []bool, maxBytes int) ([]bool, error) {
+	if len(g.columns) > maxEagerColumns {
+		return wanted, nil
+	}
+	all := slices.Repeat([]bool{true}, len(g.columns))
+	sample, err := g.readSegment(ctx, parts[len(parts)/2], all)
+	if err != nil {
+		return nil, err
+	}
+	rows, err := g.Count(ctx, nil, nil)
+	if uint64(sample.sizeBytes())*rows > uint64(maxBytes)*uint64(sample.keys.Len()) {
+		return wanted, err
+	}
+	return all, err
+}
+
+// cachedSegments returns the cached segments of the parts, and drops those of other parts.
+func (g *grid) cachedSegments(name string, parts []state.Part) *segmentSet {
+	set := &segmentSet{erasures: g.Erasures.Sum(), byPart: make(map[object.Hash]*segment, len(parts))}
+	old, ok := g.session.cache.segments.get(name).(*segmentSet)
+	if !ok || old.erasures != set.erasures {
+		return set
+	}
+	for _, part := range parts {
+		if s, ok := old.byPart[part.Hash]; ok {
+			set.byPart[part.Hash] = s
+			set.sizeBytes += s.sizeBytes()
+		}
+	}
+	return set
+}
+
+// loadSegments returns the segments of some parts. It reads the missing ones in parallel.
+func (g *grid) loadSegments(ctx context.Context, set *segmentSet, parts []state.Part, wanted []bool) ([]*segment, error) {
+	segments := make([]*segment, len(parts))
+	var missing []int
+	for i, part := range parts {
+		segments[i] = set.byPart[part.Hash]
+		if segments[i] == nil {
+			missing = append(missing, i)
+		}
+	}
+
+	tasks := slices.Collect(slices.Chunk(missing, partsPerTask))
+	err := parallel.Each(ctx, runtime.GOMAXPROCS(0), len(tasks), func(task int) (err error) {
+		for _, i := range tasks[task] {
+			if segments[i], err = g.readSegment(ctx, parts[i], wanted); err != nil {
+				return err
+			}
+		}
+		return nil
+	})
+	return segments, cmp.Or(err, ctx.Err())
+}
+
+func (g *grid) readSegment(ctx context.Context, part state.Part, wanted []bool) (*segment, error) {
+	s := &segment{values: make([]columnar.Vector, len(g.columns)), texts: make([][]byte, len(g.columns))}
+	_, rows := g.State()
+	var folder rowFilter
+	var values [][]byte
+	var rowErr error
+	err := part.Range(ctx, rows, func(key, row []byte) {
+		if rowErr != nil {
+			return
+		}
+		tuple := key[len(rows.From):]
+		values, rowErr = g.appendValues(values[:0], wanted, tuple, row)
+		s.keys.Append(tuple)
+		for i, enc := range values {
+			if wanted[i] {
+				s.values[i].Append(enc)
+				s.texts[i] = append(folder.appendSearchText(s.texts[i], g.columns[i], tuple, enc), cellEnd)
+			}
+		}
+	})
+
+	s.keys = s.keys.Clone() // without spare capacity
+	for i := range s.values {
+		s.values[i], s.texts[i] = s.values[i].Clone(), slices.Clone(s.texts[i])
+	}
+	return s, cmp.Or(err, rowErr)
+}

@@ -1,0 +1,195 @@
+package sheet
+
+import (
+	"bytes"
+	"context"
+	"encoding/hex"
+	"slices"
+
+	"aergo/ops/display"
+	"aergo/table/decimal"
+	"aergo/table/value"
+)
+
+// Summary describes the cells of a selection, with the user's draft on top.
+type Summary struct {
+	Count   int    `json:"count"`           // of the cells that are not empty
+	Numbers int    `json:"numbers"`         // how many of them hold numbers
+	Sum     string `json:"sum"`             // of the numbers; exact, in plain form
+	Shown   string `json:"shown,omitempty"` // Sum in the numbers' format, if they all have the same
+	Exact   string `json:"exact,omitempty"` // see display.Format
+}
+
+// Summarize sums up the rows of a request, which may be more than MaxRows, in the columns from left to right.
+func (d *Session) Summarize(ctx context.Context, req Request, left, right int) (Summary, error) {
+	g, err := d.openGrid(ctx, req.Table)
+	if err != nil {
+		return Summary{}, err
+	}
+	if req.From < 0 || req.Count < 0 || left < 0 || left > right || right >= len(g.columns) {
+		return Summary{}, userErrorf("select the cells again", "the selection is outside table %s", req.Table)
+	}
+	b, err := g.newWindowBuilder(ctx, &Window{})
+	if err != nil {
+		return Summary{}, err
+	}
+
+	s := &summer{windowBuilder: b, left: left, right: right}
+	small := req
+	small.Count = min(req.Count, MaxRows)
+	ids, inHead, err := b.selectRows(ctx, small)
+	if err != nil {
+		return Summary{}, err
+	}
+	count := min(req.Count, inHead+len(b.tail)-req.From)
+	last := min(req.From+count, inHead) - 1
+	if last >= req.From+len(ids) {
+		ids, err = nil, s.addRange(ctx, req.View, req.From, last)
+	}
+	for i := max(req.From, inHead); i < req.From+count; i++ {
+		ids = append(ids, b.tail[i-inHead])
+	}
+	if err == nil {
+		err = s.addRows(ctx, ids)
+	}
+	return s.summary(), err
+}
+
+// summer adds up the cells of some columns.
+type summer struct {
+	*windowBuilder
+	left, right int
+
+	count, numbers int
+	sum            decimal.Number
+	format         display.Format // of the first number
+	isMixed        bool           // another number has another format
+}
+
+func (s *summer) addRows(ctx context.Context, ids []string) error {
+	for _, id := range ids {
+		row := &Row{ID: id}
+		values, err := s.committedValues(ctx, row)
+		if err != nil {
+			return err
+		}
+		tuple, _ := hex.DecodeString(id) // nothing for a new row
+		if !row.Hidden {
+			s.addRow(s.mine[id], tuple, values)
+		}
+	}
+	return nil
+}
+
+// addRange adds the committed rows of a view from one position to another. Looking up each row would read the
+// tree in random order, so it scans the table for the rows that sort between the two.
+func (s *summer) addRange(ctx context.Context, v View, first, last int) error {
+	isInside, by, err := s.rangePredicate(ctx, v, first, last)
+	if err != nil {
+		return err
+	}
+	done, err := s.session.cache.lockScans(ctx)
+	if err != nil {
+		return err
+	}
+	defer done()
+
+	wanted := slices.Clone(by.filter.reads)
+	for i := s.left; i <= s.right; i++ {
+		wanted[i] = true
+	}
+	values := make([][]byte, len(s.columns))
+	var rows []int
+	var id []byte
+	return s.eachSegment(ctx, wanted, func(in *segment) error {
+		rows = by.filter.selectRows(rows[:0], in)
+		for _, row := range rows {
+			tuple := in.keys.At(row)
+			if !isInside(tuple, by.sortValue(in, row)) {
+				continue
+			}
+			for i := s.left; i <= s.right; i++ {
+				values[i] = in.values[i].At(row)
+			}
+			id = hex.AppendEncode(id[:0], tuple)
+			s.addRow(s.mine[string(id)], tuple, values)
+		}
+		return nil
+	})
+}
+
+// rangePredicate returns a function that reports whether a row of a view is between two positions, given the
+// row's key and the value by which it is sorted.
+func (s *summer) rangePredicate(ctx context.Context, v View, first, last int) (func(tuple, enc []byte) bool, *sorter, error) {
+	by, err := s.newSorter(v)
+	if err != nil {
+		return nil, nil, err
+	}
+	if v.isAll() {
+		tree, prefix := s.tree()
+		from, err := tree.KeyAfter(ctx, prefix, uint64(first))
+		if err != nil {
+			return nil, nil, err
+		}
+		to, err := tree.KeyAfter(ctx, prefix, uint64(last))
+		return func(tuple, _ []byte) bool {
+			return bytes.Compare(tuple, from[len(prefix):]) >= 0 && bytes.Compare(tuple, to[len(prefix):]) <= 0
+		}, by, err
+	}
+
+	by.rowOrder, err = s.sortedRows(ctx, v)
+	var rank []byte
+	return func(tuple, enc []byte) bool {
+		rank = by.appendRank(rank[:0], enc)
+		return by.compareTo(rank, tuple, by.rows[first]) >= 0 && by.compareTo(rank, tuple, by.rows[last]) <= 0
+	}, by, err
+}
+
+// addRow adds the cells of a row after a change, which may be nil.
+func (s *summer) addRow(c *Change, tuple []byte, values [][]byte) {
+	switch {
+	case c == nil:
+	case c.Kind == Deleted:
+		return
+	default:
+		values = s.overlay(values, c)
+	}
+
+	for i := s.left; i <= s.right; i++ {
+		if isEmpty(values[i]) {
+			continue
+		}
+		s.count++
+		n, ok := numberOf(values[i])
+		if !ok || s.columns[i].stated.Type == value.TypeText {
+			continue
+		}
+		f := s.columns[i].formats.Format(tuple)
+		if s.numbers == 0 {
+			s.format = f
+		}
+		s.numbers++
+		s.sum = s.sum.Add(n)
+		s.isMixed = s.isMixed || f != s.format
+	}
+}
+
+func numberOf(enc []byte) (decimal.Number, bool) {
+	if !value.IsNumber(enc) {
+		return decimal.Number{}, false
+	}
+	if coefficient, scale, ok := value.AsSmall(enc); ok {
+		return decimal.New(coefficient, scale), true
+	}
+	return decimal.Parse(value.AppendPlain(nil, enc))
+}
+
+func (s *summer) summary() Summary {
+	plain := s.sum.Append(nil)
+	out := Summary{Count: s.count, Numbers: s.numbers, Sum: string(plain)}
+	enc, err := value.ParsePlain(nil, value.TypeAny, plain)
+	if err == nil && s.numbers > 0 && !s.isMixed {
+		out.Shown, out.Exact = s.format.Shown(enc), s.format.Exact(enc)
+	}
+	return out
+}

@@ -1,0 +1,82 @@
+// The panel with the earlier values of the cell or the row at the cursor.
+
+import { byId, make, valueChange } from "./sheet-dom.js";
+
+const MOVING_MS = 150; // that a request waits for the cursor to stop
+const dates = new Intl.DateTimeFormat(undefined, { dateStyle: "medium", timeStyle: "short" });
+
+export class History {
+  #panel;
+  #parts;
+  #asked; // the cell and the state of the table
+  #timer;
+  #request = new AbortController();
+
+  constructor(panel, parts) {
+    this.#panel = panel;
+    this.#parts = parts;
+
+    parts.grid.addEventListener("draw", () => this.#follow());
+    panel.addEventListener("change", () => this.#follow());
+    panel.addEventListener("keydown", (event) => event.key === "Escape" && this.toggle());
+    panel.querySelector("button").addEventListener("click", () => this.toggle());
+  }
+
+  toggle() {
+    this.#panel.hidden = !this.#panel.hidden;
+    byId("show-history").setAttribute("aria-expanded", !this.#panel.hidden);
+    this.#parts.grid.focus();
+    this.#parts.grid.reveal(this.#parts.grid.cursor);
+    this.#follow();
+  }
+
+  #follow() {
+    const { api, rows, grid } = this.#parts;
+    const row = rows.at(grid.cursor.row);
+    const column = rows.columns[grid.cursor.column];
+    const ofCell = byId("of-cell").checked && !column?.key; // a key never changes
+    const asked = !this.#panel.hidden && row && JSON.stringify([row.id, ofCell && column.name, row.block]);
+    if (asked === this.#asked) return;
+
+    this.#asked = asked;
+    clearTimeout(this.#timer);
+    this.#request.abort();
+    this.#request = new AbortController();
+    if (!asked) return this.#show("History", "");
+
+    byId("row-page").href = api.page("row", { table: api.table, key: row.key ?? "", at: api.branch });
+    if (row.kind === "added") return this.#show("New row", "This row is not committed yet.");
+    this.#panel.setAttribute("aria-busy", true);
+    this.#timer = setTimeout(() => this.#load(row, ofCell ? column.name : ""), MOVING_MS);
+  }
+
+  async #load(row, column) {
+    const { api } = this.#parts;
+    const { signal } = this.#request;
+    try {
+      const { name, title, commits, more } = await api.history(row.id, column, signal);
+      const heading = (title ? `${title} (${name})` : name) + (column && ` · ${column}`);
+      const note = commits.length === 0 ? "No commit has changed this value." : more ? "Older commits are not shown." : "";
+      this.#show(heading, note, commits.map((commit) => this.#entry(commit, !column)));
+    } catch (error) {
+      if (!signal.aborted) this.#show("History", error.message);
+    }
+  }
+
+  #entry({ block, author, time, message, cells }, withColumns) {
+    const link = make("a", message.split("\n")[0] || "No message");
+    link.href = this.#parts.api.page("block", { rev: block });
+    const changes = cells.map((cell) => make("p", withColumns ? make("i", cell.column) : "", ...valueChange(cell)));
+    const facts = make("p", make("b", author), " ", dates.format(new Date(time)));
+    facts.className = "note";
+    return make("li", ...changes, facts, link);
+  }
+
+  #show(heading, note, entries = []) {
+    this.#panel.removeAttribute("aria-busy");
+    this.#panel.querySelector("h2").textContent = heading;
+    this.#panel.querySelector("ol").replaceChildren(...entries);
+    byId("history-note").textContent = note;
+    byId("row-page").hidden = entries.length === 0;
+  }
+}

@@ -1,0 +1,44 @@
+// The sum and the count of the selected cells. The server adds them up, exactly and over rows that are not loaded.
+
+import { byId, make } from "./sheet-dom.js";
+
+const SELECTING_MS = 120; // that a request waits for the selection to stop growing
+
+export class Summary {
+  #parts;
+  #asked; // the selection and the state of the table
+  #timer;
+  #request = new AbortController();
+
+  constructor(parts) {
+    this.#parts = parts;
+    parts.grid.addEventListener("draw", () => this.#follow());
+  }
+
+  #follow() {
+    const { rows, grid } = this.#parts;
+    const { top, bottom, left, right } = grid.selection;
+    const isRange = (top < bottom || left < right) && !rows.busy && !rows.isSaving;
+    const area = { from: top, limit: bottom - top + 1, left, right };
+    const asked = isRange && JSON.stringify([area, rows.view, rows.stamp]);
+    if (asked === this.#asked) return;
+
+    this.#asked = asked;
+    clearTimeout(this.#timer);
+    this.#request.abort();
+    this.#request = new AbortController();
+    byId("summary").replaceChildren();
+    if (isRange) this.#timer = setTimeout(() => this.#load(area), SELECTING_MS);
+  }
+
+  async #load(area) {
+    const { api, rows } = this.#parts;
+    const { signal } = this.#request;
+    const summary = await api.sum(rows.view, area, signal).catch(() => undefined); // the next selection tries again
+    if (!summary || signal.aborted) return;
+
+    const { count, numbers, sum, shown = sum, exact = shown } = summary;
+    const total = make("span", "Sum ", make("b", shown), exact === shown ? "" : ` (${exact})`);
+    byId("summary").replaceChildren(numbers > 0 ? total : "", " ", make("span", "Count ", make("b", count.toLocaleString("en"))));
+  }
+}
