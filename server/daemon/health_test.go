@@ -39,7 +39,7 @@ func TestHealth(t *testing.T) {
 	l.wantLines(d.StatusURL()+"/metrics", `aergo_network_healthy{repository="stock"} 0`,
 		`aergo_network_delegate_present{delegate="d3",repository="stock"} 0`)
 	l.wantLines(d.GatewayURL()+"/r/stock/-/network", `class="health red"><strong>✗ Not healthy.`,
-		"d2 is not there", `aria-current="page">Network<`)
+		"d2 is not there", `aria-current="page">Network<`, "2 of 4 delegates are online, and 3 are needed")
 	if code, _ := get(t, d.StatusURL()+"/readyz?repository=other"); code != http.StatusNotFound {
 		t.Errorf("a network that is not there: %d", code)
 	}

@@ -202,7 +202,7 @@ func TestBrowserReadsALedger(t *testing.T) {
 	r.sees("what the author saw", "namespace", "zeronet", "multiaddr")
 	r.picture("excluded")
 	r.follow(".conflict h3 a")
-	r.sees("Transaction", "What became of it", "spring", "applied")
+	r.sees("Transaction", "Status by branch", "spring", "applied")
 	r.open("/r/codecs/-/tree?rev=master@6")
 	if size := evaluate[[]float64](r, "(b => [b.width, b.height])(document.querySelector('svg.dtt').getBoundingClientRect())"); size[0] < 600 || size[1] < size[0]/5 { // eight lanes and two lines of text, 248 by 1,200
 		t.Errorf("the tree is %v pixels large", size)
@@ -235,7 +235,7 @@ func TestBrowserSearches(t *testing.T) {
 		t.Errorf("%q has the cursor after /", focused)
 	}
 	r.lead(chromedp.KeyEvent("0x0200\r"))
-	r.sees("Found for 0x0200", "codecs/0x0200")
+	r.sees("Results for “0x0200”", "codecs/0x0200")
 	r.follow(".found a")
 	r.sees("JSON (UTF-8-encoded)")
 	r.open("/r/codecs/-/history")

@@ -28,16 +28,20 @@ type limits struct {
 
 	// Of a search.
 	found       int
-	foundTables int // that are searched
-	foundRows   int // of a table
+	foundTables int           // that are searched
+	foundRows   int           // of a table, by the start of their keys
+	foundCells  int           // of a table
+	searchTime  time.Duration // for reading cells
 
 	// Of queries in SQL.
-	queries     int // at a time
-	queryOne    int // of them, of one client
-	queryTime   time.Duration
-	queryMemory int64
-	queryRows   int // that a client may ask for
-	queryUsual  int // rows, if nobody says
+	queries      int // at a time
+	queryOne     int // of them, of one client
+	queryTime    time.Duration
+	queryMemory  int64
+	queryRows    int // that a client may ask for
+	queryUsual   int // rows, if nobody says
+	chartRows    int
+	trendCommits int // at which one page runs a query
 
 	reaches int // sets of heads of which is remembered what they lead to
 }
@@ -52,5 +56,7 @@ func (l limits) withDefaults() limits {
 		found: cmp.Or(l.found, 100), foundTables: cmp.Or(l.foundTables, 200), foundRows: cmp.Or(l.foundRows, 5), reaches: cmp.Or(l.reaches, 64),
 		queries: cmp.Or(l.queries, 4), queryOne: cmp.Or(l.queryOne, 2), queryTime: cmp.Or(l.queryTime, 10*time.Second),
 		queryMemory: cmp.Or(l.queryMemory, 64<<20), queryRows: cmp.Or(l.queryRows, 1_000_000), queryUsual: cmp.Or(l.queryUsual, 1000),
+		chartRows: cmp.Or(l.chartRows, 2000), trendCommits: cmp.Or(l.trendCommits, 100),
+		foundCells: cmp.Or(l.foundCells, 20), searchTime: cmp.Or(l.searchTime, 3*time.Second),
 	}
 }

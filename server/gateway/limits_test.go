@@ -39,7 +39,7 @@ func TestPagesShowSoMuch(t *testing.T) {
 	g := w.gateway(func(o *Options) {
 		o.limits = limits{
 			items: 3, repositories: 1, blocks: 2, heads: 2, excluded: 1, rows: 2, changes: 2, columns: 2,
-			diffColumns: 1, overview: 2, choices: 2, found: 3, foundTables: 1, foundRows: 1,
+			diffColumns: 1, overview: 2, choices: 2, found: 3, foundTables: 1, foundRows: 1, foundCells: 1,
 		}
 	})
 	for _, c := range []struct {

@@ -1,7 +1,6 @@
 package gateway
 
 import (
-	"bytes"
 	"html/template"
 	"strings"
 
@@ -29,7 +28,7 @@ type blockView struct {
 	More      int // exclusions that are not listed
 	Changes   []cells.TableDiff
 	Truncated bool
-	Tree      template.HTML
+	Tree      *icicle // nil without transactions
 	Schedule  *repo.Schedule
 }
 
@@ -44,6 +43,8 @@ func (v *visit) blockPage() (answer, error) {
 		return answer{}, err
 	}
 	m.Labels, m.Author, m.Message = v.blockLabels()[b.ID], authorOf(m.Block), messageOf(m.Block)
+	_, body, _ := strings.Cut(m.Message, "\n")
+	m.Body = strings.TrimSpace(body)
 	m.Shown = m.Block.Excluded[:min(len(m.Block.Excluded), blockExclusions)]
 	m.More = len(m.Block.Excluded) - len(m.Shown)
 	if !b.Parent.IsZero() {
@@ -53,28 +54,25 @@ func (v *visit) blockPage() (answer, error) {
 			return answer{}, err
 		}
 	}
-	if m.Schedule, m.Tree, err = v.treeDrawing(at, workersUsual); err != nil && !isMissingFromClone(err) {
+	if m.Schedule, m.Tree, err = v.readTree(at); err != nil && !isMissingFromClone(err) {
 		return answer{}, err
 	}
-	return v.render(answer{}, "block", pageFrame{Title: "Block " + b.ID.Short(), At: v.query["rev"], Page: "history", Main: m})
+	return v.render(answer{}, "block", pageFrame{Title: "Commit " + b.ID.Short(), Page: "history", Main: m})
 }
 
-// treeDrawing is the tree of a block, as a part of a page.
-func (v *visit) treeDrawing(at string, workers int) (*repo.Schedule, template.HTML, error) {
+// readTree returns the transaction tree of a block, and its picture unless the block is empty.
+func (v *visit) readTree(at string) (*repo.Schedule, *icicle, error) {
 	s, err := v.repo.Schedule(v.ctx, at)
 	if err != nil || s.Transactions == 0 {
-		return &s, "", err
+		return &s, nil, err
 	}
-	var out bytes.Buffer
-	if err := diagram.Draw(&out, s, diagram.Options{Workers: workers}); err != nil {
-		return &s, "", err
-	}
-	return &s, template.HTML(out.String()), nil // diagram escapes what strangers wrote
+	return &s, newIcicle(s), nil
 }
 
 type treeView struct {
 	Schedule *repo.Schedule
-	Tree     template.HTML
+	Tree     *icicle
+	Timeline template.HTML // of the workers
 	Workers  int
 	Choices  []int
 	Lines    []diagram.Line
@@ -102,10 +100,16 @@ func (v *visit) treePage() (answer, error) {
 		return answer{}, err
 	}
 	m := treeView{Workers: workers, Choices: []int{1, 2, 4, 8, 16, 32, 64}}
-	if m.Schedule, m.Tree, err = v.treeDrawing(b.ID.String(), workers); err != nil {
+	if m.Schedule, m.Tree, err = v.readTree(b.ID.String()); err != nil {
 		return answer{}, err
 	}
 	if m.Schedule.Transactions > 0 {
+		var timeline strings.Builder
+		if err := diagram.Draw(&timeline, *m.Schedule, diagram.Options{Workers: workers}); err != nil {
+			return answer{}, err
+		}
+		m.Timeline = template.HTML(timeline.String()) // diagram escapes users' text
+
 		view := diagram.NewView(*m.Schedule)
 		m.Lines = view.Lines
 		for _, row := range view.Hot {
@@ -117,5 +121,5 @@ func (v *visit) treePage() (answer, error) {
 	for _, n := range []int{2, 4, 8, 16} {
 		m.Speed = append(m.Speed, speedItem{n, float64(m.Schedule.Work) / float64(max(m.Schedule.Makespan[n], 1))})
 	}
-	return v.render(answer{}, "tree", pageFrame{Title: "Tree of " + b.ID.Short(), At: v.query["rev"], Page: "history", Main: m})
+	return v.render(answer{}, "tree", pageFrame{Title: "Tree of " + b.ID.Short(), Page: "history", Main: m})
 }

@@ -14,7 +14,6 @@ type homeItem struct {
 	Name     string
 	Branches int
 	Tags     int
-	Height   uint64
 	Time     time.Time
 	Message  string
 	Problem  string
@@ -51,7 +50,7 @@ func (v *visit) homeItem(name string) homeItem {
 		item.Branches, item.Tags = len(one.listedBranches()), len(one.tags)
 		var b repo.Block
 		if b, err = one.repo.Show(v.ctx, one.homeRevision()); err == nil {
-			item.Height, item.Time, item.Message = b.Height, b.Time, messageOf(b)
+			item.Time, item.Message = b.Time, messageOf(b)
 		}
 	}
 	if err != nil {

@@ -131,7 +131,7 @@ func (v *visit) readReadme(m *overviewView) error {
 // readCommits reads the latest commits that changed something.
 func (v *visit) readCommits(m *overviewView) error {
 	err := v.repo.Log(v.ctx, v.shown.ID.String(), recentSearched, func(b repo.Block) error {
-		if len(b.Batches) > 0 {
+		if v.changesState(b) {
 			m.Commits = append(m.Commits, b)
 		}
 		if len(m.Commits) == recentCommits {
@@ -140,6 +140,16 @@ func (v *visit) readCommits(m *overviewView) error {
 		return nil
 	})
 	return plumbing.Ignore(err, errFull)
+}
+
+// changesState reports whether a commit differs from its parent, or may differ because a shallow clone lacks
+// the parent.
+func (v *visit) changesState(b repo.Block) bool {
+	if len(b.Parents) == 0 {
+		return false // the first block is empty
+	}
+	parent, err := v.repo.Resolve(v.ctx, b.Parents[0].String())
+	return err != nil || parent.Header.State != b.State
 }
 
 func (v *visit) readBranches(m *overviewView) error {

@@ -2,88 +2,202 @@ package gateway
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
+	"fmt"
 	"net/http"
 	"net/url"
+	"slices"
+	"strconv"
 	"strings"
 
+	"aergo/format/keyless"
+	"aergo/ops/filetable"
 	"aergo/repo"
 	"aergo/repo/shape"
 	"aergo/server/gateway/cells"
+	"aergo/table"
+	"aergo/table/value"
 )
 
+// queryView is the Query page.
 type queryView struct {
-	SQL     string
-	At      string
-	Tables  []repo.Table
-	Problem *errorResponse // what is wrong with the query
+	SQL         string
+	At          string
+	OverHistory bool
+	Tables      []repo.Table
+	Examples    []queryExample
+	Problem     *errorResponse // of the query
+
 	Columns []columnItem
 	Rows    [][]cells.Cell
-	More    bool
-	Wide    bool
+	More    bool // the result has more rows
+	Wide    bool // the result has more columns
 	LeftOut []shape.Exceptions
 	Stale   []shape.Stale
-	CSV     string // the address of the whole answer
+	CSV     string // the address of the whole result
+
+	Trend *trend // instead of Rows, if OverHistory is set
+	Chart chartData
 }
 
 type columnItem struct{ Name, Type string }
 
-// queryPage has a field for a query, and its answer as a table.
+type queryExample struct {
+	Title, SQL string
+	Over       string // the value of the parameter
+}
+
+// chartData is the input of query.js. A value is a float64, a string or nil.
+type chartData struct {
+	Columns   []string `json:"columns"`
+	Rows      [][]any  `json:"rows"`
+	IsCut     bool     `json:"cut"`     // the result has more rows
+	IsHistory bool     `json:"history"` // the first column is the time of a commit
+}
+
+// JSON returns the data for an attribute of the page.
+func (c chartData) JSON() (string, error) {
+	text, err := json.Marshal(c)
+	return string(text), err
+}
+
+// maxChartBytes bounds the texts in the data of a chart.
+const maxChartBytes = 1 << 20
+
+// queryPage has a field for a query, and shows its result as a table and a chart. Only query.js reads the
+// parameters chart, x and y.
 func (v *visit) queryPage() (answer, error) {
-	b, err := v.resolveBlock(v.query["at"])
+	m := queryView{SQL: v.query["sql"], At: v.query["at"], OverHistory: v.query["over"] == "history"}
+	if !m.OverHistory && v.query["over"] != "" {
+		return answer{}, usageError("over must be history")
+	}
+	_, at, err := v.resolveAt("at")
 	if err != nil {
 		return answer{}, err
 	}
-	m := queryView{SQL: v.query["sql"], At: v.query["at"]}
-	if m.Tables, err = v.repo.Tables(v.ctx, b.ID.String()); err != nil {
+	if m.Tables, err = v.repo.Tables(v.ctx, at); err != nil {
 		return answer{}, err
 	}
 	m.Tables = listedTables(m.Tables)
 	m.Tables = m.Tables[:min(len(m.Tables), v.g.opts.limits.overview)]
+
+	switch {
+	case m.SQL == "":
+		m.Examples = v.queryExamples(m.Tables, at)
+	case m.OverHistory:
+		err = v.answerOverHistory(&m, at)
+	default:
+		err = v.answerQuery(&m)
+	}
+
 	a := answer{transient: true}
-	if m.SQL != "" {
-		if err := v.answerQuery(&m); err != nil {
-			p := v.explainError(err)
-			if p.Status >= 500 && !errors.Is(err, context.DeadlineExceeded) {
-				return answer{}, err
-			}
-			m.Problem, a.status = &p, p.Status
+	if err != nil {
+		p := v.explainError(err)
+		if p.Status >= http.StatusInternalServerError && !errors.Is(err, context.DeadlineExceeded) {
+			return answer{}, err
 		}
+		m.Problem, a.status = &p, p.Status
 	}
 	return v.render(a, "query", pageFrame{Title: "Query", At: m.At, Main: m})
 }
 
+// answerQuery runs the query. The chart gets more rows than the table.
 func (v *visit) answerQuery(m *queryView) error {
 	limits := v.g.opts.limits
-	q, err := v.beginQuery(m.SQL, limits.rows)
+	q, err := v.beginQuery(m.SQL, max(limits.rows, limits.chartRows))
 	if err != nil {
 		return err
 	}
 	for _, c := range q.Columns[:min(len(q.Columns), limits.columns)] {
 		m.Columns = append(m.Columns, columnItem{Name: c.Name, Type: c.Type.String()})
+		m.Chart.Columns = append(m.Chart.Columns, cells.Line(c.Name))
 	}
 	m.Wide = len(q.Columns) > limits.columns
-	m.More, err = q.Each(func(row [][]byte) error {
+
+	textBytes := 0
+	hasMore, err := q.Each(func(row [][]byte) error {
 		line := make([]cells.Cell, len(m.Columns))
 		for i := range line {
 			line[i] = cells.Of(row[i])
+			textBytes += len(line[i].Text)
 		}
-		m.Rows = append(m.Rows, line)
+
+		m.More = len(m.Rows) == limits.rows
+		if !m.More {
+			m.Rows = append(m.Rows, line)
+		}
+		m.Chart.IsCut = textBytes > maxChartBytes
+		if !m.Chart.IsCut {
+			m.Chart.Rows = append(m.Chart.Rows, chartValues(line))
+		}
 		return nil
 	})
+	m.More = m.More || hasMore
+	m.Chart.IsCut = m.Chart.IsCut || hasMore
 	m.LeftOut, m.Stale = shape.OfExceptions(q.LeftOut), shape.OfStale(q.Stale)
-	values := url.Values{"sql": {m.SQL}, "format": {"spreadsheet"}}
+
+	params := url.Values{"sql": {m.SQL}, "format": {"spreadsheet"}, "limit": {strconv.Itoa(limits.queryRows)}}
 	if m.At != "" {
-		values.Set("at", m.At)
+		params.Set("at", m.At)
 	}
-	m.CSV = apiPrefix + "repositories/" + v.known + "/-/query?" + values.Encode()
+	m.CSV = apiPrefix + "repositories/" + v.known + "/-/query?" + params.Encode()
 	return err
 }
 
-// selectAll returns the query for all rows of a table. Quotes allow any name, even a keyword such as order.
-func selectAll(tableName string) string {
-	return `SELECT * FROM "` + strings.ReplaceAll(tableName, `"`, `""`) + `"`
+// chartValues converts cells for a chart. A number that a float64 cannot hold stays a text.
+func chartValues(line []cells.Cell) []any {
+	values := make([]any, len(line))
+	for i, c := range line {
+		n, err := strconv.ParseFloat(c.Text, 64)
+		switch {
+		case c.Kind == "null" || c.Kind == "none":
+		case isNumberCell(c) && err == nil && !strings.HasSuffix(c.Text, "…"):
+			values[i] = n
+		default:
+			values[i] = c.Text
+		}
+	}
+	return values
 }
+
+func isNumberCell(c cells.Cell) bool { return c.Kind == "integer" || c.Kind == "decimal" }
+
+// queryExamples returns queries that run at a revision. Most are about the first table.
+func (v *visit) queryExamples(tables []repo.Table, at string) []queryExample {
+	byAuthor := queryExample{
+		Title: "Commits by author", SQL: "SELECT author, count(*) AS commits FROM aergo_log WHERE height > 0 GROUP BY author",
+	}
+	first := slices.IndexFunc(tables, func(t repo.Table) bool { return t.Name != filetable.DefaultTable })
+	if first < 0 {
+		return []queryExample{byAuthor}
+	}
+
+	name := tables[first].Name
+	examples := []queryExample{
+		{Title: "All rows of " + name, SQL: selectAll(name)},
+		{Title: "Rows of " + name + " over time", SQL: `SELECT count(*) AS "rows" FROM ` + quoteSQL(name), Over: "history"},
+	}
+
+	schema, err := v.schemaOf(name, at)
+	if err != nil {
+		return examples // a partial clone may lack the schema
+	}
+	label := slices.IndexFunc(schema.Columns, func(c table.Column) bool { return c.Type == value.TypeText && c.Name != keyless.Column })
+	number := slices.IndexFunc(schema.Columns, func(c table.Column) bool { return c.Type.IsNumber() && !slices.Contains(schema.Key, c.Name) })
+	if label >= 0 && number >= 0 {
+		x, y := schema.Columns[label].Name, schema.Columns[number].Name
+		sql := fmt.Sprintf("SELECT %s, %s FROM %s ORDER BY 2 DESC LIMIT 10", quoteSQL(x), quoteSQL(y), quoteSQL(name))
+		examples = append(examples, queryExample{Title: "Top 10 by " + y, SQL: sql})
+	}
+	return append(examples, byAuthor)
+}
+
+// quoteSQL quotes the name of a table or column, which may be a keyword such as order.
+func quoteSQL(name string) string { return `"` + strings.ReplaceAll(name, `"`, `""`) + `"` }
+
+// selectAll returns the query for all rows of a table.
+func selectAll(tableName string) string { return "SELECT * FROM " + quoteSQL(tableName) }
 
 // redirectTable shows a table as a query. Package sheets replaces this route, and shows it as a sheet.
 func (v *visit) redirectTable() (answer, error) {

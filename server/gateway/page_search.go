@@ -1,18 +1,24 @@
 package gateway
 
 import (
+	"cmp"
 	"context"
 	"errors"
+	"net/http"
 	"slices"
 	"strings"
 	"unicode"
 	"unicode/utf8"
 
+	"aergo/ops/fulltext"
+	"aergo/ops/grep"
 	"aergo/repo"
 	"aergo/repo/shape"
 	rowkey "aergo/repo/state/key"
 	"aergo/repo/words"
+	"aergo/server/gateway/cells"
 	"aergo/table/keytext"
+	"aergo/table/value"
 )
 
 // searchHit is one result of a search.
@@ -24,14 +30,17 @@ type searchView struct {
 	Query string
 	Found []searchHit
 	More  bool // there is more than is listed
-	most  int
+	// Unfinished are the tables that were not read to their end, for lack of time or room.
+	Unfinished []string
+
+	most int
 }
 
 // maxSearchBytes bounds what is looked for.
 const maxSearchBytes = 1 << 10
 
-// searchPage looks for the beginning of a hash, a transaction, a branch, a tag or a table by
-// name, and rows by the beginning of their keys.
+// searchPage finds commits and transactions by the start of their hashes, and branches, tags, tables, keys
+// and cells that contain a text.
 func (v *visit) searchPage() (answer, error) {
 	q := strings.TrimSpace(v.query["q"])
 	if len(q) > maxSearchBytes {
@@ -46,10 +55,13 @@ func (v *visit) searchPage() (answer, error) {
 			return answer{}, err
 		}
 	}
-	return v.render(answer{}, "search", pageFrame{Title: "Search", Query: q, Main: m})
+	return v.render(answer{transient: len(m.Unfinished) > 0}, "search", pageFrame{Title: "Search", At: v.query["at"], Query: q, Main: m})
 }
 
 func (m *searchView) add(f searchHit) {
+	if slices.Contains(m.Found, f) {
+		return
+	}
 	if len(m.Found) == m.most {
 		m.More = true
 		return
@@ -71,14 +83,14 @@ func (v *visit) searchNames(m *searchView) error {
 			if err != nil {
 				return err
 			}
-			m.add(searchHit{"block", b.ID.Short(), Link(v.name, "block", "rev", b.ID.String()), words.FirstLine(messageOf(shownBlock))})
+			m.add(searchHit{"commit", b.ID.Short(), Link(v.name, "block", "rev", b.ID.String()), words.FirstLine(messageOf(shownBlock))})
 		} else if isBroken(err) {
 			return err
 		}
 	}
 	for _, b := range v.listedBranches() {
 		if strings.Contains(strings.ToLower(string(b.Name)), lower) {
-			m.add(searchHit{"branch", string(b.Name), Link(v.name, "history", "rev", string(b.Name)), ""})
+			m.add(searchHit{"branch", string(b.Name), Link(v.name, "", "at", b.Name), ""})
 		}
 	}
 	for _, t := range v.tags {
@@ -95,23 +107,24 @@ func isBroken(err error) bool {
 }
 
 func (v *visit) searchRows(m *searchView) error {
-	head, err := v.resolveBlock(v.homeRevision())
+	_, at, err := v.resolveAt("at")
 	if err != nil {
 		return err
 	}
-	at := head.ID.String()
 	tables, err := v.repo.Tables(v.ctx, at)
 	if err != nil {
 		return err
 	}
+	tables = listedTables(tables)
+	if len(tables) > v.g.opts.limits.foundTables {
+		tables, m.More = tables[:v.g.opts.limits.foundTables], true
+	}
+
 	tableName, key, both := strings.Cut(m.Query, "/")
-	for i, t := range listedTables(tables) {
-		if i == v.g.opts.limits.foundTables {
-			m.More = true
-			break
-		}
+	for _, t := range tables {
 		if strings.Contains(strings.ToLower(t.Name), strings.ToLower(m.Query)) {
-			m.add(searchHit{"table", t.Name, Link(v.name, "table", "table", t.Name), words.Count(int64(min(t.Rows, 1<<62)), "row", "")})
+			link := Link(v.name, "table", "table", t.Name, "at", v.query["at"])
+			m.add(searchHit{"table", t.Name, link, words.Count(int64(min(t.Rows, 1<<62)), "row", "")})
 		}
 		keys := caseVariants(m.Query)
 		if both && t.Name == tableName {
@@ -123,7 +136,54 @@ func (v *visit) searchRows(m *searchView) error {
 			}
 		}
 	}
+	return v.searchCells(m, tables, at)
+}
+
+// searchCells adds the cells and keys that contain the text. No index helps, so it counts as a query, and
+// reads the small tables first: a large table may use up the time.
+func (v *visit) searchCells(m *searchView, tables []repo.Table, at string) error {
+	ctx, err := v.admitQuery()
+	if err != nil {
+		return err
+	}
+	ctx, cancel := context.WithTimeout(ctx, v.g.opts.limits.searchTime)
+	defer cancel()
+
+	finder := fulltext.NewFinder(m.Query)
+	slices.SortStableFunc(tables, func(a, b repo.Table) int { return cmp.Compare(a.Rows, b.Rows) })
+	for _, t := range tables {
+		count := 0
+		findInRow := grep.Cells(finder, func(_, key string, field value.Field) error {
+			if count == v.g.opts.limits.foundCells || len(m.Found) == m.most {
+				return errFull
+			}
+			count++
+			m.add(v.rowHit(t.Name, key, field))
+			return nil
+		})
+
+		err := ctx.Err()
+		if err == nil {
+			err = v.repo.Rows(ctx, t.Name, at, repo.WholeRows(ctx, v.repo, findInRow))
+		}
+		switch {
+		case err == nil:
+		case errors.Is(err, errFull) || ctx.Err() != nil || v.explainError(err).Status < http.StatusInternalServerError:
+			m.Unfinished = append(m.Unfinished, t.Name)
+		default:
+			return err
+		}
+	}
 	return nil
+}
+
+// rowHit returns the hit for a cell, or for the row's key if the field has no name.
+func (v *visit) rowHit(tableName, key string, field value.Field) searchHit {
+	hit := searchHit{What: "row", Name: tableName + "/" + key, Link: Link(v.name, "row", "table", tableName, "key", key, "at", v.query["at"])}
+	if field.Name != "" {
+		hit.What, hit.Note = "cell", field.Name+": "+cells.Of(field.Enc).Text
+	}
+	return hit
 }
 
 // caseVariants returns a text as it is, and with the case of its first letter switched.
@@ -165,7 +225,7 @@ func (v *visit) searchTable(ctx context.Context, m *searchView, tableName, key, 
 			return errFull
 		}
 		n++
-		m.add(searchHit{"row", tableName + "/" + text, Link(v.name, "row", "table", tableName, "key", text), ""})
+		m.add(v.rowHit(tableName, text, value.Field{}))
 		return nil
 	})
 	if errors.Is(err, errFull) {

@@ -82,8 +82,8 @@ func pageRoutes() []route {
 		page("events", withCaching((*visit).eventsPage), "contract", "at", "cursor").requiring("contract"),
 		{name: "try", page: true, repository: true, post: true, handle: (*visit).previewCallPage},
 		{name: "call", page: true, repository: true, post: true, handle: (*visit).postCall},
-		page("search", withCaching((*visit).searchPage), "q"),
-		page("query", (*visit).queryPage, "sql", "at"),
+		page("search", withCaching((*visit).searchPage), "q", "at"),
+		page("query", (*visit).queryPage, "sql", "at", "over", "chart", "x", "y"),
 	}
 }
 

@@ -72,8 +72,10 @@ func TestEveryLinkLeadsSomewhere(t *testing.T) {
 			return
 		}
 		body := out.Body.String()
-		if found := scripts.FindAllString(body, -1); len(found) != 1 || !strings.Contains(found[0], staticPrefix) {
-			t.Errorf("%s has scripts %q", target, found)
+		for _, script := range scripts.FindAllString(body, -1) {
+			if !strings.HasPrefix(script, `<script src="`+staticPrefix) {
+				t.Errorf("%s has the script %s", target, script)
+			}
 		}
 		if strings.Contains(body, "style=") || handlers.MatchString(body) || strings.ContainsAny(body, "\u202e\x1b") ||
 			strings.Contains(body, "<img") || strings.Contains(body, "ZgotmplZ") {
@@ -283,14 +285,14 @@ func TestPagesShowWhatTheyAreFor(t *testing.T) {
 		"/r/codecs/-/history":            {"Add JSON", "Merge messagepack", "1 excluded", `class="lanes"`, "<path"},
 		"/r/codecs/-/history?rev=spring": {"Correct what was counted"},
 		"/r/codecs/-/block?rev=master@9": {
-			"Merge spring", "takes in", "field-changed", "<del>", "<ins>", "counted again", "All sides",
+			"Merge spring", "Merged from", "field-changed", "<del>", "<ins>", "counted again", "Show the conflicting values",
 		},
-		"/r/codecs/-/block?rev=master@6":               {"5,000 transactions", `<svg class="dtt"`, "critical path", "All changes"},
+		"/r/codecs/-/block?rev=master@6":               {"5,000 transactions", `<figure class="icicle"`, "critical path", "All changes"},
 		"/r/codecs/-/diff?from=june-2019":              {"+3", "accounts", "More changes"},
 		"/r/codecs/-/diff?from=june-2019&table=codecs": {"ZeroNet site address", "0x0201"},
-		"/r/codecs/-/tree?rev=master@6&workers=4":      {"Where they meet", "accounts/exchange", "4 workers", "side by side"},
+		"/r/codecs/-/tree?rev=master@6&workers=4":      {"Contended rows", `<svg class="dtt"`, "accounts/exchange", "4 workers", "side by side"},
 		"/r/codecs/-/tree?rev=master@0":                {"has no transactions"},
-		"/r/codecs/-/table?table=codecs":               {"0x00", "identity", "more rows"},
+		"/r/codecs/-/table?table=codecs":               {"0x00", "identity", "the first 100 rows"},
 		"/r/codecs/-/table?table=stock&at=master@5":    {">eu<", ">42<", "null", "10.25"},
 		"/r/codecs/-/row?table=codecs&key=0x1000":      {"zeronet", "Prices of March", "ada"},
 		"/r/codecs/-/excluded": {
@@ -300,15 +302,18 @@ func TestPagesShowWhatTheyAreFor(t *testing.T) {
 		"/r/codecs/-/tx?tx=" + tx: {
 			"Correct what was counted", "excluded", "multiaddr", "spring", "applied", "merge by ada",
 		},
-		"/r/codecs/-/contract?name=stock":    {"what both sides added counts"},
-		"/r/codecs/-/search?q=" + tx[:12]:    {"block", "Merge spring"},
-		"/r/codecs/-/search?q=" + tx:         {"transaction", tx[:8]},
-		"/r/codecs/-/search?q=0x02":          {"codecs/0x0200", "codecs/0x0201"},
-		"/r/codecs/-/search?q=codecs/0x1000": {"codecs/0x1000"},
-		"/r/codecs/-/search?q=Eu":            {`stock/["eu","42"]`},
-		"/r/codecs/-/search?q=shop":          {"branch"},
-		"/r/codecs/-/search?q=stock":         {"table", "1 row"},
-		"/r/codecs/-/search?q=nobody":        {"Nothing begins with that"},
+		"/r/codecs/-/contract?name=stock":                 {"what both sides added counts"},
+		"/r/codecs/-/search?q=" + tx[:12]:                 {"commit", "Merge spring"},
+		"/r/codecs/-/search?q=" + tx:                      {"transaction", tx[:8]},
+		"/r/codecs/-/search?q=0x02":                       {"codecs/0x0200", "codecs/0x0201"},
+		"/r/codecs/-/search?q=codecs/0x1000":              {"codecs/0x1000"},
+		"/r/codecs/-/search?q=Eu":                         {`stock/["eu","42"]`},
+		"/r/codecs/-/search?q=shop":                       {"branch"},
+		"/r/codecs/-/search?q=stock":                      {"table", "1 row"},
+		"/r/codecs/-/search?q=nobody":                     {"Nothing was found"},
+		"/r/codecs/-/search?q=SITE+address":               {"codecs/0x1000", "description: ZeroNet site address"},
+		"/r/codecs/-/search?q=counted+again&at=june-2019": {"Nothing was found"},
+		"/r/codecs/-/search?q=multihash":                  {"There may be more in"},
 	} {
 		body := get(t, g, "", target).Body.String()
 		for _, want := range wants {

@@ -1,6 +1,7 @@
 package gateway
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"io"
@@ -23,23 +24,12 @@ func (v *visit) beginQuery(sql string, most int) (*results.Answer, error) {
 	if err != nil {
 		return nil, usageError(err.Error())
 	}
-	leave, err := v.g.asking.Enter(v.ctx, v.g.clientOf(v.req))
+	ctx, err := v.admitQuery()
 	if err != nil {
 		return nil, err
 	}
-	v.after = append(v.after, leave)
-	ctx, cancel := context.WithTimeout(v.ctx, v.g.opts.limits.queryTime)
-	v.after = append(v.after, cancel)
-	view := repo.QueryView{
-		Resolve: func(_ context.Context, rev string) (string, error) {
-			if rev == "" {
-				rev = v.query["at"]
-			}
-			b, err := v.resolveBlock(rev)
-			return b.ID.String(), err
-		},
-		Branches: v.branches, Tags: v.tags, Current: v.currentBranch(), MemoryBytes: v.g.opts.limits.queryMemory,
-	}
+
+	view := v.readableView(v.query["at"])
 	next, stop := iter.Pull2(func(yield func(repo.QueryRow, error) bool) {
 		req := repo.QueryRequest{SQL: sql, Params: params, LeftOut: true, Stale: true}
 		err := v.repo.QueryWithin(ctx, view, req, func(row repo.QueryRow) error {
@@ -54,6 +44,29 @@ func (v *visit) beginQuery(sql string, most int) (*results.Answer, error) {
 	})
 	v.after = append(v.after, stop)
 	return results.Begin(next, most)
+}
+
+// admitQuery waits until the request may run queries, and returns a context that ends at their time limit.
+func (v *visit) admitQuery() (context.Context, error) {
+	leave, err := v.g.asking.Enter(v.ctx, v.g.clientOf(v.req))
+	if err != nil {
+		return nil, err
+	}
+	ctx, cancel := context.WithTimeout(v.ctx, v.g.opts.limits.queryTime)
+	v.after = append(v.after, leave, cancel)
+	return ctx, nil
+}
+
+// readableView confines a query to the caller's scope. Tables are read at a revision, unless the query names
+// another.
+func (v *visit) readableView(at string) repo.QueryView {
+	return repo.QueryView{
+		Resolve: func(_ context.Context, rev string) (string, error) {
+			b, err := v.resolveBlock(cmp.Or(rev, at))
+			return b.ID.String(), err
+		},
+		Branches: v.branches, Tags: v.tags, Current: v.currentBranch(), MemoryBytes: v.g.opts.limits.queryMemory,
+	}
 }
 
 func (v *visit) currentBranch() ref.Name {

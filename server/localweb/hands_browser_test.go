@@ -201,7 +201,7 @@ func (h *hands) elsewhere(text, key string) string {
 	return h.evaluate(`other.remove(), document.querySelector("#grid").focus(), other.value`)
 }
 
-// look leaves a picture, audits the page, and fails if that is wider than its window.
+// look leaves a picture, and audits the page.
 func (h *hands) look(name string) {
 	h.t.Helper()
 	if folder := os.Getenv("AERGO_SCREENSHOTS"); folder != "" {
@@ -209,6 +209,12 @@ func (h *hands) look(name string) {
 		must.Do(h.t, err)
 		must.Do(h.t, os.WriteFile(filepath.Join(folder, fmt.Sprintf("sheet-%s-%d.png", name, h.width)), data, 0o666))
 	}
+	h.audit(name)
+}
+
+// audit fails if the page is wider than its window, or if axe-core finds a fault in it.
+func (h *hands) audit(name string) {
+	h.t.Helper()
 	if got := h.evaluate(`String(document.documentElement.scrollWidth)`); got != fmt.Sprint(h.width) {
 		h.t.Errorf("%s is %s wide in a window of %d", name, got, h.width)
 	}

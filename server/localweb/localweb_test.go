@@ -41,6 +41,12 @@ func serve(t *testing.T) (*Server, *repo.Repo) {
 // serveTo serves a repository to its owner and to guests, until the test ends.
 func serveTo(t *testing.T, r *repo.Repo, guests ...string) *Server {
 	t.Helper()
+	return serveWithAPI(t, r, r, guests...)
+}
+
+// serveWithAPI is like serveTo, but makes changes through api.
+func serveWithAPI(t *testing.T, r *repo.Repo, api repo.API, guests ...string) *Server {
+	t.Helper()
 	// With locks of its own a reader would take back what another request is writing, as that of a dead
 	// process.
 	opts := repotest.Options(t)
@@ -48,7 +54,7 @@ func serveTo(t *testing.T, r *repo.Repo, guests ...string) *Server {
 	s, err := Listen(Options{
 		Guests: guests, GuestsAt: "127.0.0.1",
 		Name: "shop", Owner: repotest.Identity("ada"), Open: func(ctx context.Context) (*repo.Repo, error) { return r.As(ctx, opts) },
-		Edit: func(_ context.Context, fn func(repo.API) error) error { return fn(r) },
+		Edit: func(_ context.Context, fn func(repo.API) error) error { return fn(api) },
 	})
 	must.Do(t, err)
 	ctx, stop := context.WithCancel(context.Background())

@@ -16,7 +16,7 @@
 
   function showSilence() {
     const verdict = document.getElementById("verdict");
-    const words = "✗ Not known. This page gets no answer any more, and what follows is out of date.";
+    const words = "✗ Unknown. The server does not answer, so this page is out of date.";
     verdict.className = "health red";
     if (verdict.textContent !== words) verdict.textContent = words;
   }

@@ -61,6 +61,7 @@ type view struct {
 	repo.NetworkInfo
 	Verdict      health.Verdict
 	Nodes        []health.Node
+	Ring         *ring
 	Proposed     []string
 	Shown        []repo.NetworkBranch
 	MoreBranches uint64
@@ -73,9 +74,10 @@ func (ask InfoFunc) page(v gateway.Visit) (gateway.Answer, error) {
 		return gateway.Answer{}, err
 	}
 
+	nodes := health.Nodes(n)
 	shown := health.NotableBranches(n.Branches)
 	return v.Render(gateway.Page{Template: "network", Title: "Network", Fetches: true, Main: view{
-		NetworkInfo: n, Verdict: health.Of(n), Nodes: health.Nodes(n), Proposed: health.Changes(n),
+		NetworkInfo: n, Verdict: health.Of(n), Nodes: nodes, Ring: newRing(n, nodes), Proposed: health.Changes(n),
 		Shown: shown, MoreBranches: uint64(len(n.Branches) - len(shown)),
 		SlotLength: time.Duration(n.Settings.SlotMillis) * time.Millisecond,
 	}})

@@ -1,5 +1,5 @@
 // Conveniences for every page: times in the reader's zone, hashes that a click copies, lists that submit
-// their form, and the key "/" for the search. Pages work without this script.
+// their form, "/" for the search and Ctrl+Enter for a query. Pages work without this script.
 "use strict";
 
 const zoned = new Intl.DateTimeFormat(undefined, { dateStyle: "medium", timeStyle: "short" });
@@ -39,6 +39,21 @@ document.addEventListener("keydown", (event) => {
   search.focus();
   search.select();
 });
+
+document.querySelector("form.query")?.addEventListener("keydown", (event) => {
+  if (event.key !== "Enter" || !(event.ctrlKey || event.metaKey)) return;
+  event.preventDefault();
+  event.currentTarget.requestSubmit();
+});
+
+// A keyboard can scroll only the boxes that it can focus.
+for (const box of document.querySelectorAll(".scroll, pre.preview")) box.tabIndex = 0;
+
+// In a line of links that is wider than the screen, the current one must be in sight.
+for (const link of document.querySelectorAll("nav > [aria-current], .tabs > div > [aria-current]")) {
+  const line = link.parentElement;
+  line.scrollLeft += link.getBoundingClientRect().right - line.getBoundingClientRect().right;
+}
 
 // The menu of further pages closes like any menu.
 const menu = document.querySelector("details.more");

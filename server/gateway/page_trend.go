@@ -1,0 +1,178 @@
+package gateway
+
+import (
+	"context"
+	"fmt"
+	"net/http"
+	"slices"
+	"time"
+
+	"aergo/ops/plumbing"
+	"aergo/repo"
+	"aergo/repo/object"
+	"aergo/repo/shape"
+	"aergo/server/gateway/cells"
+)
+
+// maxSeries bounds the lines in a chart over the history.
+const maxSeries = 12
+
+// trend is the result of one query at each commit of a branch.
+//
+// The query returns one row of numbers, such as SELECT sum(price), or rows that begin with a label, such as
+// SELECT region, sum(price) ... GROUP BY region. Each number, or each label's number, is a series.
+type trend struct {
+	Series  []string
+	Points  []trendPoint // the newest first
+	Skipped int          // older commits at which the query fails, for example because a column is missing
+	Older   object.Hash  // the commit at which the next page begins; zero if there is none
+	IsCut   bool         // older commits have series that are not shown
+
+	hasLabels bool
+}
+
+type trendPoint struct {
+	Commit repo.Block
+	Cells  []cells.Cell // by series
+}
+
+// resultSample is the beginning of a query's result.
+type resultSample struct {
+	columns []string
+	rows    [][]cells.Cell // at most maxSeries+1
+}
+
+// answerOverHistory runs the query at a commit and its ancestors, until a limit of commits or of time.
+func (v *visit) answerOverHistory(m *queryView, at string) error {
+	ctx, err := v.admitQuery()
+	if err != nil {
+		return err
+	}
+
+	t := &trend{}
+	err = v.repo.Log(v.ctx, at, 0, func(b repo.Block) error {
+		isFirst := len(t.Points) == 0
+		if !isFirst && ctx.Err() == nil && !v.changesState(b) {
+			return nil
+		}
+		if len(t.Points)+t.Skipped == v.g.opts.limits.trendCommits {
+			t.Older = b.ID
+			return errFull
+		}
+
+		sample, err := v.sampleQuery(ctx, m, b.ID)
+		if err == nil {
+			err = t.add(b, sample)
+		}
+		switch {
+		case err == nil || isFirst:
+			return err
+		case ctx.Err() != nil:
+			t.Older = b.ID
+			return errFull
+		case v.explainError(err).Status >= http.StatusInternalServerError:
+			return err
+		}
+		t.Skipped++
+		return nil
+	})
+	if plumbing.Ignore(err, errFull) != nil && (len(t.Points) == 0 || !isMissingFromClone(err)) {
+		return err
+	}
+
+	m.Trend, m.Chart = t, t.finish()
+	return nil
+}
+
+// sampleQuery runs the page's query at a commit. The page gets the newest warnings about values that the
+// query left out.
+func (v *visit) sampleQuery(ctx context.Context, m *queryView, at object.Hash) (resultSample, error) {
+	var s resultSample
+	req := repo.QueryRequest{SQL: m.SQL, LeftOut: true, Stale: true}
+	err := v.repo.QueryWithin(ctx, v.readableView(at.String()), req, func(row repo.QueryRow) error {
+		if s.columns == nil {
+			for _, c := range row.Columns {
+				s.columns = append(s.columns, cells.Line(c.Name))
+			}
+		}
+		if len(m.LeftOut) == 0 && len(m.Stale) == 0 {
+			m.LeftOut, m.Stale = shape.OfExceptions(row.LeftOut), shape.OfStale(row.Stale)
+		}
+		if row.Values == nil {
+			return nil
+		}
+
+		var line []cells.Cell
+		for _, enc := range row.Values[:min(len(row.Values), len(s.columns))] {
+			line = append(line, cells.Of(enc))
+		}
+		s.rows = append(s.rows, line)
+		if len(s.rows) > maxSeries {
+			return errFull
+		}
+		return nil
+	})
+	return s, plumbing.Ignore(err, errFull)
+}
+
+// add adds the result at a commit. The newest result decides whether rows have labels.
+func (t *trend) add(commit repo.Block, s resultSample) error {
+	if len(t.Points) == 0 {
+		t.hasLabels = len(s.columns) > 1 && (len(s.rows) != 1 || !isNumberCell(s.rows[0][0]) && s.rows[0][0].Kind != "null")
+	}
+	names, numbers, err := s.series(t.hasLabels)
+	if err != nil {
+		return err
+	}
+
+	point := trendPoint{Commit: commit, Cells: slices.Repeat([]cells.Cell{cells.Of(nil)}, maxSeries)}
+	for i, name := range names {
+		if !slices.Contains(t.Series, name) && len(t.Series) < maxSeries {
+			t.Series = append(t.Series, name)
+		}
+		position := slices.Index(t.Series, name)
+		if position < 0 {
+			t.IsCut = true
+			continue
+		}
+		point.Cells[position] = numbers[i]
+	}
+	t.Points = append(t.Points, point)
+	return nil
+}
+
+// series returns the numbers of a result, and their names.
+func (s resultSample) series(hasLabels bool) (names []string, numbers []cells.Cell, err error) {
+	for _, row := range s.rows {
+		for i, c := range row {
+			name := s.columns[i]
+			switch {
+			case hasLabels && i == 0:
+				continue
+			case hasLabels && len(row) == 2:
+				name = row[0].Text
+			case hasLabels:
+				name = row[0].Text + ": " + name
+			}
+
+			if len(names) == maxSeries || slices.Contains(names, name) || !isNumberCell(c) && c.Kind != "null" {
+				return nil, nil, NewError(http.StatusBadRequest, "usage",
+					fmt.Sprintf("a chart over the history needs one row of numbers, or a distinct label before each row; at most %d numbers", maxSeries),
+					"try SELECT sum(price) FROM prices, or SELECT region, sum(price) FROM prices GROUP BY region")
+			}
+			names, numbers = append(names, name), append(numbers, c)
+		}
+	}
+	return names, numbers, nil
+}
+
+// finish cuts the points to the series that were found, and returns their chart, from old to new.
+func (t *trend) finish() chartData {
+	chart := chartData{Columns: append([]string{"time"}, t.Series...), IsHistory: true}
+	for i := range slices.Backward(t.Points) {
+		p := &t.Points[i]
+		p.Cells = p.Cells[:len(t.Series)]
+		chart.Rows = append(chart.Rows, append([]any{p.Commit.Time.UTC().Format(time.RFC3339)}, chartValues(p.Cells)...))
+	}
+	return chart
+}
