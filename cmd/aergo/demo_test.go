@@ -261,7 +261,10 @@ func TestDemoShowsTheDesign(t *testing.T) {
 func TestDemoNetwork(t *testing.T) {
 	t.Parallel()
 	exit, out, errs := runDemo(t, "network")
-	want := regexp.MustCompile(`(?s)d4 is stopped.*\n +d4 +yes [^\n]* not there .* yes [^\n]* Raise the price\n.*get stock pen price\n +14\n`)
+
+	// If the push takes long enough for d4 to miss a slot, the other delegates exclude it for some rounds.
+	stopped := `\n +d4 +(yes|excluded until round \d+) [^\n]* not there `
+	want := regexp.MustCompile(`(?s)d4 is stopped.*` + stopped + `.* yes [^\n]* Raise the price\n.*get stock pen price\n +14\n`)
 	if exit != 0 || errs != "" || !want.MatchString(out) {
 		t.Errorf("exit code %d, with %s and\n%s", exit, errs, out)
 	}
