@@ -9,6 +9,7 @@ import (
 	"aergo/branch/accesslist"
 	"aergo/branch/conflicts"
 	"aergo/branch/conflictsv1"
+	"aergo/branch/erasure"
 	"aergo/consensus/directory"
 	"aergo/dtt"
 	"aergo/repo/object"
@@ -127,10 +128,34 @@ func (l *Ledger) newExecutor(chain Chain, w store.Writer, next NextBlock, scratc
 		x.nodes = state.NewBriefCache(w, executorCacheBytes)
 	} else {
 		x.nodes = l.Nodes.Over(w)
-		x.writer = x.nodes.Through(w) // cache written nodes for the next block
+		x.cacheWrites(w, l.Erased.Now())
 	}
 	x.tree = state.New(x.nodes, next.parentState())
 	return x
+}
+
+// cacheWrites makes x write nodes to w and also cache them, for the next block.
+func (x *Executor) cacheWrites(w store.Writer, erased *erasure.Set) {
+	x.writer = x.nodes.Through(w)
+	if len(erased.Replaced()) > 0 {
+		x.writer = erasedNodeWriter{cached: x.writer, uncached: w, erased: erased}
+	}
+}
+
+// erasedNodeWriter keeps a root that an erasure has replaced out of the cache. A block that enters an erased
+// value again can recreate such a root. The store then serves the replacement, so a cache with the original
+// would make a later merge depend on whether that block was executed by the same process.
+type erasedNodeWriter struct {
+	cached, uncached state.NodeWriter
+	erased           *erasure.Set
+}
+
+// Put implements state.NodeWriter.
+func (w erasedNodeWriter) Put(kind object.Kind, h object.Hash, data []byte) error {
+	if w.erased.Resolve(h) != h {
+		return w.uncached.Put(kind, h, data)
+	}
+	return w.cached.Put(kind, h, data)
 }
 
 // WriteVerdicts adds the verdicts so far to the verdict tree with the given root, and returns the new tree.

@@ -56,7 +56,7 @@ func (l *Ledger) Accept(ctx context.Context, w store.Writer, b Block) error {
 func (l *Ledger) accept(ctx context.Context, w store.Writer, p *preparedBlock, scratch *stage) error {
 	return l.finishValidation(ctx, p, func() (*Executor, error) {
 		x := l.newExecutor(l.Chain, w, p.next(), scratch)
-		x.writer = x.nodes.Through(w)
+		x.cacheWrites(w, l.Erased.Now())
 		return x, nil
 	})
 }

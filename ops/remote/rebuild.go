@@ -116,7 +116,7 @@ func (b *rebuilder) next(ctx context.Context) (branch.Block, bool, error) {
 		return branch.Block{}, false, err
 	}
 	b.remaining = b.remaining[1:]
-	own := next.Own && b.erased.Of(next.ID) == nil
+	own := next.Own && b.erased.Of(next.ID) == nil && b.erased.Resolve(next.Header.State) == next.Header.State
 	if own {
 		b.running.add(next.Block)
 	} else {

@@ -1,0 +1,67 @@
+package erase
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"aergo/branch"
+	"aergo/branch/erasure"
+	"aergo/ops/plumbing"
+	"aergo/repo/object"
+	"aergo/repo/ref"
+	"aergo/repo/store"
+)
+
+// CheckPushed returns ErrErased if a push would bring back an erased value: one of its blocks holds a value
+// of an erasure that is not among the pusher's tags. A pull erases the value from that block too.
+//
+// Most such blocks fail validation, since they were made on a state that has been replaced. A block that only
+// enters the value again, as the choice of a side in a conflict does, is valid. A pusher who has the erasure
+// has entered the value on purpose, and is not refused.
+func CheckPushed(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, blocks []object.Hash, tags []ref.Tag) error {
+	if r.Erasures() == nil {
+		return nil
+	}
+	known, err := plumbing.ReadErasures(ctx, r)
+	if err != nil {
+		return err
+	}
+	lacking := slices.DeleteFunc(known, func(e erasure.SignedRecord) bool {
+		return slices.ContainsFunc(tags, func(t ref.Tag) bool { return t.Object == e.ID })
+	})
+	scratch, err := store.NewScratch(ctx, l.Objects)
+	if err != nil {
+		return err
+	}
+
+	for _, e := range erasure.Join(lacking) {
+		for _, want := range rowTargets(e) {
+			d := newRedaction(l, scratch, r.Erasures(), want)
+			for _, id := range blocks {
+				if err := d.checkBlock(ctx, id); err != nil {
+					return fmt.Errorf("block %s: %w", id.Short(), err)
+				}
+			}
+		}
+	}
+	return nil
+}
+
+// checkBlock returns ErrErased if the state or the transactions of a block hold one of the values.
+func (d *redaction) checkBlock(ctx context.Context, id object.Hash) error {
+	b, err := d.ledger.Block(ctx, id)
+	if err != nil || b.Branch.IsZero() {
+		return err
+	}
+	if err := d.rewriteState(ctx, b); err != nil {
+		return err
+	}
+	if err := d.rewriteTransactions(ctx, b); err != nil {
+		return err
+	}
+	if len(d.out.Record.Values) > 0 {
+		return ErrErased
+	}
+	return nil
+}
