@@ -8,6 +8,7 @@ import (
 
 	"aergo/branch"
 	"aergo/ops/admin"
+	"aergo/ops/blobstore"
 	"aergo/ops/edit"
 	"aergo/ops/exchange"
 	"aergo/ops/explain"
@@ -129,7 +130,8 @@ func (f *fetchJob) transfer(ctx context.Context, from exchange.Source) (err erro
 	if err := PrefetchChecked(ctx, r, from, f.heads...); err != nil {
 		return err
 	}
-	if err := prefetchFiles(ctx, r, from, false, f.heads...); err != nil {
+	isIncomplete, err := prefetchFiles(ctx, r, from, f.heads...)
+	if err != nil {
 		return err
 	}
 	err = receiveFrom(ctx, r, from, "fetch", func(c *plumbing.Change, rc *Receiver) error {
@@ -141,7 +143,11 @@ func (f *fetchJob) transfer(ctx context.Context, from exchange.Source) (err erro
 	if err != nil {
 		return err
 	}
-	return fetchRemainingFiles(ctx, r, from)
+	if err := fetchRemainingFiles(ctx, r, from); err != nil || !isIncomplete {
+		return err
+	}
+	// No ref leads to the blocks of an unnamed remote yet, so fetchRemainingFiles has not seen their files.
+	return blobstore.SetIncomplete(r, true)
 }
 
 // admit stores and validates the blocks.

@@ -9,6 +9,7 @@ import (
 	"slices"
 
 	"aergo/branch"
+	"aergo/internal/hint"
 	"aergo/internal/problem"
 	"aergo/ops/blobstore"
 	"aergo/ops/exchange"
@@ -189,7 +190,7 @@ func baseRepository(r *plumbing.Repository) *plumbing.Repository {
 // FetchPushedFiles fetches the file contents that a pushed head refers to, and spreads them to the other
 // delegates. It runs before the delegate's turn to merge the head, because a turn blocks all other work.
 func FetchPushedFiles(ctx context.Context, r *plumbing.Repository, from exchange.Source, head object.Hash) error {
-	return prefetchFiles(ctx, r, from, true, head)
+	return requireFiles(ctx, r, from, head)
 }
 
 // SpreadMerged sends the other delegates the file contents that merging source into the checked-out branch
@@ -290,33 +291,48 @@ func (a *AbsentFilesError) Error() string {
 // Unwrap returns blobstore.ErrNotHere.
 func (a *AbsentFilesError) Unwrap() error { return blobstore.ErrNotHere }
 
-// prefetchFiles fetches the file contents that the new blocks under heads refer to, before the blocks are
-// stored. If all is set, a missing content is an error, and the contents are spread to the other delegates.
-// Otherwise missing contents are left to later fetches.
-func prefetchFiles(ctx context.Context, r *plumbing.Repository, from exchange.Source, all bool, heads ...object.Hash) error {
+// fetchNewFiles fetches the file contents that the new blocks under heads refer to, before the blocks are
+// stored. It returns all those files, and the files whose contents the source lacks too.
+func fetchNewFiles(
+	ctx context.Context, r *plumbing.Repository, from exchange.Source, heads ...object.Hash,
+) (files blobstore.Set, missing []object.FileRef, err error) {
 	home := baseRepository(r)
 	if c := home.Config(); c.Files != "" || r.Partial() != nil && !c.Network {
-		return nil
+		return nil, nil, nil
 	}
 	l, err := r.Ledger(ctx)
 	if err != nil {
-		return err
+		return nil, nil, err
 	}
-	files, err := walk.NewFiles(ctx, CheckedSource{From: from, Replacement: r.Erasures().Resolve}, l.Objects.Has, heads)
+	files, err = walk.NewFiles(ctx, CheckedSource{From: from, Replacement: r.Erasures().Resolve}, l.Objects.Has, heads)
+	if err != nil || len(files) == 0 {
+		return nil, nil, err
+	}
+	missing, err = blobstore.Fetch(ctx, home, from, files)
+	return files, missing, err
+}
+
+// prefetchFiles calls fetchNewFiles for a fetch, and reports whether contents are missing. These are left to
+// later fetches.
+func prefetchFiles(ctx context.Context, r *plumbing.Repository, from exchange.Source, heads ...object.Hash) (isIncomplete bool, err error) {
+	_, missing, err := fetchNewFiles(ctx, r, from, heads...)
+	if err != nil || len(missing) == 0 {
+		return false, err
+	}
+	return true, blobstore.SetIncomplete(baseRepository(r), true)
+}
+
+// requireFiles calls fetchNewFiles for a push, and fails if a content is missing. It spreads the contents to
+// the other delegates.
+func requireFiles(ctx context.Context, r *plumbing.Repository, from exchange.Source, head object.Hash) error {
+	files, missing, err := fetchNewFiles(ctx, r, from, head)
 	if err != nil || len(files) == 0 {
 		return err
 	}
-	missing, err := blobstore.Fetch(ctx, home, from, files)
-	if err == nil && len(missing) > 0 && !all {
-		return blobstore.SetIncomplete(home, true)
+	if len(missing) > 0 {
+		return hint.With(missingError(missing), "run aergo fetch ADDRESS with a repository that has the content, then push again")
 	}
-	if err == nil && len(missing) > 0 {
-		err = missingError(missing)
-	}
-	if err == nil && all {
-		err = blobstore.Spread(ctx, home, files)
-	}
-	return err
+	return blobstore.Spread(ctx, baseRepository(r), files)
 }
 
 // missingError returns the error for file contents that the other side lacks too.

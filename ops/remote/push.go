@@ -195,7 +195,7 @@ func fetchPushResult(
 	if err := PrefetchChecked(ctx, r, from, theirs.Head); err != nil {
 		return false, err
 	}
-	if err := prefetchFiles(ctx, r, from, false, theirs.Head); err != nil { // files of other people's commits, merged in by the remote
+	if _, err := prefetchFiles(ctx, r, from, theirs.Head); err != nil { // files of other people's commits, merged in by the remote
 		return false, err
 	}
 	err = receiveFrom(ctx, r, from, "push", func(c *plumbing.Change, rc *Receiver) (err error) {

@@ -10,6 +10,7 @@ import (
 	"aergo/branch"
 	"aergo/internal/hint"
 	"aergo/ops/edit"
+	"aergo/ops/erase"
 	"aergo/ops/exchange"
 	"aergo/ops/plumbing"
 	"aergo/ops/walk"
@@ -49,7 +50,7 @@ func Receive(
 		return out, err
 	}
 	if r.Lower == nil { // for an overlay, FetchPushedFiles has already run
-		if err := prefetchFiles(ctx, r, from, true, req.Head); err != nil {
+		if err := requireFiles(ctx, r, from, req.Head); err != nil {
 			return out, err
 		}
 	}
@@ -88,6 +89,9 @@ func admitPushed(ctx context.Context, c *plumbing.Change, rc *Receiver, req exch
 		return err
 	}
 	if err := erased.admit(ctx, c, rc.Ledger, rc.blocks); err != nil {
+		return err
+	}
+	if err := erase.CheckPushed(ctx, r, rc.Ledger, rc.blocks, req.Tags); err != nil {
 		return err
 	}
 	rc.erasures = erased.final

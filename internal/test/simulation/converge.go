@@ -69,9 +69,14 @@ func (a *actor) catchUp() {
 	if a.sync() {
 		return
 	}
-	if a.last.problem.Code == "partial" {
+	switch a.last.problem.Code {
+	case "partial":
 		a.must("fetch --unshallow")
-	} else {
+	case "not-here":
+		for _, s := range a.team { // a bundle has brought a stored file without its content
+			a.run("fetch ../" + s.folder)
+		}
+	default:
 		a.must("pull origin:master --theirs", a.mergeFrom(a.hubMaster, true))
 	}
 	a.must("sync origin:master", a.syncEffects()...)
