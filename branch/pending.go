@@ -2,6 +2,7 @@ package branch
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 
@@ -137,7 +138,27 @@ func (l *Ledger) runPending(ctx context.Context, p *PendingBatch, head Block, w 
 			return nil, err
 		}
 	}
-	return x, x.checkAllApplied()
+	if err := x.checkAllApplied(); err != nil {
+		return x, err
+	}
+	return x, l.checkRebase(ctx, x, p.Base, head)
+}
+
+// checkRebase calls CheckRebase if x has run pending transactions on another block than their base. The check
+// is here rather than where branches move, because a server moves a branch even if its pending transactions
+// no longer apply. These retain their base, and so fail the check until they are discarded.
+func (l *Ledger) checkRebase(ctx context.Context, x *Executor, base object.Hash, head Block) error {
+	if l.CheckRebase == nil || base == head.ID || base.IsZero() {
+		return nil
+	}
+	old, err := l.Block(ctx, base)
+	if errors.Is(err, store.ErrNotFound) { // a shallow clone need not retain it
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	return l.CheckRebase(ctx, state.New(x.nodes, old.Header.State), state.New(x.nodes, head.Header.State), x.State())
 }
 
 // resumePending closes the open chunk, executes the pending transactions on head, and returns the executor

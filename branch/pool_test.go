@@ -10,6 +10,7 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"aergo/branch/erasure"
 	"aergo/branch/runset"
 	"aergo/internal/test/must"
 	"aergo/internal/test/random"
@@ -424,4 +425,50 @@ func TestWhatIsExecutedAheadIsNotReadBack(t *testing.T) {
 		t.Errorf("%d of %d chunks were read back", w.reads.Load(), w.put)
 	}
 	must.Do(t, inner.Rollback())
+}
+
+// CheckRebase judges pending transactions on every path that runs them on another block than their base.
+func TestPendingTransactionsOnAnotherHeadAreChecked(t *testing.T) {
+	b := newTestLedger(t, 1)
+	pendingOnRoot := func(key string) *PendingBatch {
+		p := NewPendingBatch(b.root)
+		b.author(p, NewOverlay(t.Context(), b.Runtime, b.State(b.root)), put(key, num("n", 1)))
+		return p
+	}
+	refusal := errors.New("refused")
+	var head Block
+	b.CheckRebase = func(_ context.Context, from, to, result state.Tree) error {
+		if from.Root() != b.root.Header.State || to.Root() != head.Header.State || result.Root() == to.Root() {
+			t.Errorf("CheckRebase got the states %s, %s and %s", from.Root().Short(), to.Root().Short(), result.Root().Short())
+		}
+		return refusal
+	}
+	b.write(func(w store.Writer) { head = b.commitPool(w, pendingOnRoot("theirs"), b.root) })
+
+	p := pendingOnRoot("ours")
+	_, read := b.PendingState(t.Context(), p, head)
+	b.write(func(w store.Writer) {
+		stored := b.Materialise(t.Context(), w, p, head)
+		_, _, committed := b.Commit(t.Context(), w, p, CommitRequest{Branch: b.branch, Head: head, Author: b.ada, Sealer: b.ada, Now: b.tick()})
+		for _, err := range []error{read, stored, committed} {
+			if !errors.Is(err, refusal) {
+				t.Errorf("reading, storing and committing give %v, %v and %v", read, stored, committed)
+			}
+		}
+	})
+}
+
+// The node cache must not hold a root that an erasure has replaced, since the store serves the replacement.
+func TestErasedRootIsNotCached(t *testing.T) {
+	original, replacement, other := object.Sum([]byte("a")), object.Sum([]byte("b")), object.Sum([]byte("c"))
+	record := &erasure.Record{States: []erasure.Replacement{{Object: original, By: replacement}}}
+	var none *erasure.Set
+	cached, uncached := state.NewOverlay(nil), state.NewOverlay(nil)
+	w := erasedNodeWriter{cached, uncached, none.With(erasure.SignedRecord{Tag: &object.Tag{}, Record: record})}
+	for _, h := range []object.Hash{original, replacement, other} {
+		must.Do(t, w.Put(object.KindStateNode, h, []byte("node")))
+	}
+	if _, err := cached.Get(t.Context(), original); err == nil || cached.Len() != 2 {
+		t.Errorf("%d nodes are cached, and reading the erased root gives %v", cached.Len(), err)
+	}
 }

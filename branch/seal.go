@@ -35,6 +35,9 @@ type Ledger struct {
 	// Mergers returns the merger of an edition, or nil. Without it the ledger can only make and validate
 	// merges of edition 0.
 	Mergers func(edition uint64) Merger
+	// CheckRebase returns an *ExcludedError if pending transactions that were made on the state from must not
+	// move to the state to, although they execute there and give result. It may be nil.
+	CheckRebase func(ctx context.Context, from, to, result state.Tree) error
 	// Executed caches validated blocks of forks. It may be nil.
 	Executed *ForkCache
 	// Logics compiles merge logic. If it is nil, merges that need merge logic fail.

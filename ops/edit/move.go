@@ -51,16 +51,11 @@ func rebasePending(
 	if err != nil {
 		return pool, err
 	}
+
 	// Executing the pending transactions again on the new head also checks that they still apply.
 	pool.Pending = plumbing.ClonePending(pool.Pending)
-	pool.Pending.Base = head.ID
 	pool.Pending.Done = branch.PendingResult{}
 	if pool.Pending, err = MaterialisePending(ctx, l, w, pool.Pending, head); err != nil {
-		return pool, fmt.Errorf("branch %s: %w", b.Name, err)
-	}
-	staged := *l
-	staged.Objects = w
-	if err := checkPendingDrops(ctx, &staged, pool.Pending, b.Head, head); err != nil {
 		return pool, fmt.Errorf("branch %s: %w", b.Name, err)
 	}
 	return pool, nil

@@ -125,6 +125,7 @@ func (r *Repository) newLedger(disk store.Store, dir *directory.Directory, editi
 		Directories: r.Directories,
 		Keys:        r.keys,
 		Mergers:     merge.Mergers,
+		CheckRebase: merge.CheckPendingDrops,
 		Logics:      compileLogic,
 		Edition:     edition,
 		Executed:    &r.executed,

@@ -1,4 +1,4 @@
-package edit
+package merge
 
 import (
 	"bytes"
@@ -12,34 +12,29 @@ import (
 	"aergo/table"
 )
 
-// checkPendingDrops returns a *branch.ExcludedError if a drop would swallow a change as a branch moves from
-// one block to another: the pending transactions drop a column or a table that the move changes, or the
-// reverse.
+// CheckPendingDrops returns a *branch.ExcludedError if a drop would swallow a change after a branch has moved
+// from one state to another: the pending transactions drop a column or a table that the move changes, or the
+// reverse. result is the state that the pending transactions give after the move.
 //
 // Dropping only sets a mark, so it has no precondition on values or names. A merge finds the conflict once
 // both changes are committed. A pending change is committed after the move, though, and would then count as
 // made by a person who saw the other.
-func checkPendingDrops(ctx context.Context, l *branch.Ledger, p *branch.PendingBatch, from object.Hash, to branch.Block) error {
-	old, err := l.Block(ctx, from)
-	if err != nil {
-		return err
-	}
-	result, err := l.PendingState(ctx, p, to)
-	if err != nil {
-		return err
-	}
-
+func CheckPendingDrops(ctx context.Context, from, to, result state.Tree) error {
 	schemas := state.Span{From: []byte{byte(rowkey.KindSchema)}, To: []byte{byte(rowkey.KindSchema) + 1}}
-	return state.DiffWithin(ctx, l.State(to), result, schemas, func(key, before, after []byte) error {
-		if before == nil || after == nil {
+	return state.DiffWithin(ctx, to, result, schemas, func(key, before, after []byte) error {
+		if after == nil {
 			return nil
 		}
-		original, _, err := l.State(old).Get(ctx, key)
-		if err != nil || original == nil {
+		original, _, err := from.Get(ctx, key)
+		if err != nil {
 			return err
 		}
 		var versions [3]*table.Schema
 		for i, row := range [...][]byte{original, before, after} {
+			if row == nil { // the table has no declared columns
+				versions[i] = &table.Schema{}
+				continue
+			}
 			if versions[i], err = table.ParseRepairedSchema(row); err != nil {
 				return err
 			}
@@ -54,7 +49,7 @@ func checkPendingDrops(ctx context.Context, l *branch.Ledger, p *branch.PendingB
 		if err != nil || len(fields) == 0 {
 			return err
 		}
-		return checkFieldsUnwritten(ctx, l.State(old), l.State(to), name, fields)
+		return checkFieldsUnwritten(ctx, from, to, name, fields)
 	})
 }
 
@@ -65,7 +60,7 @@ type schemaStep struct{ before, after *table.Schema }
 func (s schemaStep) droppedFields() []string {
 	var fields []string
 	for _, dropped := range s.after.Dropped {
-		if c, exists := findColumn(s.before, dropped.Field()); exists && !c.Dropped {
+		if c, _ := findColumn(s.before, dropped.Field()); !c.Dropped {
 			fields = append(fields, dropped.Field())
 		}
 	}
