@@ -84,6 +84,7 @@ func (d *describer) describeCell(ctx context.Context, o *OpenRecord, to *exchang
 		return err
 	}
 	if len(to.Key) == 0 {
+		setDefinedName(o, to)
 		to.Summary, err = d.summarizeSchemaCell(ctx, o)
 		return err
 	}

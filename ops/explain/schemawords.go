@@ -70,6 +70,22 @@ func (d *describer) summarizeSchemaCell(ctx context.Context, o *OpenRecord) (str
 	return strings.Join(clauses, ", "), nil
 }
 
+// setDefinedName fills in the versions of a column's name that are stored as absent. Such a version stands
+// for the name in the column's definition, which is where edition 2 stores a new name.
+func setDefinedName(o *OpenRecord, c *exchange.OpenCell) {
+	part, id, _ := table.SplitPartField(o.Field)
+	if part != table.NamePart {
+		return
+	}
+	defined, _ := table.ReadStoredSchema(o.Fields).Definition(id)
+	for _, v := range versionsOf(c) {
+		if v.Known && !v.Exists && defined.Name != "" {
+			v.Exists = true
+			v.Value = value.AppendText(nil, defined.Name)
+		}
+	}
+}
+
 // summarizeWaiting describes the changes that wait at a cell of a schema, such as a rule that a row breaks.
 func (d *describer) summarizeWaiting(ctx context.Context, o *OpenRecord) (string, error) {
 	tableID, _ := splitStateKey(o.Row)

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 
 	"aergo/branch/conflicts"
 	"aergo/internal/hint"
@@ -26,6 +27,7 @@ import (
 //	a table's name        the other tables that were given the same name
 //	a column's name       the other column that was given the same name
 //	a column's type       the values that have to be converted
+//	a column's definition a later name that would hide the chosen name
 
 // choiceCompleter collects the operations of one decision, by stage.
 type choiceCompleter struct {
@@ -138,6 +140,8 @@ func (c *choiceCompleter) follow(ctx context.Context, chosen choice) error {
 		return cmp.Or(c.followTable(ctx, tableID, chosen), c.followTableName(ctx, chosen))
 	case chosen.cell.Field == table.NameField:
 		return c.followTableName(ctx, chosen)
+	case table.IsColumnField(chosen.cell.Field):
+		return c.followDefinition(ctx, tableID, schema, chosen)
 	case part == table.NamePart:
 		return c.followName(ctx, schema, chosen)
 	case part == table.TypePart:
@@ -149,6 +153,26 @@ func (c *choiceCompleter) follow(ctx context.Context, chosen choice) error {
 		)
 	}
 	return nil
+}
+
+// followDefinition removes a column's name part if it would hide the name in the chosen definition.
+//
+// Edition 2 renames a column by rewriting its definition. Suppose that ann renamed note to remark and ben to
+// comment in that way, and that ann renamed remark to memo after the upgrade. Her part then overrides either
+// definition. It has to go if ben's is chosen, and stays if hers is, since remark is among its former names.
+func (c *choiceCompleter) followDefinition(ctx context.Context, tableID string, schema table.StoredSchema, chosen choice) error {
+	defined, ok := table.ParseColumn(chosen.cell.Field, chosen.Value)
+	id := defined.Field()
+	field := table.NamePart.Field(id)
+	if !ok || defined.Name == id || schema[field] == nil {
+		return nil
+	}
+	former := table.WasPart.Apply(table.Column{}, schema[table.WasPart.Field(id)]).Was
+	open, err := conflicts.Cells(ctx, c.tree, chosen.cell.Row)
+	if err == nil && open[field] == nil && !slices.Contains(strings.Split(former, "\n"), defined.Name) {
+		c.define(tableID, field, nil)
+	}
+	return err
 }
 
 // followName chooses the same transaction's value for each column whose name is open because of the same

@@ -181,6 +181,9 @@ func (v *view) addConflict(c repo.OpenCell) error {
 	if part, id, _ := table.SplitPartField(c.Field); part == table.DroppedPart && len(c.Key) == 0 {
 		open.drop = cell{table: firstName(c.Table), column: strings.TrimSuffix(firstName(id), "~")}
 	}
+	if table.IsColumnField(c.Field) && len(c.Key) == 0 { // a later name can hide the name in our definition
+		v.addListed(c.Ours.Value)
+	}
 	for _, claim := range c.Others {
 		v.addListed(claim.Value)
 		for _, field := range slices.Concat(claim.Fields, claim.Edited) {
