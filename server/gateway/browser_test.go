@@ -212,7 +212,7 @@ func TestBrowserReadsALedger(t *testing.T) {
 	}
 	r.picture("tree")
 	r.open("/r/codecs/-/row?table=codecs&key=0x1000")
-	r.sees("at block")
+	r.sees("at commit", "History")
 	r.picture("row")
 	r.open("/r/codecs/-/diff?from=june-2019&to=master&table=codecs")
 	r.picture("diff")

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"aergo/ops/display"
 	"aergo/repo/object"
 	"aergo/server/gateway/cors"
 	"aergo/server/gateway/htmlform"
@@ -85,13 +86,14 @@ func (o Options) withDefaults() Options {
 
 // Gateway is an http.Handler over repositories. It is safe for concurrent use.
 type Gateway struct {
-	opts   Options
-	pages  *render.Pages
-	routes map[routeKey]route
-	gate   *throttle.Gate
-	asking *throttle.Gate // queries in SQL
-	reach  *reachCache
-	sent   htmlform.ReplayGuard // forms that have added to counters, or called a contract
+	opts    Options
+	pages   *render.Pages
+	routes  map[routeKey]route
+	gate    *throttle.Gate
+	asking  *throttle.Gate // queries in SQL
+	reach   *reachCache
+	formats display.Cache
+	sent    htmlform.ReplayGuard // forms that have added to counters, or called a contract
 }
 
 // New returns a gateway.

@@ -26,7 +26,8 @@ type callPreviewView struct {
 	More          int // changed rows that are not shown
 	Command, Line string
 
-	call table.Call
+	call  table.Call
+	block string // that At names
 }
 
 // branchToCall returns the branch that a page's revision names, and whether the caller may call contracts on
@@ -74,7 +75,7 @@ func (v *visit) previewForm() (m callPreviewView, err error) {
 	}
 
 	_, mayCall := v.branchToCall(sent.Get("at"))
-	m = callPreviewView{Form: formOf(offers.Name, f, mayCall), At: sent.Get("at")}
+	m = callPreviewView{Form: formOf(offers.Name, f, mayCall), At: sent.Get("at"), block: b.ID.String()}
 	if m.call, err = m.Form.Fill(sent["arg"]); err != nil {
 		m.Problem = &errorResponse{Status: http.StatusBadRequest, Message: err.Error()}
 		return m, nil
@@ -101,7 +102,11 @@ func (v *visit) renderCallPreview(m callPreviewView) (answer, error) {
 		a.status = m.Problem.Status
 	} else {
 		m.More = max(len(m.Called.Changes)-limits.changes, 0)
-		m.Changes = cells.Diffs(m.Called.Changes[:len(m.Called.Changes)-m.More], limits.diffColumns)
+		changes, err := Visit{v}.Diffs(m.Called.Changes[:len(m.Called.Changes)-m.More], m.block)
+		if err != nil {
+			return answer{}, err
+		}
+		m.Changes = changes
 		m.Command, m.Line = callform.Command(m.call), callform.Line(m.call)
 	}
 	return v.render(a, "tried", pageFrame{Title: cells.Line(m.Form.Contract + "." + m.Form.Name), At: m.At, Page: "contracts", Main: m})

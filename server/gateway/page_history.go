@@ -4,6 +4,7 @@ import (
 	"errors"
 	"time"
 
+	"aergo/ops/display"
 	"aergo/repo"
 	"aergo/repo/object"
 	"aergo/server/gateway/commitgraph"
@@ -69,26 +70,25 @@ func (v *visit) homeRevision() string {
 
 // messageOf says what a block is about.
 func messageOf(b repo.Block) string {
+	_, isDefault := display.MergeSource(b)
 	switch {
+	case isDefault || b.Upgrade > 0:
+		_, message := display.Summarize(b, false)
+		return message
 	case len(b.Orders) > 0 && b.Orders[0].Message != "":
 		return b.Orders[0].Message
 	case len(b.Batches) > 0:
 		return b.Batches[0].Message
 	case len(b.Parents) == 0:
-		return "The first block"
+		return "Create the repository"
 	}
-	return "No transactions"
+	return "Empty commit"
 }
 
-// authorOf says whose a block is.
+// authorOf returns the author of a commit, as aergo log does.
 func authorOf(b repo.Block) string {
-	switch {
-	case len(b.Orders) > 0 && (len(b.Parents) > 1 || len(b.Batches) == 0):
-		return b.Orders[0].Signer.Name
-	case len(b.Batches) > 0:
-		return b.Batches[0].Author.Name
-	}
-	return b.Producer.Name
+	author, _ := display.Summarize(b, false)
+	return author
 }
 
 // heads begins a history of all branches, the repository's own first.
@@ -116,14 +116,24 @@ func (v *visit) heads() commitgraph.History {
 
 // labelledGraph draws a history with the names of the blocks.
 func (v *visit) labelledGraph(h commitgraph.History, most int) (steps []commitgraph.Step, below commitgraph.History, ok bool, err error) {
-	steps, below, ok, err = commitgraph.Draw(h, most, func(id object.Hash) (repo.Block, bool, error) {
+	labels := v.blockLabels()
+	show := func(id object.Hash) (repo.Block, bool, error) {
 		b, err := v.repo.Show(v.ctx, id.String())
 		if isMissingFromClone(err) {
 			return b, false, nil // its lane leads out of what this clone has
 		}
 		return b, err == nil, err
-	})
-	labels := v.blockLabels()
+	}
+	// A merge stays if it has a label, or if it stands for commits that this clone lacks.
+	folds := func(b repo.Block) bool {
+		if v.query["merges"] == "all" || len(labels[b.ID]) > 0 || !display.IsRoutineMerge(b) {
+			return false
+		}
+		_, found, _ := show(b.Parents[1])
+		return found
+	}
+
+	steps, below, ok, err = commitgraph.Draw(h, most, show, folds)
 	for i := range steps {
 		steps[i].Labels = labels[steps[i].Block.ID]
 	}
@@ -131,14 +141,17 @@ func (v *visit) labelledGraph(h commitgraph.History, most int) (steps []commitgr
 }
 
 type historyView struct {
-	Steps []commitgraph.Step
-	Next  string
-	Rev   string
-	Left  int // lines that are not drawn on
+	Steps  []commitgraph.Step
+	Next   string
+	Rev    string
+	Left   int    // lines that are not drawn on
+	Folded uint64 // merges
+
+	Cursor, Merges string // as in the address
 }
 
 func (v *visit) historyPage() (answer, error) {
-	m := historyView{Rev: v.query["rev"]}
+	m := historyView{Rev: v.query["rev"], Cursor: v.query["cursor"], Merges: v.query["merges"]}
 	h, err := v.requestedHistory()
 	if err != nil {
 		return answer{}, err
@@ -148,6 +161,11 @@ func (v *visit) historyPage() (answer, error) {
 		return answer{}, err
 	}
 	m.Steps, m.Left = steps, h.Left
+	for _, s := range steps {
+		if s.Folded {
+			m.Folded++
+		}
+	}
 	if more {
 		below = below.Cut(v.g.opts.limits.lines)
 		m.Next, m.Left = below.String(), m.Left+below.Left

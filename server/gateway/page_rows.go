@@ -3,79 +3,24 @@ package gateway
 import (
 	"errors"
 	"slices"
-	"strconv"
 
+	"aergo/ops/display"
 	"aergo/repo"
 	"aergo/repo/object"
-	"aergo/repo/shape"
+	rowkey "aergo/repo/state/key"
 	"aergo/server/gateway/cells"
 	"aergo/server/gateway/htmlform"
 	"aergo/table/keytext"
 )
 
-// changes returns at most so many rows that differ between two blocks, after skipping some, and whether there
-// are more.
-func (v *visit) changes(from, to, tableName string, skip, most int) (tables []cells.TableDiff, more bool, err error) {
-	var list []repo.Difference
-	err = v.repo.Diff(v.ctx, from, to, tableName, skipItems(skip, func(d repo.Difference, _ string) error {
-		if more = len(list) == most; more {
-			return errFull
-		}
-		list = append(list, d)
-		return nil
-	}))
-	if err != nil && !errors.Is(err, errFull) {
-		return nil, false, err
-	}
-	return cells.Diffs(list, v.g.opts.limits.diffColumns), more, nil
-}
-
-type diffView struct {
-	From, To       string // as asked
-	FromID, ToID   object.Hash
-	Table          string
-	Counts         []shape.DiffStat
-	Changes        []cells.TableDiff
-	Next, Previous string
-	First          int
-}
-
-func (v *visit) diffPage() (answer, error) {
-	m := diffView{From: v.query["from"], To: v.query["to"], Table: v.query["table"]}
-	skip, err := v.resumeCounted("from", "to")
-	if err != nil {
-		return answer{}, err
-	}
-	from, to, err := v.diffEndpoints()
-	if err != nil {
-		return answer{}, err
-	}
-	if m.FromID, err = object.ParseHash(from); err != nil {
-		return answer{}, err
-	}
-	if m.ToID, err = object.ParseHash(to); err != nil {
-		return answer{}, err
-	}
-	var more bool
-	if m.Changes, more, err = v.changes(from, to, m.Table, skip, v.g.opts.limits.changes); err != nil {
-		return answer{}, err
-	}
-	if more {
-		m.Next = cursor{[]string{from, to}, strconv.Itoa(skip + v.g.opts.limits.changes)}.String()
-	}
-	if skip == 0 {
-		if m.Counts, err = v.diffCounts(from, to, m.Table); err != nil {
-			return answer{}, err
-		}
-	}
-	m.First = skip + 1
-	return v.render(answer{}, "diff", pageFrame{Title: "Changes", Main: m})
-}
-
 type rowView struct {
 	Table, Key, At string
+	Name           string // see display.RowName
 	Block          object.Hash
+	IsDeleted      bool
 	Fields         []blameItem
+	Edits          []editItem
+	HasOlder       bool             // edits
 	Branch         string           // that a form changes; empty for none
 	Inputs         []htmlform.Field // its fields
 	Form           string           // names this showing of a form with counters
@@ -86,31 +31,82 @@ type blameItem struct {
 	Cell cells.Cell
 }
 
-func (v *visit) rowPage() (answer, error) {
-	name, key := v.query["table"], v.query["key"]
-	id, at, err := v.resolveAt("at")
-	if err != nil {
-		return answer{}, err
+type editItem struct {
+	display.RowEdit
+	Cells []cells.FieldDiff
+}
+
+// rowEdits is the number of commits that a row's page lists.
+const rowEdits = 100
+
+// readRow fills in a row's fields and history. A deleted row has only a history.
+func (v *visit) readRow(m *rowView) (row repo.Row, err error) {
+	at := m.Block.String()
+	row, getErr := v.repo.Get(v.ctx, m.Table, m.Key, at)
+	m.IsDeleted = errors.Is(getErr, repo.ErrNoRow)
+	if getErr != nil && !m.IsDeleted {
+		return row, getErr
 	}
-	row, err := v.repo.Get(v.ctx, name, key, at)
+	revision := Visit{v}.Formats(at)
+	formats, err := revision.Table(v.ctx, m.Table)
 	if err != nil {
-		return answer{}, err
+		return row, err
 	}
-	blamed, err := v.repo.Blame(v.ctx, name, key, at)
+	var edits []display.RowEdit
+	if edits, m.HasOlder, err = revision.RowHistory(v.ctx, m.Table, m.Key, "", rowEdits); err != nil && !isMissingFromClone(err) {
+		return row, err
+	}
+
+	tuple := rowkey.Append(nil, row.Key...)
+	for _, e := range edits {
+		item := editItem{RowEdit: e}
+		for _, f := range e.Fields {
+			item.Cells = append(item.Cells, cells.FieldDiffOf(formats.Column(f.Name).Format(tuple), f))
+		}
+		m.Edits = append(m.Edits, item)
+	}
+	switch {
+	case m.IsDeleted && len(edits) == 0:
+		return row, getErr
+	case m.IsDeleted:
+		return row, nil
+	}
+
+	m.Key = keytext.Format(row.Key)
+	m.Name = cells.Line(display.RowName(row.Fields, m.Key))
+	return row, v.readFields(m, row, formats)
+}
+
+func (v *visit) readFields(m *rowView, row repo.Row, formats *display.Table) error {
+	blamed, err := v.repo.Blame(v.ctx, m.Table, m.Key, m.Block.String())
 	if isMissingFromClone(err) {
 		blamed, err = nil, nil
 		for _, f := range row.Fields {
 			blamed = append(blamed, repo.FieldBlame{Field: f.Name, Value: f.Enc})
 		}
 	}
+	for _, b := range blamed {
+		format, cell := formats.Column(b.Field).Format(rowkey.Append(nil, row.Key...)), cells.Full(b.Value)
+		if format != (display.Format{}) {
+			cell = cells.InFormat(format, b.Value)
+		}
+		m.Fields = append(m.Fields, blameItem{b, cell})
+	}
+	return err
+}
+
+func (v *visit) rowPage() (answer, error) {
+	name := v.query["table"]
+	id, at, err := v.resolveAt("at")
 	if err != nil {
 		return answer{}, err
 	}
-	m := rowView{Table: name, Key: keytext.Format(row.Key), At: v.query["at"], Block: id}
-	for _, b := range blamed {
-		m.Fields = append(m.Fields, blameItem{b, cells.Full(b.Value)})
+	m := rowView{Table: name, Key: v.query["key"], At: v.query["at"], Block: id}
+	row, err := v.readRow(&m)
+	if err != nil {
+		return answer{}, err
 	}
-	if b, known := v.branchOrHome(m.At); known && v.mayEdit() {
+	if b, known := v.branchOrHome(m.At); known && v.mayEdit() && !m.IsDeleted {
 		m.Branch = string(b.Name)
 		for _, f := range row.Fields {
 			if in, ok := htmlform.Input(f.Name, f.Enc); ok {

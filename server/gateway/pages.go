@@ -66,7 +66,7 @@ func pageRoutes() []route {
 		{name: "home", page: true, handle: (*visit).homePage, params: []string{"after"}},
 		{name: "signin", page: true, handle: (*visit).signIn},
 		page("overview", withCaching((*visit).overviewPage), "at"),
-		page("history", withCaching((*visit).historyPage), "rev", "cursor"),
+		page("history", withCaching((*visit).historyPage), "rev", "cursor", "merges"),
 		page("block", withCaching((*visit).blockPage), "rev"),
 		page("diff", withCaching((*visit).diffPage), "from", "to", "table", "cursor"),
 		page("tree", withCaching((*visit).treePage), "rev", "workers"),

@@ -282,7 +282,7 @@ func TestPagesShowWhatTheyAreFor(t *testing.T) {
 	for target, wants := range map[string][]string{
 		"/":                              {"codecs", "Merge spring", "5 branches", "1 tag"},
 		"/r/codecs":                      {"master", "shop", "merges by stock", "june-2019", "accounts", "Rules for the stock"},
-		"/r/codecs/-/history":            {"Add JSON", "Merge messagepack", "1 excluded", `class="lanes"`, "<path"},
+		"/r/codecs/-/history":            {"Add JSON", "Merge messagepack", "1 conflict", `class="lanes"`, "<path"},
 		"/r/codecs/-/history?rev=spring": {"Correct what was counted"},
 		"/r/codecs/-/block?rev=master@9": {
 			"Merge spring", "Merged from", "field-changed", "<del>", "<ins>", "counted again", "Show the conflicting values",

@@ -3,25 +3,15 @@
 package localweb
 
 import (
-	"bytes"
-	"os"
 	"testing"
 
-	"aergo/internal/test/must"
-	"aergo/internal/test/repotest"
-	"aergo/repo"
+	"github.com/chromedp/chromedp"
 )
 
 // TestBrowserShowsValuesAsTheWorkbookDoes edits, copies and sums formatted cells, and reads their history.
 func TestBrowserShowsValuesAsTheWorkbookDoes(t *testing.T) {
-	book, err := os.ReadFile("../../ops/sheet/testdata/prices.xlsx")
-	must.Do(t, err)
 	atBothWidths(t, func(w *worker, width int64) {
-		r := repotest.New(t)
-		req := repo.ImportRequest{Table: "prices", Format: "xlsx", Key: []string{"sku"}, Sheet: "Prices", File: "prices.xlsx"}
-		_, err := r.Import(t.Context(), bytes.NewReader(book), req)
-		must.Do(t, err)
-		repotest.Commit(t, r, "Add the prices "+hostileText)
+		r := withWorkbook(t)
 		h := ownSheet(w, width, serveTo(t, r))
 		h.says(cell(1, 2), "$1,200.50")
 
@@ -64,5 +54,11 @@ func TestBrowserShowsValuesAsTheWorkbookDoes(t *testing.T) {
 		h.says("#history li", "13 Jan 2024 2 Mar 2025")
 		h.says("#history li:last-child", hostileText)
 		h.look("history")
+		if width == phone {
+			w.lead(chromedp.Navigate(w.evaluate(`document.querySelector("#row-page").href`)))
+			h.inspect("formatted-row")
+			w.lead(chromedp.Navigate(w.evaluate(`new URL("diff?from=master@0", location).href`)))
+			h.inspect("formatted-diff")
+		}
 	})
 }

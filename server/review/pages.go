@@ -79,11 +79,8 @@ func listPage(v gateway.Visit) (_ gateway.Answer, err error) {
 	return v.Render(gateway.Page{Template: "proposals", Title: "Proposals", Main: m})
 }
 
-// Limits of the change that one page shows.
-const (
-	shownRows    = 200
-	shownColumns = 40
-)
+// shownRows bounds the changed rows on one page.
+const shownRows = 200
 
 type proposalView struct {
 	*proposal.Details
@@ -163,7 +160,8 @@ func (m *proposalView) readChange(v gateway.Visit) error {
 		row := proposal.Cell{Table: e.Cell.Table, Row: e.Cell.Row}
 		said[row] = append(said[row], e)
 	}
-	for _, t := range cells.Diffs(list, shownColumns) {
+	tables, err := v.Diffs(list, m.Head.String())
+	for _, t := range tables {
 		change := tableChange{TableDiff: t, Span: len(t.Columns) + 2}
 		for _, row := range t.Rows {
 			isAsked := m.May.Speak && m.Asked.Table == t.Table && m.Asked.Row == row.Key
@@ -171,7 +169,7 @@ func (m *proposalView) readChange(v gateway.Visit) error {
 		}
 		m.Tables = append(m.Tables, change)
 	}
-	return nil
+	return err
 }
 
 func (s server) actForm(v gateway.Visit) (gateway.Answer, error) {

@@ -8,6 +8,7 @@ import (
 	"aergo/branch/erasure"
 	"aergo/cmd/aergo/cli"
 	"aergo/cmd/aergo/ui"
+	"aergo/ops/display"
 	"aergo/repo"
 	"aergo/repo/object"
 )
@@ -148,61 +149,9 @@ func (a Commands) printHeadline(b repo.Block, o logOptions, apart bool) {
 
 // summarize returns the author of a commit, and its message with the number of changes that it excluded.
 func (o *logOptions) summarize(b repo.Block) (author, message string) {
-	author, message = authorAndMessage(b, o.showsMerged())
+	author, message = display.Summarize(b, o.showsMerged())
 	if len(b.Excluded) > 0 {
 		message += " (" + cli.Number(len(b.Excluded)) + " excluded)"
 	}
 	return author, message
 }
-
-// mergedFrom returns what a merge took in, if its message is the default one: "Merge feature into master".
-func mergedFrom(message string) (name string, found bool) {
-	words := strings.Fields(message)
-	if len(words) != 4 || words[0] != "Merge" || words[2] != "into" {
-		return "", false
-	}
-	return words[1], true
-}
-
-// authorAndMessage returns the author and the message that a log shows for a block. For a merge with the
-// default message they are those of the merged commits, unless the log shows those commits too.
-func authorAndMessage(b repo.Block, showsMerged bool) (author, message string) {
-	if len(b.Parents) == 0 {
-		return b.Producer.Name, "root"
-	}
-	if b.Upgrade > 0 {
-		return b.Producer.Name, "Upgrade to edition " + cli.Number(b.Upgrade)
-	}
-	author = b.Producer.Name
-	if len(b.Batches) > 0 {
-		author, message = b.Batches[0].Author.Name, cli.FirstLine(b.Batches[0].Message)
-	}
-	if len(b.Orders) == 0 {
-		return author, message
-	}
-	order := b.Orders[0]
-	from, usual := mergedFrom(order.Message)
-	if showsMerged || !usual || len(b.Batches) == 0 {
-		return order.Signer.Name, cli.FirstLine(order.Message)
-	}
-	last := b.Batches[len(b.Batches)-1]
-	message = cli.FirstLine(last.Message)
-	if more := len(b.Batches) - 1; more > 0 {
-		message += " and " + cli.Count(more, "commit", "") + " more"
-	}
-	if !isHash(from) { // a branch's name says something
-		message = "Merge " + from + ": " + message
-	}
-	var authors []string
-	for _, x := range b.Batches {
-		if !slices.Contains(authors, x.Author.Name) {
-			authors = append(authors, x.Author.Name)
-		}
-	}
-	if len(authors) > 2 {
-		authors = append(authors[:2], "...")
-	}
-	return strings.Join(authors, ", "), message
-}
-
-func isHash(name string) bool { return len(name) >= 8 && strings.Trim(name, "0123456789abcdef") == "" }

@@ -88,7 +88,7 @@ func (a Commands) PrintDifference(d repo.Difference) error {
 
 func rowDiffOf(d repo.Difference) ui.RowDiff {
 	row := ui.RowDiff{Table: d.Table, Key: keytext.Format(d.Key), Kind: ui.ChangeKind(d.Kind)}
-	for _, f := range describeForms(d).Fields {
+	for _, f := range display.DescribeForms(d).Fields {
 		out := ui.FieldDiff{Name: f.Name}
 		before, after := ui.Excerpts(cli.Plain(f.Old), cli.Plain(f.New))
 		if f.Old != nil {

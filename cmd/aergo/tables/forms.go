@@ -2,37 +2,12 @@ package tables
 
 import (
 	"context"
-	"slices"
 
-	"aergo/format/form"
 	"aergo/repo"
 	"aergo/repo/state/key"
 	"aergo/table/value"
 	"aergo/worktree"
 )
-
-// describeForms returns a difference with the parts of a workbook's form in words.
-func describeForms(d repo.Difference) repo.Difference {
-	if d.Table != repo.TrackedFilesTable {
-		return d
-	}
-	d.Fields = slices.Clone(d.Fields)
-	for i := range d.Fields {
-		f := &d.Fields[i]
-		if words, ok := form.Describe(f.Name, f.Old); ok {
-			f.Old = value.AppendText(nil, words)
-		}
-		words, ok := form.Describe(f.Name, f.New)
-		if ok {
-			f.New = value.AppendText(nil, words)
-		}
-		if ok && f.Name == form.WorkbookField { // whose words say how it differs
-			f.Old = nil
-		}
-		f.Name = form.FieldName(f.Name)
-	}
-	return d
-}
 
 // diffForm shows the user's changes to a workbook besides its tables, and reports whether there are any.
 func (a Commands) diffForm(ctx context.Context, t *worktree.Tree, name string) (bool, error) {

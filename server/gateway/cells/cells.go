@@ -13,6 +13,9 @@ import (
 type Cell struct {
 	Text string
 	Kind string
+
+	Exact     string // with all digits, if Text is rounded
+	IsChecked bool   // it is true
 }
 
 // Of returns the cell of an encoded value, on one line.
@@ -27,7 +30,8 @@ func Of(enc []byte) Cell {
 	case value.KindAbsent:
 		return Cell{Kind: "none"}
 	}
-	return Cell{Text: Line(string(value.AppendPlain(nil, enc))), Kind: kind.String()}
+	isTrue, _ := value.AsBool(enc)
+	return Cell{Text: Line(string(value.AppendPlain(nil, enc))), Kind: kind.String(), IsChecked: isTrue}
 }
 
 // Full is a value with its lines, of which pages show the first ones.

@@ -1,11 +1,16 @@
 package cells
 
 import (
+	"context"
 	"slices"
 	"strings"
 
+	"aergo/format/keyless"
+	"aergo/ops/display"
 	"aergo/repo"
+	rowkey "aergo/repo/state/key"
 	"aergo/table/keytext"
+	"aergo/table/value"
 )
 
 // TableDiff is what differs in a table: rows, with the fields that differ as columns.
@@ -15,13 +20,17 @@ type TableDiff struct {
 	Rows    []RowDiff
 	Schema  []FieldDiff // of the table's schema
 	Wide    bool        // there are more columns than are shown
+	// Notes replace all of the above for an internal table.
+	Notes []Note
 }
 
 // RowDiff is a row that differs.
 type RowDiff struct {
-	Key   string // as people write it
-	Kind  repo.DifferenceKind
-	Cells []FieldDiff // one for each column
+	Key      string // as people write it
+	Name     string // see display.RowName
+	HidesKey bool   // the table's file has no key, so Key means nothing to people
+	Kind     repo.DifferenceKind
+	Cells    []FieldDiff // one for each column
 }
 
 // FieldDiff is a field before and after.
@@ -31,52 +40,121 @@ type FieldDiff struct {
 	Differs  bool
 }
 
-// Diffs lays differences out by table, with at most so many columns each. It reorders the list.
-func Diffs(list []repo.Difference, columns int) (tables []TableDiff) {
+// Source has the names and the formats of the rows at the later revision of a diff.
+type Source struct {
+	Formats *display.Revision
+	Get     func(table, key string) (repo.Row, error)
+}
+
+// Diffs lays differences out by table, with at most so many columns each. Internal tables come last. It
+// reorders the list.
+func (s Source) Diffs(ctx context.Context, list []repo.Difference, columns int) (tables []TableDiff, err error) {
 	// Schemas come after all rows, so that a table may come twice.
 	slices.SortStableFunc(list, func(a, b repo.Difference) int { return strings.Compare(a.Table, b.Table) })
+	var notes []Note
 	for len(list) > 0 {
 		end := 1
 		for end < len(list) && list[end].Table == list[0].Table {
 			end++
 		}
-		tables = append(tables, tableDiffOf(list[:end], columns))
-		list = list[end:]
+		var part []repo.Difference
+		part, list = list[:end], list[end:]
+		if display.IsInternal(part[0].Table) {
+			notes = append(notes, notesOf(part)...)
+			continue
+		}
+
+		formats, err := s.Formats.Table(ctx, part[0].Table)
+		if err != nil {
+			return nil, err
+		}
+		tables = append(tables, s.tableDiff(formats, part, columns))
 	}
-	return tables
+	if len(notes) > 0 {
+		tables = append(tables, TableDiff{Notes: notes})
+	}
+	return tables, nil
 }
 
-// tableDiffOf lays differences of one table out as rows and at most so many columns.
-func tableDiffOf(list []repo.Difference, columns int) TableDiff {
+// tableDiff lays differences of one table out as rows and at most so many columns.
+func (s Source) tableDiff(formats *display.Table, list []repo.Difference, maxColumns int) TableDiff {
 	out := TableDiff{Table: list[0].Table}
-	place := map[string]int{}
-	for _, d := range list {
-		for _, f := range d.Fields {
-			if _, known := place[f.Name]; known || d.Schema {
-				continue
-			}
-			if len(out.Columns) == columns {
-				out.Wide = true
-				continue
-			}
-			place[f.Name] = len(out.Columns)
-			out.Columns = append(out.Columns, f.Name)
-		}
-	}
+	out.Columns, out.Wide = changedColumns(list, maxColumns)
+	slices.SortStableFunc(out.Columns, formats.CompareColumns)
+
 	for _, d := range list {
 		if d.Schema {
 			for _, f := range d.Fields {
-				out.Schema = append(out.Schema, FieldDiff{Name: f.Name, Old: Of(f.Old), New: Of(f.New), Differs: true})
+				out.Schema = append(out.Schema, FieldDiffOf(display.Format{}, f))
 			}
 			continue
 		}
-		row := RowDiff{Key: keytext.Format(d.Key), Kind: d.Kind, Cells: make([]FieldDiff, len(out.Columns))}
+		row := s.nameRow(formats, d)
+		row.Cells = make([]FieldDiff, len(out.Columns))
 		for _, f := range d.Fields {
-			if at, ok := place[f.Name]; ok {
-				row.Cells[at] = FieldDiff{Name: f.Name, Old: Of(f.Old), New: Of(f.New), Differs: true}
+			at := slices.Index(out.Columns, f.Name)
+			if at >= 0 {
+				row.Cells[at] = FieldDiffOf(formats.Column(f.Name).Format(rowkey.Append(nil, d.Key...)), f)
 			}
 		}
 		out.Rows = append(out.Rows, row)
 	}
 	return out
+}
+
+func changedColumns(list []repo.Difference, most int) (columns []string, isCut bool) {
+	for _, d := range list {
+		for _, f := range d.Fields {
+			switch {
+			case d.Schema || slices.Contains(columns, f.Name):
+			case len(columns) == most:
+				return columns, true
+			default:
+				columns = append(columns, f.Name)
+			}
+		}
+	}
+	return columns, false
+}
+
+// nameRow returns a row without cells. A row that has neither a name nor a key of its own is called by its
+// first cell, as in a sheet.
+func (s Source) nameRow(formats *display.Table, d repo.Difference) RowDiff {
+	row := RowDiff{Key: keytext.Format(d.Key), Kind: d.Kind}
+	fields := display.FieldsOf(d, func(key string) (repo.Row, error) { return s.Get(d.Table, key) })
+	row.Name = Line(display.RowName(fields, row.Key))
+	if formats.Schema == nil || !keyless.Is(formats.Schema.Key) || len(fields) == 0 {
+		return row
+	}
+
+	if row.Name == "" {
+		first := slices.MinFunc(fields, func(a, b value.Field) int { return formats.CompareColumns(a.Name, b.Name) })
+		row.Name = Line(formats.Column(first.Name).Format(nil).Shown(first.Enc))
+	}
+	row.HidesKey = row.Name != ""
+	return row
+}
+
+// FieldDiffOf returns a changed field in a format. It shows all digits if rounding would hide the change.
+func FieldDiffOf(format display.Format, f repo.FieldDifference) FieldDiff {
+	texts := format.Contrast(f.Old, f.New)
+	return FieldDiff{Name: f.Name, Old: formatted(format, f.Old, texts[0]), New: formatted(format, f.New, texts[1]), Differs: true}
+}
+
+// InFormat is like Of, but shows the value as its file does.
+func InFormat(format display.Format, enc []byte) Cell {
+	return formatted(format, enc, format.Shown(enc))
+}
+
+func formatted(format display.Format, enc []byte, shown string) Cell {
+	c := Of(enc)
+	if c.Kind == "null" || c.Kind == "none" {
+		return c
+	}
+	c.Text = Line(shown)
+	exact := format.Exact(enc)
+	if exact != shown {
+		c.Exact = Line(exact)
+	}
+	return c
 }

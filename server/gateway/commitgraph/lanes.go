@@ -15,10 +15,11 @@ import (
 
 // Size of the graph, in pixels.
 const (
-	rowHeight = 60
-	laneWidth = 16
-	margin    = 12
-	maxLanes  = 12 // drawn side by side; what is beyond runs together
+	rowHeight    = 60
+	foldedHeight = 16
+	laneWidth    = 16
+	margin       = 12
+	maxLanes     = 12 // drawn side by side; what is beyond runs together
 
 	laneColors = 8
 )
@@ -38,6 +39,7 @@ type Step struct {
 	Width  int
 	Height int
 	Merge  bool
+	Folded bool // only its lines are drawn
 	Labels []Label
 
 	right int // of all that it draws
@@ -54,12 +56,17 @@ type Label struct {
 type graph struct{ lanes []object.Hash }
 
 // drawStep draws a block: lines from above that lead to it or pass by, and lines to its parents.
-func (g *graph) drawStep(b repo.Block) Step {
+func (g *graph) drawStep(b repo.Block, folded bool) Step {
+	height := rowHeight
+	if folded {
+		height = foldedHeight
+	}
 	at := slices.Index(g.lanes, b.ID)
 	if at < 0 {
 		at = g.freeLane()
 	}
-	s := Step{Block: b, X: laneX(at), Y: rowHeight / 2, Lane: at % laneColors, right: laneX(at), Height: rowHeight, Merge: len(b.Parents) > 1}
+	s := Step{Block: b, X: laneX(at), Y: height / 2, Lane: at % laneColors, right: laneX(at), Height: height, Merge: len(b.Parents) > 1}
+	s.Folded = folded
 	for i, to := range g.lanes {
 		switch {
 		case to.IsZero():
@@ -67,7 +74,7 @@ func (g *graph) drawStep(b repo.Block) Step {
 			s.addLine(i, laneX(i), 0, s.X, s.Y)
 			g.lanes[i] = object.Hash{}
 		default:
-			s.addLine(i, laneX(i), 0, laneX(i), rowHeight)
+			s.addLine(i, laneX(i), 0, laneX(i), height)
 		}
 	}
 	for i, parent := range b.Parents {
@@ -83,7 +90,7 @@ func (g *graph) drawStep(b repo.Block) Step {
 			g.lanes = append(g.lanes, object.Hash{})
 		}
 		g.lanes[to] = parent
-		s.addLine(to, s.X, s.Y, laneX(to), rowHeight)
+		s.addLine(to, s.X, s.Y, laneX(to), height)
 	}
 	for len(g.lanes) > 0 && g.lanes[len(g.lanes)-1].IsZero() {
 		g.lanes = g.lanes[:len(g.lanes)-1]
@@ -168,9 +175,10 @@ func Parse(text string) (h History, ok bool) {
 }
 
 // Draw draws a history, at most so many blocks, and returns what is left; ok is false if
-// that is nothing. show reads a block; one that it does not find ends its lane.
+// that is nothing. show reads a block; one that it does not find ends its lane. folds chooses the
+// blocks that get no entry.
 func Draw(
-	h History, most int, show func(object.Hash) (b repo.Block, found bool, err error),
+	h History, most int, show func(object.Hash) (b repo.Block, found bool, err error), folds func(repo.Block) bool,
 ) (steps []Step, below History, ok bool, err error) {
 	g := graph{lanes: slices.Clone(h.Lanes)}
 	seen := map[object.Hash]bool{}
@@ -193,7 +201,7 @@ func Draw(
 	}
 	for open.Len() > 0 && len(steps) < most {
 		b := heap.Pop(&open).(repo.Block)
-		steps = append(steps, g.drawStep(b))
+		steps = append(steps, g.drawStep(b, folds(b)))
 		for _, p := range b.Parents {
 			if err := add(p); err != nil {
 				return nil, below, false, err

@@ -1,0 +1,169 @@
+package gateway
+
+import (
+	"errors"
+	"slices"
+	"strconv"
+
+	"aergo/ops/display"
+	"aergo/ops/query"
+	"aergo/repo"
+	"aergo/repo/object"
+	"aergo/repo/shape"
+	"aergo/repo/words"
+	"aergo/server/gateway/cells"
+)
+
+// Formats returns the formats of the tables at a revision that the caller may read.
+func (v Visit) Formats(rev string) *display.Revision {
+	return v.v.g.formats.At(query.NewReader(v.v.repo.Inside()), rev)
+}
+
+// Diffs lays out differences that lead to a revision, with the names and formats that their rows have there.
+func (v Visit) Diffs(list []repo.Difference, rev string) ([]cells.TableDiff, error) {
+	get := func(table, key string) (repo.Row, error) { return v.v.repo.Get(v.v.ctx, table, key, rev) }
+	return cells.Source{Formats: v.Formats(rev), Get: get}.Diffs(v.v.ctx, list, v.v.g.opts.limits.diffColumns)
+}
+
+// changes returns at most so many rows that differ between two blocks, after skipping some, and whether there
+// are more.
+func (v *visit) changes(from, to, tableName string, skip, most int) (tables []cells.TableDiff, more bool, err error) {
+	var list []repo.Difference
+	err = v.repo.Diff(v.ctx, from, to, tableName, skipItems(skip, func(d repo.Difference, _ string) error {
+		if len(list) == most {
+			return errFull
+		}
+		list = append(list, d)
+		return nil
+	}))
+	more = errors.Is(err, errFull)
+	if err != nil && !more {
+		return nil, false, err
+	}
+	tables, err = Visit{v}.Diffs(list, to)
+	return tables, more, err
+}
+
+type diffView struct {
+	From, To     revisionPicker
+	FromID, ToID object.Hash
+	Commit       *repo.Block // if the diff is that of one commit
+	Table        string
+	Tables       []string
+	Counts       []shape.DiffStat
+	Changes      []cells.TableDiff
+	Next         string
+	First        int
+}
+
+// revisionPicker is a list from which a revision is chosen.
+type revisionPicker struct {
+	Name, Label string
+	Default     string // the title of the empty choice
+	Chosen      string
+	Groups      []revisionGroup
+}
+
+type revisionGroup struct {
+	Label   string
+	Options []revisionOption
+}
+
+type revisionOption struct{ Value, Title string }
+
+// pickedCommits is the number of recent commits that a picker offers.
+const pickedCommits = 30
+
+func (v *visit) diffPage() (answer, error) {
+	skip, err := v.resumeCounted("from", "to")
+	if err != nil {
+		return answer{}, err
+	}
+	recent, err := v.recentCommits()
+	if err != nil {
+		return answer{}, err
+	}
+	m := diffView{Table: v.query["table"], First: skip + 1}
+	m.From = v.newPicker(revisionPicker{Name: "from", Label: "From", Default: "The commit before"}, recent)
+	m.To = v.newPicker(revisionPicker{Name: "to", Label: "To", Default: "The latest commit"}, recent)
+
+	// The head may be a merge that changed nothing.
+	last := slices.IndexFunc(recent, func(b repo.Block) bool { return b.Applied > 0 })
+	if m.From.Chosen == "" && m.To.Chosen == "" && last >= 0 {
+		v.query["to"] = recent[last].ID.String()
+	}
+	if err := v.readDiff(&m, skip); err != nil {
+		return answer{}, err
+	}
+	return v.render(answer{}, "diff", pageFrame{Title: "Changes", Main: m})
+}
+
+func (v *visit) readDiff(m *diffView, skip int) error {
+	from, to, err := v.diffEndpoints()
+	if err != nil {
+		return err
+	}
+	m.FromID, _ = object.ParseHash(from) // both are the IDs of blocks
+	m.ToID, _ = object.ParseHash(to)
+	b, err := v.repo.Show(v.ctx, to)
+	if err == nil && len(b.Parents) > 0 && b.Parents[0] == m.FromID {
+		m.Commit = &b
+	}
+
+	tables, _ := v.repo.Tables(v.ctx, to) // a clone that lacks them has fewer choices
+	for _, t := range listedTables(tables) {
+		m.Tables = append(m.Tables, t.Name)
+	}
+	if m.Table != "" && !slices.Contains(m.Tables, m.Table) {
+		m.Tables = append(m.Tables, m.Table)
+	}
+
+	limit := v.g.opts.limits.changes
+	var more bool
+	if m.Changes, more, err = v.changes(from, to, m.Table, skip, limit); err != nil {
+		return err
+	}
+	if more {
+		m.Next = cursor{[]string{from, to}, strconv.Itoa(skip + limit)}.String()
+	}
+	if skip == 0 {
+		m.Counts, err = v.diffCounts(from, to, m.Table)
+		m.Counts = slices.DeleteFunc(m.Counts, func(s shape.DiffStat) bool { return display.IsInternal(s.Table) })
+	}
+	return err
+}
+
+func (v *visit) recentCommits() (recent []repo.Block, err error) {
+	err = v.repo.Log(v.ctx, v.homeRevision(), pickedCommits, func(b repo.Block) error {
+		recent = append(recent, b)
+		return nil
+	})
+	if isMissingFromClone(err) {
+		err = nil
+	}
+	return recent, err
+}
+
+// newPicker fills a picker with branches, tags and commits, and with the revision that the address names.
+func (v *visit) newPicker(p revisionPicker, recent []repo.Block) revisionPicker {
+	p.Chosen = v.query[p.Name]
+	branches, tags, commits := revisionGroup{Label: "Branches"}, revisionGroup{Label: "Tags"}, revisionGroup{Label: "Commits"}
+	for _, c := range v.refChoices("") {
+		group := &branches
+		if c.Tag {
+			group = &tags
+		}
+		group.Options = append(group.Options, revisionOption{c.Name, c.Name})
+	}
+	for _, b := range recent {
+		title := b.ID.Short() + " " + words.FirstLine(messageOf(b)) + " (" + authorOf(b) + ")"
+		commits.Options = append(commits.Options, revisionOption{b.ID.String(), cells.Line(title)})
+	}
+
+	isChosen := func(o revisionOption) bool { return o.Value == p.Chosen }
+	if p.Chosen != "" && !slices.ContainsFunc(slices.Concat(branches.Options, tags.Options, commits.Options), isChosen) {
+		commits.Options = slices.Insert(commits.Options, 0, revisionOption{p.Chosen, cells.Line(p.Chosen)})
+	}
+	p.Groups = slices.DeleteFunc([]revisionGroup{branches, tags, commits}, func(g revisionGroup) bool { return len(g.Options) == 0 })
+	return p
+}
