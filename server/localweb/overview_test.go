@@ -99,6 +99,9 @@ func TestSheetShowsOldCommitsReadOnly(t *testing.T) {
 	if status := bo.call("draft?table=prices&branch=master~1", edits, nil); status != http.StatusNotFound {
 		t.Errorf("an edit of the old commit is answered with %d", status)
 	}
+	if status, _ := read(t, bo.client, ask(t, http.MethodGet, bo.home+"/r/shop/-/table?table=none", "")); status != http.StatusNotFound {
+		t.Errorf("an unknown table is answered with %d", status)
+	}
 	if status := bo.call("sheet?table=prices&branch=nobody", nil, nil); status != http.StatusNotFound {
 		t.Errorf("an unknown revision is answered with %d", status)
 	}

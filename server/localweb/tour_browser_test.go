@@ -148,6 +148,7 @@ func TestBrowserEveryPage(t *testing.T) {
 	query := func(sql string) string { return "/-/query?sql=" + url.QueryEscape(sql) }
 	hostile := url.QueryEscape(hostileName)
 	for _, page := range []struct{ name, path, want string }{
+		{"home", "/../..", "Repositories"},
 		{"overview", "", hostileText},
 		{"old-overview", "?at=counted", "latest version"},
 		{"sheet", "/-/table?table=prices", "Green tea"},
@@ -168,6 +169,8 @@ func TestBrowserEveryPage(t *testing.T) {
 		{"search", "/-/search?q=alert", hostileText},
 		{"files", "/-/files?path=README.md", hostileText},
 		{"contract", "/-/contract?name=coin", hostileText},
+		{"contracts", "/-/contracts", "coin"},
+		{"events", "/-/events?contract=coin", "no events"},
 		{"network", "/-/network", hostileName},
 		{"error", "/-/block?rev=" + hostile, hostileName},
 	} {

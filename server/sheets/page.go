@@ -6,6 +6,7 @@ import (
 
 	"aergo/branch"
 	"aergo/ops/plumbing"
+	"aergo/ops/query"
 	"aergo/ops/sheet"
 	"aergo/repo"
 	"aergo/repo/object"
@@ -84,6 +85,17 @@ func (s *server) uncommittedTables(v gateway.Visit, b ref.Branch, committed []re
 // a search.
 func redirectTable(v gateway.Visit) (gateway.Answer, error) {
 	table, err := v.RequireParam("table")
+	if err != nil {
+		return gateway.Answer{}, err
+	}
+	b, err := v.Block(v.Param("at"))
+	if err != nil {
+		return gateway.Answer{}, err
+	}
+	if _, err := query.NewReader(v.Repository().Inside()).Table(v.Context(), table, b.ID.String()); err != nil {
+		return gateway.Answer{}, err
+	}
+
 	to := gateway.Link(v.Name(), "sheet", "table", table, "branch", v.Param("at"), "search", v.Param("from"))
-	return gateway.SeeOther(to), err
+	return gateway.SeeOther(to), nil
 }
