@@ -3,6 +3,7 @@ package search
 import (
 	"embed"
 	"net/url"
+	"slices"
 
 	"aergo/repo"
 	"aergo/server/daemon/service"
@@ -66,6 +67,7 @@ func (s *Service) page(v gateway.Visit) (a gateway.Answer, err error) {
 			return a, err
 		}
 	}
+	view.Hits = slices.DeleteFunc(view.Hits, func(h Hit) bool { return gateway.IsInternalTable(h.Table) })
 	if view.Next != nil {
 		view.More = "/search?" + url.Values{"q": {view.Text}, "in": {view.In}, "after": {*view.Next}}.Encode()
 	}
