@@ -4,9 +4,9 @@ import (
 	"cmp"
 	"errors"
 	"slices"
-	"strings"
 
 	"aergo/branch"
+	"aergo/ops/display"
 	"aergo/ops/explain"
 	"aergo/ops/filetable"
 	"aergo/ops/plumbing"
@@ -218,15 +218,9 @@ func (v *visit) refChoices(at string) []refChoice {
 	return out
 }
 
-// IsInternalTable reports whether aergo keeps a table for its own records. Pages do not list such tables, but
-// show them if an address names them.
-func IsInternalTable(name string) bool {
-	return strings.HasPrefix(name, "aergo.") || strings.HasPrefix(name, "aergo-")
-}
-
-// listedTables removes the internal tables from a list.
+// listedTables removes the internal tables from a list. Pages show them only if an address names them.
 func listedTables(tables []repo.Table) []repo.Table {
-	return slices.DeleteFunc(tables, func(t repo.Table) bool { return IsInternalTable(t.Name) })
+	return slices.DeleteFunc(tables, func(t repo.Table) bool { return display.IsInternal(t.Name) })
 }
 
 // listedBranches returns the readable branches, without the branch that records proposals.

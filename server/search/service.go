@@ -5,6 +5,7 @@ import (
 	"net/url"
 	"slices"
 
+	"aergo/ops/display"
 	"aergo/repo"
 	"aergo/server/daemon/service"
 	"aergo/server/gateway"
@@ -67,7 +68,7 @@ func (s *Service) page(v gateway.Visit) (a gateway.Answer, err error) {
 			return a, err
 		}
 	}
-	view.Hits = slices.DeleteFunc(view.Hits, func(h Hit) bool { return gateway.IsInternalTable(h.Table) })
+	view.Hits = slices.DeleteFunc(view.Hits, func(h Hit) bool { return display.IsInternal(h.Table) })
 	if view.Next != nil {
 		view.More = "/search?" + url.Values{"q": {view.Text}, "in": {view.In}, "after": {*view.Next}}.Encode()
 	}

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"aergo/branch"
+	"aergo/ops/display"
 	"aergo/ops/plumbing"
 	"aergo/ops/query"
 	"aergo/ops/sheet"
@@ -42,7 +43,7 @@ func (s *server) page(v gateway.Visit) (gateway.Answer, error) {
 	if m.Uncommitted, err = s.uncommittedTables(v, b, tables); err != nil {
 		return gateway.Answer{}, err
 	}
-	m.Tables = slices.DeleteFunc(tables, func(t repo.Table) bool { return gateway.IsInternalTable(t.Name) && t.Name != m.Table })
+	m.Tables = slices.DeleteFunc(tables, func(t repo.Table) bool { return display.IsInternal(t.Name) && t.Name != m.Table })
 
 	if m.Table == "" && len(m.Tables) > 0 {
 		m.Table = m.Tables[0].Name

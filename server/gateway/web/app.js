@@ -52,7 +52,7 @@ for (const box of document.querySelectorAll(".scroll, pre.preview")) box.tabInde
 // In a line of links that is wider than the screen, the current one must be in sight.
 for (const link of document.querySelectorAll("nav > [aria-current], .tabs > div > [aria-current]")) {
   const line = link.parentElement;
-  line.scrollLeft += link.getBoundingClientRect().right - line.getBoundingClientRect().right;
+  new ResizeObserver(() => (line.scrollLeft += link.getBoundingClientRect().right - line.getBoundingClientRect().right)).observe(line);
 }
 
 // The menu of further pages closes like any menu.
