@@ -30,19 +30,19 @@ func ReadAcceptedBatch(record, seal []byte, data [][]byte) (*AcceptedBatch, erro
 		return nil, fmt.Errorf("batch %s: %w", a.Batch.ID.Short(), err)
 	}
 	if len(data) != len(batch.Chunks) {
-		return nil, fmt.Errorf("batch %s: %w: %d chunks came, it has %d", a.Batch.ID.Short(), FaultChunk, len(data), len(batch.Chunks))
+		return nil, fmt.Errorf("batch %s: %w: received %d chunks, expected %d", a.Batch.ID.Short(), FaultChunk, len(data), len(batch.Chunks))
 	}
 
 	for i, ref := range batch.Chunks {
 		if object.Sum(data[i]) != ref.Hash {
-			return nil, fmt.Errorf("batch %s, chunk %d: %w: another one came", a.Batch.ID.Short(), i, FaultChunk)
+			return nil, fmt.Errorf("batch %s, chunk %d: %w: received a different chunk", a.Batch.ID.Short(), i, FaultChunk)
 		}
 		chunk, err := object.DecodeChunk(data[i])
 		if err != nil {
 			return nil, fmt.Errorf("batch %s, chunk %d: %w", a.Batch.ID.Short(), i, err)
 		}
 		if uint64(len(chunk.Transactions)) != ref.Count {
-			return nil, fmt.Errorf("batch %s, chunk %d: %w: holds %d transactions, the batch says %d",
+			return nil, fmt.Errorf("batch %s, chunk %d: %w: it holds %d transactions, but the batch declares %d",
 				a.Batch.ID.Short(), i, FaultChunkCount, len(chunk.Transactions), ref.Count)
 		}
 		if !batch.NamesValues() {

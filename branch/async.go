@@ -26,7 +26,7 @@ type AsyncExecutor struct {
 }
 
 // errAborted stops the execution after Abort.
-var errAborted = errors.New("author has given up")
+var errAborted = errors.New("signing was cancelled")
 
 // NewAsyncExecutor executes the transactions already in p, and prepares for the given number of further
 // transactions. The caller must call Finish or Abort.

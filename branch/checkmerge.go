@@ -21,7 +21,7 @@ func (p *preparedBlock) reconcileAndCheck(ctx context.Context, l *Ledger, m Side
 			continue
 		}
 		if order != 0 {
-			return nil, fmt.Errorf("%w: it has a second order that merges or replays", FaultOrderSource)
+			return nil, fmt.Errorf("%w: it has more than one merge or replay order", FaultOrderSource)
 		}
 		order = uint64(i + 1)
 	}
@@ -38,7 +38,7 @@ func (p *preparedBlock) reconcileAndCheck(ctx context.Context, l *Ledger, m Side
 	}
 	if order != 0 {
 		if slices.ContainsFunc(all[others:], func(s Span) bool { return s.Order == order }) {
-			return nil, fmt.Errorf("%w: what it merges or replays does not come first", FaultEntryForm)
+			return nil, fmt.Errorf("%w: the merged or replayed transactions do not come first", FaultEntryForm)
 		}
 		if m.Spans, err = l.replaySpans(ctx, p.orders[order-1]); err != nil {
 			return nil, err
@@ -56,7 +56,7 @@ func (p *preparedBlock) reconcileAndCheck(ctx context.Context, l *Ledger, m Side
 		all = slices.Concat(found.Spans, all[others:])
 	}
 	if horizon != found.HorizonMillis {
-		return nil, fmt.Errorf("%w: its horizon is %d, and the law reads back to %d", FaultExtensionForm, horizon, found.HorizonMillis)
+		return nil, fmt.Errorf("%w: its horizon is %d, but the merge rules read back to %d", FaultExtensionForm, horizon, found.HorizonMillis)
 	}
 	return all, nil
 }
@@ -99,15 +99,15 @@ func checkSameTransactions(wanted, taken []Span) error {
 	}
 	for _, id := range got {
 		if !left[id] {
-			return fmt.Errorf("batch %s: %w: transaction %d is decided here already", id.Batch.Short(), FaultDecided, id.Index)
+			return fmt.Errorf("batch %s: %w: transaction %d already has a verdict on this branch", id.Batch.Short(), FaultDecided, id.Index)
 		}
 		delete(left, id)
 	}
 	at := slices.IndexFunc(want, func(id TxID) bool { return left[id] })
 	if at >= 0 {
-		return fmt.Errorf("%w: the merge decides nothing of transaction %s.%d", FaultUndecided, want[at].Batch.Short(), want[at].Index)
+		return fmt.Errorf("%w: the merge has no verdict for transaction %s.%d", FaultUndecided, want[at].Batch.Short(), want[at].Index)
 	}
-	return fmt.Errorf("%w: the merge takes its transactions in another order than the source", FaultEntryForm)
+	return fmt.Errorf("%w: the merge orders its transactions differently from the source", FaultEntryForm)
 }
 
 // Horizon returns the time of the oldest block that validating b's merge or replay reads, apart from the
@@ -121,7 +121,7 @@ func Horizon(b Block) (uint64, error) {
 	r := object.NewReader(data)
 	millis := r.Uint()
 	if err := r.End(); err != nil || millis == 0 {
-		return 0, fmt.Errorf("%w: its horizon is no time", FaultExtensionForm)
+		return 0, fmt.Errorf("%w: its horizon is not a valid time", FaultExtensionForm)
 	}
 	return millis, nil
 }
@@ -137,7 +137,7 @@ func IsOpaque(b Block) bool {
 // checkOpaque checks that b has the opaque extension if and only if want is set.
 func checkOpaque(b Block, want bool) error {
 	if data, has := object.FindExtension(b.Extensions, object.ExtensionOpaque); has != want || len(data) > 0 {
-		return fmt.Errorf("%w: it does not say rightly whether it adds, deletes or decides", FaultExtensionForm)
+		return fmt.Errorf("%w: its flag for added, deleted or resolved rows is wrong", FaultExtensionForm)
 	}
 	return nil
 }

@@ -54,12 +54,12 @@ func TestMergesOfEdition2FollowTheMerger(t *testing.T) {
 	b.validateMerges(t, []mergerCase{
 		{"valid", merge(first, second), all, "", ""},
 		{"other work after the merge", merge(first, second, direct), all, "", ""},
-		{"other work before the merge", merge(direct, first, second), all, FaultEntryForm, "does not come first"},
-		{"a replay too", withReplay, all, FaultOrderSource, "a second order"},
-		{"one too few", merge(first), all, FaultUndecided, "the merge decides nothing of"},
-		{"one too many", merge(first, second), fixedMerger{Spans: []Span{first}}, FaultDecided, "transaction 1 is decided"},
-		{"reversed", merge(second, first), all, FaultEntryForm, "another order than the source"},
-		{"no horizon", merge(first, second), fixedMerger{Spans: all.Spans, HorizonMillis: 7}, FaultExtensionForm, "reads back to 7"},
+		{"other work before the merge", merge(direct, first, second), all, FaultEntryForm, "do not come first"},
+		{"a replay too", withReplay, all, FaultOrderSource, "more than one merge or replay order"},
+		{"one too few", merge(first), all, FaultUndecided, "the merge has no verdict for"},
+		{"one too many", merge(first, second), fixedMerger{Spans: []Span{first}}, FaultDecided, "transaction 1 already has a verdict"},
+		{"reversed", merge(second, first), all, FaultEntryForm, "differently from the source"},
+		{"no horizon", merge(first, second), fixedMerger{Spans: all.Spans, HorizonMillis: 7}, FaultExtensionForm, "read back to 7"},
 	})
 
 	b.Mergers = nil
@@ -83,7 +83,7 @@ func TestMergesOfEdition1RetryWhatTheMergerNames(t *testing.T) {
 	w.validateMerges(t, []mergerCase{
 		{"named and retried", merge(retry), fixedMerger{Again: retry}, "", ""},
 		{"neither", merge(nil), fixedMerger{}, "", ""},
-		{"only retried", merge(retry), fixedMerger{}, FaultDecided, "is excluded here already"},
-		{"only named", merge(nil), fixedMerger{Again: retry}, FaultUndecided, "the merge leaves it out"},
+		{"only retried", merge(retry), fixedMerger{}, FaultDecided, "is already excluded on this branch"},
+		{"only named", merge(nil), fixedMerger{Again: retry}, FaultUndecided, "the merge omits it"},
 	})
 }

@@ -54,7 +54,7 @@ func countContention(ctx context.Context, in *feed, tree dtt.Tree, top, stageTra
 	}
 
 	if count != tree.Len() {
-		return nil, fmt.Errorf("tree: %w: it runs %d transactions, the block has %d", FaultTreeLength, tree.Len(), count)
+		return nil, fmt.Errorf("tree: %w: it runs %d transactions, but the block has %d", FaultTreeLength, tree.Len(), count)
 	}
 	return counter.Result(), nil
 }

@@ -112,7 +112,7 @@ func (s *directoryBuilder) addBatch(ctx context.Context, batch Batch, now uint64
 	case err != nil:
 		return err
 	case len(runs) == 0 || s.taken[batch.ID]:
-		return fmt.Errorf("batch %s: %w: the Directory has it", batch.ID.Short(), FaultDecided)
+		return fmt.Errorf("batch %s: %w: the Directory already has it", batch.ID.Short(), FaultDecided)
 	case s.count+runset.Count(runs) > MaxDirectoryTransactions:
 		return fmt.Errorf("batch %s: %w: the block is full", batch.ID.Short(), FaultDirectorySize)
 	}

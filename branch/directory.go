@@ -30,7 +30,7 @@ const MaxDirectoryTransactions = 1024
 func (l *Ledger) checkDirectoryHeader(ctx context.Context, p *preparedBlock) error {
 	if p.Parent.IsZero() || p.Directory != p.Parent || p.MergeMode != object.ModeExclude ||
 		slices.ContainsFunc(p.Extensions, isBranchOnly) {
-		return fmt.Errorf("%w: it has no branch, and is no block of a Directory", FaultDirectoryForm)
+		return fmt.Errorf("%w: it belongs to neither a branch nor a Directory", FaultDirectoryForm)
 	}
 	var err error
 	if p.cited, err = l.DirectoryAt(ctx, p.Parent); err != nil {
@@ -38,11 +38,11 @@ func (l *Ledger) checkDirectoryHeader(ctx context.Context, p *preparedBlock) err
 	}
 	switch {
 	case p.cited.Lineage != p.Lineage:
-		return fmt.Errorf("%w: %w: its Directory is of lineage %s", FaultLineage, ErrForeign, p.cited.Lineage.Short())
+		return fmt.Errorf("%w: %w: its Directory has lineage %s", FaultLineage, ErrForeign, p.cited.Lineage.Short())
 	case !p.cited.Produces(p.Producer.Key, p.TimeMillis):
 		return fmt.Errorf("%w: producer %x is not the Directory's delegate", FaultDirectoryProducer, p.Producer.Key[:4])
 	case p.Header.Delegates != directory.Delegates(p.Producer):
-		return fmt.Errorf("%w: its delegates are not its producer", FaultDelegates)
+		return fmt.Errorf("%w: its list of delegates does not match its producer", FaultDelegates)
 	}
 	return l.checkFollowed(ctx, p)
 }
@@ -63,7 +63,7 @@ func (l *Ledger) checkFollowed(ctx context.Context, p *preparedBlock) error {
 			return err
 		}
 	}
-	return fmt.Errorf("%w: it absorbs what no block of a Directory does: only a clone's follows the one that it came from",
+	return fmt.Errorf("%w: a block of a Directory can only merge the Directory that it was cloned from",
 		FaultDirectoryForm)
 }
 
@@ -85,7 +85,7 @@ func isBranchOnly(e object.Extension) bool {
 func (p *preparedBlock) checkDirectory(ctx context.Context, after state.Tree) error {
 	n := p.body.Transactions()
 	if n > MaxDirectoryTransactions {
-		return fmt.Errorf("%w: a block of a Directory with %d transactions, at most %d", FaultDirectorySize, n, MaxDirectoryTransactions)
+		return fmt.Errorf("%w: a block of a Directory has %d transactions, and the limit is %d", FaultDirectorySize, n, MaxDirectoryTransactions)
 	}
 	if err := checkNoneExcluded(p.body.Entries); err != nil {
 		return err
@@ -95,7 +95,7 @@ func (p *preparedBlock) checkDirectory(ctx context.Context, after state.Tree) er
 		return fmt.Errorf("%w: %w", ErrInvalid, err)
 	}
 	if p.NextDelegates != directory.Delegates(next) {
-		return fmt.Errorf("%w: its next delegates are not who the Directory says", FaultNextDelegates)
+		return fmt.Errorf("%w: its next delegates do not match the Directory", FaultNextDelegates)
 	}
 	return nil
 }
@@ -106,7 +106,7 @@ func checkNoneExcluded(entries []object.Entry) error {
 	for _, e := range entries {
 		if len(e.Excluded) > 0 {
 			x := &e.Excluded[0]
-			return fmt.Errorf("%w: change %d of batch %s contradicts what was changed meanwhile: %s",
+			return fmt.Errorf("%w: change %d of batch %s conflicts with a change made in the meantime: %s",
 				FaultDirectoryConflict, x.Index, e.Batch.Short(), x.Reason)
 		}
 	}
@@ -164,7 +164,7 @@ func (l *Ledger) checkDirectoryAuthor(ctx context.Context, c Chain, d *directory
 		return fmt.Errorf("%w: its author may not change the Directory", FaultDirectoryAuthor)
 	}
 	if batch.Count > MaxDirectoryTransactions {
-		return fmt.Errorf("%w: it has %d transactions, at most %d", FaultDirectorySize, batch.Count, MaxDirectoryTransactions)
+		return fmt.Errorf("%w: it has %d transactions, and the limit is %d", FaultDirectorySize, batch.Count, MaxDirectoryTransactions)
 	}
 
 	return c.Transactions(ctx, batch, 0, batch.Count, WithNames(l.Runtime, func(index uint64, tx *object.Transaction, dict any) error {
@@ -173,7 +173,7 @@ func (l *Ledger) checkDirectoryAuthor(ctx context.Context, c Chain, d *directory
 			own = own && (isOwn(a.Key) || readsSchema(&a))
 		})
 		if !own {
-			return fmt.Errorf("%w: transaction %d touches what is not %s's own",
+			return fmt.Errorf("%w: transaction %d changes entries that do not belong to %s",
 				FaultDirectoryAuthor, index, d.Holder(author, atMillis).Name)
 		}
 		return nil
@@ -191,7 +191,7 @@ func readsSchema(a *execution.Access) bool {
 // the transactions would make the Directory invalid.
 func (l *Ledger) CommitDirectory(ctx context.Context, w store.Writer, p *PendingBatch, c CommitRequest) (Block, Batch, error) {
 	if p.Count() > MaxDirectoryTransactions {
-		return Block{}, Batch{}, fmt.Errorf("directory: %w: %d changes at once, at most %d",
+		return Block{}, Batch{}, fmt.Errorf("directory: %w: %d changes at once, and the limit is %d",
 			FaultDirectorySize, p.Count(), MaxDirectoryTransactions)
 	}
 	x, err := l.runPending(ctx, p.atTime(c.Now), c.Head, w, c.Author.Identity)

@@ -117,15 +117,15 @@ func TestDirectoryBlocksThatDoNotHold(t *testing.T) {
 		by         Signer
 		do         func(d *draft)
 	}{
-		{"cites something else", "no block of a Directory", w.ada, func(d *draft) { d.header.Directory = other }},
+		{"cites something else", "neither a branch nor a Directory", w.ada, func(d *draft) { d.header.Directory = other }},
 		{"parent that is not there", "not found", w.ada, func(d *draft) { d.header.Parent, d.header.Directory = other, other }},
 		{"parent on a branch", "block of a branch", w.ada, func(d *draft) { d.header.Parent, d.header.Directory = w.root.ID, w.root.ID }},
-		{"absorbs", "no block of a Directory", w.ada, func(d *draft) { d.header.Absorbed = w.root.ID }},
+		{"absorbs", "can only merge the Directory", w.ada, func(d *draft) { d.header.Absorbed = w.root.ID }},
 		{"producer", "not the Directory's delegate", w.ben, func(d *draft) { d.header.Producer = w.ben.Identity }},
 		{"delegates", "delegates", w.ada, func(d *draft) { d.header.Delegates = other }},
 		{"next delegates", "next delegates", w.ada, func(d *draft) { d.header.NextDelegates = directory.Delegates(w.ben.Identity) }},
 		{"height", "height", w.ada, func(d *draft) { d.header.Height++ }},
-		{"extension", "no block of a Directory", w.ada, func(d *draft) { d.header.Extensions = []object.Extension{{ID: 7}} }},
+		{"extension", "neither a branch nor a Directory", w.ada, func(d *draft) { d.header.Extensions = []object.Extension{{ID: 7}} }},
 		{"nothing wrong", "", w.ada, func(*draft) {}},
 	} {
 		d := next()
@@ -177,7 +177,7 @@ func TestWhatMayNotEnterADirectory(t *testing.T) {
 	}{
 		{"sound", "", w.onDirectory(w.ada, genesis, sound)},
 		{"of any scope", "not scoped", w.onDirectory(w.ada, object.Hash{}, sound)},
-		{"for a branch", "scope is another", w.onDirectory(w.ada, w.branch, sound)},
+		{"for a branch", "signed for another branch", w.onDirectory(w.ada, w.branch, sound)},
 		{"by who may write branches only", "may not change the Directory", w.onDirectory(w.ben, genesis, sound)},
 		{"by a stranger", "may not change the Directory", w.onDirectory(person("mallory"), genesis, sound)},
 		{"another table", "no such table", w.onDirectory(w.ada, genesis, change(func(s *table.Spec) { s.Table = "t" }))},
@@ -211,7 +211,7 @@ func TestWritersEnterDirectly(t *testing.T) {
 	w := newTown(t)
 	at := w.Directory
 	early := w.make(plan{parent: &w.root, spans: []Span{{Batch: w.stranded(w.ben, w.root, nil, put("a", num("n", 1))), Count: 1}}})
-	wantRefusal(t, w.Validate(t.Context(), early), "author may not write here")
+	wantRefusal(t, w.Validate(t.Context(), early), "author has no write access")
 	w.change(w.add(w.ben), grant("ben", directory.Write))
 	block, batch := w.commitOn(w.branch, w.root, w.ben, put("a", num("n", 1)))
 	must.Do(t, w.Validate(t.Context(), block))
@@ -235,9 +235,9 @@ func TestRotatedAndRevokedKeys(t *testing.T) {
 	must.Do(t, w.Validate(t.Context(), direct(head))) // marked before the rotation
 	after := w.commit(head, put("c", num("n", 1)))
 	head = after
-	wantRefusal(t, w.Validate(t.Context(), direct(after)), "may not write here")
+	wantRefusal(t, w.Validate(t.Context(), direct(after)), "has no write access")
 	w.timeMillis += 60_000
-	wantRefusal(t, w.Validate(t.Context(), direct(w.root)), "may not write here")
+	wantRefusal(t, w.Validate(t.Context(), direct(w.root)), "has no write access")
 
 	// Revoked, its transactions come in by no order either, and the block says so.
 	w.change(directory.Change{Revoke: "ben"})

@@ -39,7 +39,7 @@ func CheckAccess(b Block) error {
 	}
 	edition, err := EditionOf(b)
 	if err == nil && (!editions.Of(edition).AccessLists || b.Branch.IsZero()) {
-		err = fmt.Errorf("%w: it has access lists, which blocks of branches have from edition %d on", FaultReserved, editions.Edition2)
+		err = fmt.Errorf("%w: it has access lists, which need edition %d or later", FaultReserved, editions.Edition2)
 	}
 	return err
 }
@@ -51,7 +51,7 @@ func (l *Ledger) runAsPublished(ctx context.Context, x *Executor, p *preparedBlo
 	case p.lists != nil && l.Erased.Now().Resolve(p.Header.Access) != p.Header.Access:
 		err = x.Propose(ctx, spans)
 	case p.lists != nil && len(p.lists.Lists) == 0:
-		err = fmt.Errorf("access lists: %w: the record has none", FaultAccess)
+		err = fmt.Errorf("access lists: %w: the record is empty", FaultAccess)
 	default:
 		x.SetAccessLists(p.lists)
 		err = x.Follow(ctx, spans, p.tree)

@@ -21,7 +21,7 @@ import (
 const Edition = editions.Latest
 
 // ErrUpgrade means that a block is of a later edition than the repository that receives it.
-var ErrUpgrade = problem.New("branch.upgrade", "it has to be upgraded first")
+var ErrUpgrade = problem.New("branch.upgrade", "an upgrade is required")
 
 // EditionOf returns the edition of b. The error wraps object.ErrLater if this program does not know the
 // edition.
@@ -36,9 +36,9 @@ func EditionOf(b Block) (uint64, error) {
 	case err != nil:
 		return 0, fmt.Errorf("%w: edition: %w", FaultEdition, err)
 	case !editions.Of(edition).NamedInHeader:
-		return 0, fmt.Errorf("%w: it names edition 0, which a block has that names none", FaultEdition)
+		return 0, fmt.Errorf("%w: it names edition 0, which must be left implicit", FaultEdition)
 	case edition > Edition:
-		return 0, FaultLater.Of(fmt.Errorf("%w: its rules are those of edition %d, this version knows them up to edition %d",
+		return 0, FaultLater.Of(fmt.Errorf("%w: it uses edition %d, but this program supports up to edition %d",
 			object.ErrLater, edition, Edition))
 	}
 	return edition, nil
@@ -59,12 +59,12 @@ func (l *Ledger) EditionFor(parent, absorbed *Block) (uint64, error) {
 			return 0, atBlock(*b, err)
 		}
 		if b == absorbed && theirs > max(edition, l.Directory.Edition()) {
-			err := fmt.Errorf("%w: its rules are those of edition %d, and the delegates here know them up to edition %d",
+			err := fmt.Errorf("%w: it uses edition %d, but the delegates support up to edition %d",
 				object.ErrLater, theirs, l.Directory.Edition())
 			return 0, atBlock(*b, FaultLater.Of(err))
 		}
 		if theirs > max(l.Edition, directory.AutomaticEdition) {
-			return 0, fmt.Errorf("block %s is of edition %d, and this repository of edition %d: %w",
+			return 0, fmt.Errorf("commit %s uses edition %d, but this repository uses edition %d: %w",
 				b.ID.Short(), theirs, l.Edition, ErrUpgrade)
 		}
 		edition = max(edition, theirs)
@@ -116,7 +116,7 @@ func CheckEdition(b, before Block) error {
 	}
 	earlier, err := EditionOf(before)
 	if err == nil && edition < earlier {
-		err = fmt.Errorf("%w: it is of edition %d, and block %s before it of edition %d", FaultEdition, edition, before.ID.Short(), earlier)
+		err = fmt.Errorf("%w: it uses edition %d, but the earlier block %s uses edition %d", FaultEdition, edition, before.ID.Short(), earlier)
 	}
 	return err
 }
@@ -133,6 +133,6 @@ func (p *preparedBlock) checkDelegatesKnowEdition() error {
 			return err
 		}
 	}
-	return fmt.Errorf("%w: it is of edition %d, and its network's delegates know them up to edition %d",
+	return fmt.Errorf("%w: it uses edition %d, but its network's delegates support up to edition %d",
 		FaultEdition, edition, p.cited.Edition())
 }

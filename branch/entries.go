@@ -73,7 +73,7 @@ func (l *Ledger) checkEntries(ctx context.Context, p *preparedBlock) ([]Span, er
 	for i := range body.Entries {
 		e := &body.Entries[i]
 		if i > 0 && e.Batch == body.Entries[i-1].Batch && e.Order == body.Entries[i-1].Order {
-			return nil, fmt.Errorf("batch %s: %w: entry %d goes on with the one before it", e.Batch.Short(), FaultEntrySplit, i)
+			return nil, fmt.Errorf("batch %s: %w: entry %d should be part of the previous entry", e.Batch.Short(), FaultEntrySplit, i)
 		}
 		if err := a.admitEntry(ctx, &a.admitted[p.batchOf[i]], e); err != nil {
 			return nil, fmt.Errorf("batch %s: %w", e.Batch.Short(), err)
@@ -155,7 +155,7 @@ func (a *admission) admitEntry(ctx context.Context, batch *admittedBatch, e *obj
 		both = runset.Sorted(slices.Concat(runs, batch.taken))
 	}
 	if index, twice := runset.Overlap(both); twice {
-		return fmt.Errorf("%w: transaction %d is taken twice", FaultTwice, index)
+		return fmt.Errorf("%w: transaction %d is included twice", FaultTwice, index)
 	}
 
 	batch.taken = both
@@ -170,7 +170,7 @@ func (a *admission) admitEntry(ctx context.Context, batch *admittedBatch, e *obj
 	allows := a.coveredByOrder(batch, e.Order)
 	left := runset.SubtractSorted(runs, allows)
 	if len(left) > 0 {
-		return fmt.Errorf("%w: transaction %d is not what the order to %s is about", FaultOrderItems, left[0].First, order.Kind)
+		return fmt.Errorf("%w: transaction %d is not covered by the order to %s", FaultOrderItems, left[0].First, order.Kind)
 	}
 	switch order.Kind {
 	case object.OrderMerge:
@@ -203,7 +203,7 @@ func checkUndecided(runs, have []object.Run) error {
 	if runset.Count(open) != runset.Count(runs) {
 		index := runset.SubtractSorted(runs, open)[0].First
 		verdict, _ := runset.VerdictOf(have, index)
-		return fmt.Errorf("%w: transaction %d is %s here already", FaultDecided, index, verdict)
+		return fmt.Errorf("%w: transaction %d is already %s on this branch", FaultDecided, index, verdict)
 	}
 	return nil
 }
@@ -212,7 +212,7 @@ func checkUndecided(runs, have []object.Run) error {
 func checkExcluded(runs, have []object.Run) error {
 	left := runset.SubtractSorted(runs, runset.Only(have, object.VerdictExcluded))
 	if len(left) > 0 {
-		return fmt.Errorf("%w: transaction %d is not excluded here", FaultNotExcluded, left[0].First)
+		return fmt.Errorf("%w: transaction %d is not excluded on this branch", FaultNotExcluded, left[0].First)
 	}
 	return nil
 }
@@ -246,7 +246,7 @@ func (a *admission) admitUnmerged(batch *admittedBatch, e *object.Entry, order *
 
 	for _, run := range e.Runs {
 		if drops != (run.Verdict == object.VerdictDropped) {
-			return fmt.Errorf("%w: transaction %d is %s, and not by the order for it", FaultVerdictOrder, run.First, run.Verdict)
+			return fmt.Errorf("%w: transaction %d is %s without a matching order", FaultVerdictOrder, run.First, run.Verdict)
 		}
 		one := span
 		one.First = run.First
@@ -310,7 +310,7 @@ func (a *admission) admitMerged(
 			case there.Verdict.Applied() && run.Verdict != object.VerdictDropped:
 				a.add(span)
 			default:
-				err = fmt.Errorf("%w: transaction %d is %s, and %s on the source",
+				err = fmt.Errorf("%w: transaction %d is %s, but %s on the source",
 					FaultVerdictSource, there.First, run.Verdict, there.Verdict)
 			}
 			if err != nil {
@@ -327,7 +327,7 @@ func (a *admission) admitInherited(ctx context.Context, span Span, reasons []obj
 	for i := range reasons {
 		x := &reasons[i]
 		if x.Reason != object.ReasonInherited {
-			return fmt.Errorf("%w: transaction %d is excluded as %s, but was on the source already",
+			return fmt.Errorf("%w: transaction %d is excluded as %s, but the source had already excluded it",
 				FaultInheritedReason, x.Index, x.Reason)
 		}
 		by, err := a.exclusionsOf(ctx, x.Block)
@@ -376,7 +376,7 @@ func (a *admission) admitRevoked(span Span, e *object.Entry) error {
 func (a *admission) admitRevokedRun(span Span, run object.Run, reasons []object.Exclusion, from uint64) error {
 	for i := range span.Count {
 		if run.Verdict != object.VerdictExcluded || reasons[from+i].Reason != object.ReasonRevoked {
-			return fmt.Errorf("%w: transaction %d is %s, and its author's key is revoked", FaultRevoked, span.First+i, run.Verdict)
+			return fmt.Errorf("%w: transaction %d is %s, but its author's key is revoked", FaultRevoked, span.First+i, run.Verdict)
 		}
 	}
 	span.Decided, span.Verdict = true, object.VerdictExcluded

@@ -407,7 +407,7 @@ func (x *Executor) recordResults(spans []Span, tree dtt.Tree) error {
 	for i := range s.txs {
 		it, d := &s.txs[i], &s.results[i]
 		if it.list != nil && x.hasDisputes() {
-			return fmt.Errorf("access lists: %w: transaction %s has one while disputes of edition 1 are open",
+			return fmt.Errorf("access lists: %w: transaction %s has one while conflicts from edition 1 are unresolved",
 				FaultAccess, s.txName(spans, i))
 		}
 		receipt := object.Receipt{Verdict: d.verdict, Cost: d.cost}

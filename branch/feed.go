@@ -76,7 +76,7 @@ func chunkRanges(spans []Span) func() (chunkRange, bool, error) {
 			s := &spans[span]
 			end := s.First + s.Count
 			if end > s.Batch.Count || end < s.First {
-				return chunkRange{}, false, fmt.Errorf("batch %s: %w: it has %d transactions, not %d from the one numbered %d",
+				return chunkRange{}, false, fmt.Errorf("batch %s: %w: it has %d transactions, too few for %d starting at number %d",
 					s.Batch.ID.Short(), FaultNoTransaction, s.Batch.Count, s.Count, s.First)
 			}
 			for chunk < len(s.Batch.Chunks) && start < end {
@@ -241,7 +241,7 @@ func (f *feed) declare(it *stageTx, take func(execution.Access)) error {
 	span := &f.spans[it.span]
 	switch {
 	case it.list != nil && !it.runsCall(span):
-		return fmt.Errorf("access lists: %w: transaction %s.%d has one, and is no call that runs",
+		return fmt.Errorf("access lists: %w: transaction %s.%d has one, but is not an executed call",
 			FaultAccess, span.Batch.ID.Short(), it.index)
 	case it.list != nil:
 		f.lists.Declare(it.list, take)

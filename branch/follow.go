@@ -23,7 +23,7 @@ func (x *Executor) Follow(ctx context.Context, spans []Span, published dtt.Tree)
 	}
 	beyond := x.published.From(published.Len())
 	if len(beyond) > 0 {
-		return fmt.Errorf("access lists: %w: one is of transaction %d, the block has %d", FaultAccess, beyond[0].Place, published.Len())
+		return fmt.Errorf("access lists: %w: one is for transaction %d, but the block has only %d", FaultAccess, beyond[0].Place, published.Len())
 	}
 
 	x.publishedCount = published.Len()
@@ -37,7 +37,7 @@ func (x *Executor) Follow(ctx context.Context, spans []Span, published dtt.Tree)
 		return err
 	}
 	if x.count != published.Len() {
-		return fmt.Errorf("tree: %w: it runs %d transactions, the block has %d", FaultTreeLength, published.Len(), x.count)
+		return fmt.Errorf("tree: %w: it runs %d transactions, but the block has %d", FaultTreeLength, published.Len(), x.count)
 	}
 	return nil
 }
@@ -115,7 +115,7 @@ func (x *Executor) checkTree(spans []Span, lists *dtt.Lists, tree dtt.Tree, from
 	conflict := new(dtt.ConflictError)
 	if errors.As(err, &conflict) && conflict.First >= 0 {
 		s := x.stage
-		return fmt.Errorf("tree: %w: transactions %s and %s run side by side: %w", FaultTreeConflict,
+		return fmt.Errorf("tree: %w: transactions %s and %s run in parallel: %w", FaultTreeConflict,
 			s.txName(spans, from+conflict.First), s.txName(spans, from+conflict.Second), dtt.ErrConflict)
 	}
 	switch {

@@ -124,7 +124,7 @@ func (l *Ledger) checkForeignBlock(ctx context.Context, b Block) error {
 	there := *l
 	there.Directory = home
 	if err := there.Validate(ctx, b); err != nil && !errors.Is(err, store.ErrNotFound) && !l.IsVouchedFor(ctx, b) {
-		return fmt.Errorf("%w: a block of the source does not hold by the rules of its own Directory: %w", FaultSource, err)
+		return fmt.Errorf("%w: a block of the source is invalid according to its own Directory: %w", FaultSource, err)
 	}
 	l.Executed.Add(b.ID)
 	return nil

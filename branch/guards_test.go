@@ -85,7 +85,7 @@ func TestBranchesAndDirectoriesDoNotMix(t *testing.T) {
 		{"Directory names other delegates", w.altered(change, func(d *draft) { d.header.Delegates = object.Hash{9} }), FaultDelegates, ""},
 		{"Directory of another lineage", w.altered(change, func(d *draft) {
 			d.header.Parent, d.header.Directory = stranger.ID, stranger.ID
-		}), FaultLineage, "its Directory is of lineage"},
+		}), FaultLineage, "its Directory has lineage"},
 	})
 }
 
@@ -106,8 +106,8 @@ func TestOnlyAClonesDirectoryFollowsItsUpstream(t *testing.T) {
 
 	w.validateCases(t, []faultCase{
 		{"upstream", follow(editions.Edition2, upstream), "", ""},
-		{"another clone", follow(editions.Edition2, sibling), FaultDirectoryForm, "only a clone's follows"},
-		{"in edition 1", follow(editions.Edition1, upstream), FaultDirectoryForm, "only a clone's follows"},
+		{"another clone", follow(editions.Edition2, sibling), FaultDirectoryForm, "can only merge the Directory that it was cloned from"},
+		{"in edition 1", follow(editions.Edition1, upstream), FaultDirectoryForm, "can only merge the Directory that it was cloned from"},
 	})
 }
 
@@ -165,9 +165,9 @@ func TestSubmittedBatchesComeWithTheirChunks(t *testing.T) {
 		says   string
 	}{
 		{"valid", valid.Record, valid.Data, "", ""},
-		{"no chunk", valid.Record, nil, FaultChunk, "0 chunks came"},
-		{"one chunk too many", valid.Record, slices.Concat(valid.Data, other.Data), FaultChunk, "2 chunks came"},
-		{"another chunk", valid.Record, other.Data, FaultChunk, "another one came"},
+		{"no chunk", valid.Record, nil, FaultChunk, "received 0 chunks"},
+		{"one chunk too many", valid.Record, slices.Concat(valid.Data, other.Data), FaultChunk, "received 2 chunks"},
+		{"another chunk", valid.Record, other.Data, FaultChunk, "received a different chunk"},
 		{"wrong count", miscounted.Encode(), valid.Data, FaultChunkCount, "holds 1"},
 	} {
 		_, err := ReadAcceptedBatch(test.record, valid.Seal[:], test.chunks)
@@ -233,8 +233,8 @@ func TestPublishedBodiesMatchExecutedBodies(t *testing.T) {
 		says      string
 	}{
 		{"the same", []object.Entry{entry(1, first, third)}, "", ""},
-		{"an entry more", []object.Entry{entry(1, first, third), entry(2, first)}, FaultEntryForm, "entry 1 takes what is no transaction"},
-		{"a run less", []object.Entry{entry(1, first)}, FaultEntryForm, "not in the form"},
+		{"an entry more", []object.Entry{entry(1, first, third), entry(2, first)}, FaultEntryForm, "entry 1 refers to a transaction that does not exist"},
+		{"a run less", []object.Entry{entry(1, first)}, FaultEntryForm, "entries differ from those"},
 	} {
 		wantFault(t, test.name, compareBodies(&object.Body{Entries: test.published}, executed), test.fault, test.says)
 	}
@@ -259,7 +259,7 @@ func TestHeadersOfEdition2DescribeTheirBlock(t *testing.T) {
 
 	unmarked := b.altered(opaque, func(d *draft) { d.header.Extensions = plain.Extensions })
 
-	const notOpaque, noTime = "whether it adds, deletes or decides", "its horizon is no time"
+	const notOpaque, noTime = "flag for added, deleted or resolved rows", "its horizon is not a valid time"
 	b.validateCases(t, []faultCase{
 		{"plain", plain, "", ""},
 		{"opaque", opaque, "", ""},
@@ -269,7 +269,7 @@ func TestHeadersOfEdition2DescribeTheirBlock(t *testing.T) {
 		{"horizon without a merge", extended(plain, object.ExtensionHorizon, 5), FaultExtensionForm, "its horizon is 5"},
 		{"horizon of zero", extended(plain, object.ExtensionHorizon, 0), FaultExtensionForm, noTime},
 		{"horizon with a tail", extended(plain, object.ExtensionHorizon, 5, 5), FaultExtensionForm, noTime},
-		{"empty access lists", b.altered(plain, func(d *draft) { d.header.Access = noLists }), FaultAccess, "the record has none"},
+		{"empty access lists", b.altered(plain, func(d *draft) { d.header.Access = noLists }), FaultAccess, "the record is empty"},
 	})
 }
 
@@ -304,7 +304,7 @@ func TestResolversNeedAMergeOrder(t *testing.T) {
 		parent: &m.ours, branch: m.base.Branch, orders: []object.Hash{order}, spans: []Span{{Batch: batch, Order: 1, Count: 1}},
 	})
 	pick = m.altered(pick, func(d *draft) { d.header.MergeMode, d.header.Resolver = object.ModeResolve, m.logic.Hash() })
-	wantFault(t, "pick", m.Validate(t.Context(), pick), FaultResolver, "no order merges anything")
+	wantFault(t, "pick", m.Validate(t.Context(), pick), FaultResolver, "but has no merge order")
 }
 
 func TestBlocksOfForksAreValidatedBeforeAMerge(t *testing.T) {
@@ -345,8 +345,8 @@ func TestCutsClaimWhatTheStageDeclares(t *testing.T) {
 	batch := b.stranded(b.ada, b.root, nil, put("a", num("n", 1)), put("a", num("n", 2)))
 	claims := []dtt.Claim{{Unit: maxClaimedAt, Value: []byte{1}}}
 	for says, tree := range map[string]dtt.Tree{
-		"nothing is declared there": dtt.Halves(dtt.Serial(1), dtt.Serial(1), claims),
-		"of 3 transactions, not 2":  dtt.Halves(dtt.Serial(1), dtt.Serial(2), claims),
+		"no transaction declares that row": dtt.Halves(dtt.Serial(1), dtt.Serial(1), claims),
+		"covers 3 transactions, not 2":     dtt.Halves(dtt.Serial(1), dtt.Serial(2), claims),
 	} {
 		err := b.executor(b.root, 1).Follow(t.Context(), []Span{{Batch: batch, Count: 2}}, tree)
 		wantFault(t, says, err, FaultTreeCut, says)
@@ -363,7 +363,7 @@ func TestACutClaimsOneValueForARow(t *testing.T) {
 
 	must.Do(t, c.Install(0, 0, []dtt.Claim{{Unit: 0, Value: []byte{1}}, {Unit: 1, Value: []byte{1}}}))
 	err := c.Install(0, 0, []dtt.Claim{{Unit: 0, Value: []byte{1}}, {Unit: 1, Value: []byte{2}}})
-	if err == nil || !strings.Contains(err.Error(), "two things at once") {
+	if err == nil || !strings.Contains(err.Error(), "two different values are claimed") {
 		t.Errorf("error is %v", err)
 	}
 }

@@ -20,18 +20,18 @@ func (l *Ledger) checkHeader(ctx context.Context, p *preparedBlock) error {
 		return err
 	}
 	if b.Lineage != l.Directory.Lineage {
-		return fmt.Errorf("%w: %w: lineage %s, this repository is of %s",
+		return fmt.Errorf("%w: %w: its lineage is %s, but this repository's is %s",
 			FaultLineage, ErrForeign, b.Lineage.Short(), l.Directory.Lineage.Short())
 	}
 	if b.Slot != 0 || len(b.Consensus) != 0 {
-		return fmt.Errorf("%w: it uses what a repository of one delegate does not", FaultReserved)
+		return fmt.Errorf("%w: it uses fields that only a network of delegates may use", FaultReserved)
 	}
 
 	if err := CheckAccess(b); err != nil {
 		return err
 	}
 	if b.Resolver.IsZero() == (b.MergeMode == object.ModeResolve) {
-		return fmt.Errorf("%w: it names a resolver and merges by none, or the other way round", FaultResolver)
+		return fmt.Errorf("%w: its merge mode and its merge logic do not match", FaultResolver)
 	}
 	if err := l.checkProducer(ctx, p); err != nil {
 		return err
@@ -47,9 +47,9 @@ func (l *Ledger) checkHeader(ctx context.Context, p *preparedBlock) error {
 		}
 		switch {
 		case b.TimeMillis <= absorbed.TimeMillis:
-			return fmt.Errorf("%w: it is not later than what it absorbs", FaultAbsorbedTime)
+			return fmt.Errorf("%w: its time is not later than that of the block that it merges", FaultAbsorbedTime)
 		case absorbed.Branch.IsZero() && !b.Branch.IsZero(): // checkFollowed handles Directory blocks
-			return fmt.Errorf("%w: it absorbs a block of a Directory", FaultAbsorbedDirectory)
+			return fmt.Errorf("%w: it merges a block of a Directory", FaultAbsorbedDirectory)
 		}
 		if err := CheckEdition(b, absorbed); err != nil {
 			return err
@@ -67,7 +67,7 @@ func (l *Ledger) checkHeader(ctx context.Context, p *preparedBlock) error {
 		return err
 	}
 	if b.Branch.IsZero() != parent.Branch.IsZero() {
-		return fmt.Errorf("%w: one of it and its parent is a block of a Directory", FaultParent)
+		return fmt.Errorf("%w: only one of the block and its parent belongs to a Directory", FaultParent)
 	}
 	if err := l.checkShortcuts(ctx, b); err != nil {
 		return err
@@ -86,7 +86,7 @@ func CheckFollows(b, parent Block) error {
 	case b.Height != parent.Height+1:
 		return fmt.Errorf("%w: height %d does not follow the parent's, %d", FaultHeight, b.Height, parent.Height)
 	case b.TimeMillis <= parent.TimeMillis:
-		return fmt.Errorf("%w: its time is not behind the parent's", FaultTime)
+		return fmt.Errorf("%w: its time is not later than its parent's", FaultTime)
 	}
 	return CheckEdition(b, parent)
 }
@@ -106,7 +106,7 @@ func (l *Ledger) checkProducer(ctx context.Context, p *preparedBlock) error {
 	if l.Directory.Answers(p.cited.Genesis) != nil {
 		want := directory.Delegates(p.Producer)
 		if p.Delegates != want || p.NextDelegates != want {
-			return fmt.Errorf("%w: its delegates are not its producer", FaultDelegates)
+			return fmt.Errorf("%w: its list of delegates does not match its producer", FaultDelegates)
 		}
 	}
 	return nil
@@ -138,7 +138,7 @@ func (l *Ledger) checkCitation(ctx context.Context, p *preparedBlock) error {
 	}
 	follows, err := p.cited.Follows(ctx, l.Objects, before)
 	if err == nil && !follows {
-		err = fmt.Errorf("%w: it cites the Directory at height %d, its parent at height %d",
+		err = fmt.Errorf("%w: it cites the Directory at height %d, but its parent cites height %d",
 			FaultCitationBack, p.cited.Height, before.Height)
 	}
 	return err

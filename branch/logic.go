@@ -101,7 +101,7 @@ func (l *Ledger) KeepsMergeLogic(ctx context.Context, b ref.Branch, from, to Blo
 
 func (l *Ledger) compile(m *MergeLogic) (Logic, error) {
 	if l.Logics == nil {
-		return nil, fmt.Errorf("%w: this ledger runs none", ErrNoLogic)
+		return nil, fmt.Errorf("%w: this ledger cannot run merge logic", ErrNoLogic)
 	}
 	return l.Logics(*m)
 }
@@ -120,7 +120,7 @@ func (l *Ledger) FoundBranch(
 	}
 
 	if edition, err := l.EditionFor(&parent, nil); err != nil || logic.Language != 0 && !editions.Of(edition).LogicLanguages {
-		return Block{}, errors.Join(err, fmt.Errorf("merge logic %q: %w: edition 0 does not know its language", logic.Name, ErrNoLogic))
+		return Block{}, errors.Join(err, fmt.Errorf("merge logic %q: %w: edition 0 does not support its language", logic.Name, ErrNoLogic))
 	}
 	if _, err := founding.Decode(f.Encode()); err != nil {
 		return Block{}, fmt.Errorf("merge logic %q of %d bytes: %w", logic.Name, len(logic.Source), err)
@@ -168,7 +168,7 @@ func CheckExtensions(b Block) error {
 		case !e.Critical:
 			return fmt.Errorf("%w: extension %d is not critical", FaultExtensionForm, e.ID)
 		case e.ID == object.ExtensionResolverBases && b.MergeMode != object.ModeResolve:
-			return fmt.Errorf("%w: it names grounds and merges by no resolver", FaultExtensionForm)
+			return fmt.Errorf("%w: it lists inputs for merge logic, but uses none", FaultExtensionForm)
 		}
 	}
 	return nil
@@ -186,11 +186,11 @@ func (l *Ledger) checkFounding(p *preparedBlock) (*FoundingRecord, error) {
 	}
 	switch {
 	case p.parent == nil || object.BranchID(p.cited.Genesis, p.parent.ID, f.Name, f.Nonce) != p.Branch:
-		return nil, fmt.Errorf("%w: it founds another branch than its own", FaultFounding)
+		return nil, fmt.Errorf("%w: it creates a branch other than its own", FaultFounding)
 	case len(p.body.Entries) > 0 || len(p.body.Orders) > 0:
-		return nil, fmt.Errorf("%w: it founds a branch and takes transactions", FaultFounding)
+		return nil, fmt.Errorf("%w: it creates a branch, and so cannot have transactions", FaultFounding)
 	case f.Logic.Language != 0 && !editions.Of(p.edition).LogicLanguages:
-		return nil, fmt.Errorf("%w: its merge logic is in a language that edition 0 does not know", FaultFounding)
+		return nil, fmt.Errorf("%w: edition 0 does not support the language of its merge logic", FaultFounding)
 	}
 	ready, err := l.compile(&f.Logic)
 	if err != nil {

@@ -163,18 +163,18 @@ func TestFoundingsThatBreakARuleAreRefused(t *testing.T) {
 		do         func(*draft)
 	}{
 		{"nothing", "", first, func(*draft) {}},
-		{"another name", "another branch", first, but(func(f *FoundingRecord) { f.Name = "shap" })},
-		{"another nonce", "another branch", first, but(func(f *FoundingRecord) { f.Nonce++ })},
-		{"another branch", "another branch", first, func(d *draft) { d.header.Branch = object.Hash{9} }},
-		{"another parent", "another branch", first, func(d *draft) { d.header.Parent, d.header.Height = b.root.ID, 1 }},
-		{"a second time", "another branch", next, func(d *draft) {
+		{"another name", "a branch other than its own", first, but(func(f *FoundingRecord) { f.Name = "shap" })},
+		{"another nonce", "a branch other than its own", first, but(func(f *FoundingRecord) { f.Nonce++ })},
+		{"a branch other than its own", "a branch other than its own", first, func(d *draft) { d.header.Branch = object.Hash{9} }},
+		{"another parent", "a branch other than its own", first, func(d *draft) { d.header.Parent, d.header.Height = b.root.ID, 1 }},
+		{"a second time", "a branch other than its own", next, func(d *draft) {
 			d.header.Extensions, d.body, d.tree = b.open(first).header.Extensions, b.open(first).body, b.open(first).tree
 		}},
-		{"a root block", "another branch", first, func(d *draft) {
+		{"a root block", "a branch other than its own", first, func(d *draft) {
 			d.header.Parent, d.header.Height, d.header.Branch = object.Hash{}, 0, object.BranchID(b.Directory.ID, object.Hash{}, "shop", 7)
 		}},
-		{"with transactions", "takes transactions", work, func(d *draft) { d.header.Extensions = b.open(first).header.Extensions }},
-		{"with an order", "takes transactions", first, func(d *draft) { d.body.Orders = []object.Hash{order} }},
+		{"with transactions", "cannot have transactions", work, func(d *draft) { d.header.Extensions = b.open(first).header.Extensions }},
+		{"with an order", "cannot have transactions", first, func(d *draft) { d.body.Orders = []object.Hash{order} }},
 		{"does not compile", "not a resolver", first, but(func(f *FoundingRecord) { f.Logic.Source = []byte("ours +") })},
 		{"too long", "founding", first, but(func(f *FoundingRecord) { f.Logic.Source = []byte("ours" + strings.Repeat(" ", MaxLogicBytes)) })},
 		{"name too long", "founding", first, but(func(f *FoundingRecord) { f.Logic.Name = strings.Repeat("n", founding.MaxNameBytes+1) })},
@@ -184,7 +184,7 @@ func TestFoundingsThatBreakARuleAreRefused(t *testing.T) {
 		{"more than a founding", "founding", first, func(d *draft) { d.header.Extensions[0].Data = append(own.Encode(), 0) }},
 		{"nothing in it", "founding", first, func(d *draft) { d.header.Extensions[0].Data = nil }},
 		{"not critical", "not critical", first, func(d *draft) { d.header.Extensions[0].Critical = false }},
-		{"grounds", "names grounds", first, func(d *draft) { d.header.Extensions = append(d.header.Extensions, EncodeResolverBases(nil)) }},
+		{"grounds", "lists inputs for merge logic", first, func(d *draft) { d.header.Extensions = append(d.header.Extensions, EncodeResolverBases(nil)) }},
 		{"another logic in the state", "state root", first, but(func(f *FoundingRecord) { f.Logic = rules("theirs") })},
 		{"no logic in the state", "state root", first, func(d *draft) { d.header.State = base.Header.State }},
 		{"a logic in the state alone", "state root", first, func(d *draft) { d.header.Extensions = nil }},

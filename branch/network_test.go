@@ -70,15 +70,15 @@ func TestOwnRowsOfADirectory(t *testing.T) {
 			"all of them at once", "", w.ben,
 			[]table.Spec{vote("ben", 5), with(own("candidates", "ben"), anchor), with(own("names", "ben", "x"), addresses)},
 		},
-		{"another's vote", "cleo's own", cleo, []table.Spec{vote("ben", 5)}},
-		{"another's vote beside his", "cleo's own", cleo, []table.Spec{vote("cleo", 5), vote("ben", 5)}},
-		{"another's candidacy", "cleo's own", cleo, []table.Spec{with(own("candidates", "ben"), anchor)}},
-		{"another's name", "cleo's own", cleo, []table.Spec{with(own("names", "ben", "stock"), addresses)}},
-		{"tokens of his own", "cleo's own", cleo, []table.Spec{with(own("tokens", "cleo"), num("amount", 500))}},
-		{"his own identity", "cleo's own", cleo, []table.Spec{with(own("identities", "cleo"), text("kind", "server"))}},
-		{"a grant to him", "cleo's own", cleo, []table.Spec{with(own("grants", "cleo", "*"), text("may", "admin"))}},
-		{"a setting", "cleo's own", cleo, []table.Spec{with(own("settings", "seats"), num("value", 9))}},
-		{"a schema", "cleo's own", cleo, []table.Spec{{Code: table.Define, Table: "votes"}}},
+		{"another's vote", "do not belong to cleo", cleo, []table.Spec{vote("ben", 5)}},
+		{"another's vote beside his", "do not belong to cleo", cleo, []table.Spec{vote("cleo", 5), vote("ben", 5)}},
+		{"another's candidacy", "do not belong to cleo", cleo, []table.Spec{with(own("candidates", "ben"), anchor)}},
+		{"another's name", "do not belong to cleo", cleo, []table.Spec{with(own("names", "ben", "stock"), addresses)}},
+		{"tokens of his own", "do not belong to cleo", cleo, []table.Spec{with(own("tokens", "cleo"), num("amount", 500))}},
+		{"his own identity", "do not belong to cleo", cleo, []table.Spec{with(own("identities", "cleo"), text("kind", "server"))}},
+		{"a grant to him", "do not belong to cleo", cleo, []table.Spec{with(own("grants", "cleo", "*"), text("may", "admin"))}},
+		{"a setting", "do not belong to cleo", cleo, []table.Spec{with(own("settings", "seats"), num("value", 9))}},
+		{"a schema", "do not belong to cleo", cleo, []table.Spec{{Code: table.Define, Table: "votes"}}},
 		{"more than he has", "stakes 6, and has 5", cleo, []table.Spec{vote("cleo", 6)}},
 		{"for nobody", "no candidate", cleo, []table.Spec{with(own("votes", "cleo"), text("for", "cleo"))}},
 		{"a client's candidacy", "no server", cleo, []table.Spec{with(own("candidates", "cleo"), anchor)}},
@@ -199,11 +199,11 @@ func TestSealDirectory(t *testing.T) {
 		unkept, err = w.Seal(t.Context(), s, Draft{Run: x, next: w.ben.Identity}, w.ben)
 		must.Do(t, err)
 	})
-	wantRefusal(t, w.Validate(t.Context(), unkept), "contradicts what was changed meanwhile")
+	wantRefusal(t, w.Validate(t.Context(), unkept), "conflicts with a change made in the meantime")
 	block, refused := seal(w.ben)
 	must.Do(t, w.Validate(t.Context(), block))
 	for i, says := range []string{
-		"", "cleo's own", "stakes 5, and has 4", "", "contradicts what was changed meanwhile", "the Directory has it",
+		"", "do not belong to cleo", "stakes 5, and has 4", "", "conflicts with a change made in the meantime", "the Directory already has it",
 	} {
 		if says == "" {
 			must.Do(t, refused[i])

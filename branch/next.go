@@ -61,7 +61,7 @@ func (n NextBlock) CheckClock() error {
 			continue
 		}
 		if err := CheckTime(*before, n.Now); err != nil {
-			return fmt.Errorf("no call can ask for the time yet: %w", err)
+			return fmt.Errorf("calls cannot read the time yet: %w", err)
 		}
 	}
 	return nil
@@ -81,7 +81,7 @@ const MaxAhead = 10 * time.Second
 
 // ErrAhead means that the time of a block or call is more than MaxAhead ahead of the local clock. The block
 // or call is not invalid: it is accepted once the clock has caught up.
-var ErrAhead = problem.New("repo.ahead", "a time lies in the future")
+var ErrAhead = problem.New("repo.ahead", "timestamp is in the future")
 
 // IsAhead reports whether millis is more than MaxAhead after now. Both are milliseconds since the Unix epoch.
 func IsAhead(millis, now uint64) bool {
@@ -93,13 +93,13 @@ func CheckTime(b Block, now uint64) error {
 	if !IsAhead(b.TimeMillis, now) {
 		return nil
 	}
-	return AheadError("block "+b.ID.Short(), b.Producer, b.TimeMillis, now)
+	return AheadError("commit "+b.ID.Short(), b.Producer, b.TimeMillis, now)
 }
 
 // AheadError returns an error that wraps ErrAhead and quotes both clocks. The parameter what names the signed
 // object.
 func AheadError(what string, by object.Identity, millis, now uint64) error {
-	return fmt.Errorf("%w: %s is %s ahead: the clock of %q said %s, the receiver's says %s",
+	return fmt.Errorf("%w: %s is %s ahead: the clock of %q showed %s, but the receiver's shows %s",
 		ErrAhead, what, formatDuration(millis-now), by.Name, formatTime(millis), formatTime(now))
 }
 

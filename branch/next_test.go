@@ -106,7 +106,7 @@ func TestACallWhoseTimeIsOverStaysPending(t *testing.T) {
 
 	_, err := b.commitAt(p, b.root, c.until+1)
 	var refused *ExcludedError
-	if !errors.As(err, &refused) || !strings.Contains(err.Error(), "transaction 1 is refused: too late") || refused.Hint() == "" {
+	if !errors.As(err, &refused) || !strings.Contains(err.Error(), "transaction 1 was refused: too late") || refused.Hint() == "" {
 		t.Fatalf("committed too late: %v", err)
 	}
 	if _, err := b.PendingState(t.Context(), p, b.root); err != nil {
@@ -149,7 +149,7 @@ func TestTenSecondsAheadIsTheBound(t *testing.T) {
 	const now = 1_767_323_045_000
 
 	for millis, want := range map[uint64]string{
-		0: "", now + 10_000: "", now + 10_001: "11 seconds ahead", now + 7_200_000: "2 hours ahead", math.MaxUint64: "said 9999-12-31",
+		0: "", now + 10_000: "", now + 10_001: "11 seconds ahead", now + 7_200_000: "2 hours ahead", math.MaxUint64: "showed 9999-12-31",
 	} {
 		err := CheckTime(Block{Header: &object.Header{TimeMillis: millis}}, now)
 		if want == "" && err != nil || want != "" && (!errors.Is(err, ErrAhead) || !strings.Contains(err.Error(), want)) {

@@ -89,7 +89,7 @@ func (x *Executor) checkOpaqueRows(ctx context.Context, c Chain, b Block, orders
 	}
 	got, has := object.FindExtension(b.Extensions, object.ExtensionOpaqueRows)
 	if has != (want != nil) || has && !slices.Equal(got, want.Data) {
-		return fmt.Errorf("%w: it does not list the rows of its transactions rightly", FaultExtensionForm)
+		return fmt.Errorf("%w: its list of changed rows does not match its transactions", FaultExtensionForm)
 	}
 	return nil
 }

@@ -43,7 +43,7 @@ func TestAnOpaqueBlockListsItsRows(t *testing.T) {
 			t.Errorf("a block of %s lists %d rows", name, node.OpaqueRows.Len())
 		}
 	}
-	const wrong = "does not list the rows"
+	const wrong = "list of changed rows does not match"
 	b.validateCases(t, []faultCase{
 		{"right", with(added, rows), "", ""},
 		{"missing", with(added), FaultExtensionForm, wrong},

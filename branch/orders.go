@@ -20,7 +20,7 @@ func (l *Ledger) checkOrders(ctx context.Context, p *preparedBlock) ([]*object.O
 	seen := make(map[object.Hash]bool, len(body.Orders))
 	for _, id := range body.Orders {
 		if seen[id] {
-			return nil, fmt.Errorf("order %s: %w: it stands twice", id.Short(), FaultOrderTwice)
+			return nil, fmt.Errorf("order %s: %w: it appears twice", id.Short(), FaultOrderTwice)
 		}
 		seen[id] = true
 		o, err := l.Order(ctx, id)
@@ -36,17 +36,17 @@ func (l *Ledger) checkOrders(ctx context.Context, p *preparedBlock) ([]*object.O
 		}
 		if o.Kind == object.OrderMerge {
 			if !merges.IsZero() {
-				return nil, fmt.Errorf("order %s: %w: the block merges something else already", id.Short(), FaultOrderSource)
+				return nil, fmt.Errorf("order %s: %w: the block already has a merge order", id.Short(), FaultOrderSource)
 			}
 			merges = o.Source
 		}
 		orders = append(orders, o)
 	}
 	if len(orders) == 0 && b.MergeMode != object.ModeExclude {
-		return nil, fmt.Errorf("%w: it merges by %s, without an order", FaultOrderMissing, b.MergeMode)
+		return nil, fmt.Errorf("%w: it has merge mode %s, but no merge order", FaultOrderMissing, b.MergeMode)
 	}
 	if !b.Absorbed.IsZero() && b.Absorbed != merges && !b.Branch.IsZero() {
-		return nil, fmt.Errorf("%w: no order merges what it absorbs", FaultOrderAbsorbed)
+		return nil, fmt.Errorf("%w: it has a second parent, but no merge order for it", FaultOrderAbsorbed)
 	}
 	return orders, nil
 }
@@ -62,16 +62,16 @@ func (l *Ledger) checkOrder(ctx context.Context, p *preparedBlock, o *object.Ord
 	case o.Branch != b.Branch:
 		return fmt.Errorf("%w: it is for another branch", FaultOrderBranch)
 	case b.Branch.IsZero():
-		return fmt.Errorf("%w: a Directory takes no orders", FaultOrderDirectory)
+		return fmt.Errorf("%w: a Directory does not accept orders", FaultOrderDirectory)
 	case o.Signer.Key != b.Producer.Key && !p.cited.MayWrite(o.Signer.Key, b.TimeMillis):
-		return fmt.Errorf("%w: its signer may not write here", FaultOrderSigner)
+		return fmt.Errorf("%w: its signer has no write access", FaultOrderSigner)
 	case o.Expiry != 0 && b.Height > o.Expiry:
 		return fmt.Errorf("%w: it has expired", FaultOrderExpired)
 	case o.Mode != b.MergeMode:
-		return fmt.Errorf("%w: it merges by %s, the block by %s", FaultOrderMode, o.Mode, b.MergeMode)
+		return fmt.Errorf("%w: its merge mode is %s, but the block's is %s", FaultOrderMode, o.Mode, b.MergeMode)
 	}
 	if parent == nil || MarkTooOld(o.Mark.Height, b.Height) {
-		return fmt.Errorf("%w: its mark is outside the window", FaultOrderWindow)
+		return fmt.Errorf("%w: it was signed on a commit that is too old", FaultOrderWindow)
 	}
 	return checkMark(ctx, p.ancestors(l.Chain), o.Mark, FaultOrderMark)
 }
@@ -81,10 +81,10 @@ func (l *Ledger) checkOrder(ctx context.Context, p *preparedBlock, o *object.Ord
 func checkMark(ctx context.Context, on *chain.HeightIndex, m object.Mark, otherwise Fault) error {
 	at, err := on.At(ctx, m.Height)
 	if err != nil {
-		return fmt.Errorf("%w: mark: %w", otherwise, err)
+		return fmt.Errorf("%w: the commit that it was signed on: %w", otherwise, err)
 	}
 	if at != m.Block {
-		return fmt.Errorf("%w: its mark is not a block of this branch", otherwise)
+		return fmt.Errorf("%w: it was signed on a commit that is not on this branch", otherwise)
 	}
 	return nil
 }
@@ -141,12 +141,12 @@ func (l *Ledger) checkBatchRecord(ctx context.Context, batch Batch, edition uint
 	if !seen {
 		var err error
 		if mark, err = l.Block(ctx, batch.Mark.Block); err != nil {
-			return fmt.Errorf("%w: mark: %w", FaultBatchMark, err)
+			return fmt.Errorf("%w: the commit that it was signed on: %w", FaultBatchMark, err)
 		}
 		marks[batch.Mark.Block] = mark
 	}
 	if mark.Height != batch.Mark.Height || lineageOf(mark) != l.Directory.Lineage {
-		return fmt.Errorf("%w: its mark is not in the lineage", FaultBatchMark)
+		return fmt.Errorf("%w: it was signed on a commit that is not in this repository's history", FaultBatchMark)
 	}
 	return nil
 }
@@ -158,7 +158,7 @@ func CheckBatchScope(batch Batch, branch object.Hash, height uint64) error {
 	case batch.Expiry != 0 && height > batch.Expiry:
 		return fmt.Errorf("batch %s: %w: it expired at height %d", batch.ID.Short(), FaultBatchExpired, batch.Expiry)
 	case !batch.Scope.IsZero() && batch.Scope != branch:
-		return fmt.Errorf("batch %s: %w: its scope is another branch", batch.ID.Short(), FaultBatchScope)
+		return fmt.Errorf("batch %s: %w: it was signed for another branch", batch.ID.Short(), FaultBatchScope)
 	}
 	return nil
 }
@@ -166,7 +166,7 @@ func CheckBatchScope(batch Batch, branch object.Hash, height uint64) error {
 // checkDirect checks that a batch may enter a block without an order.
 func (l *Ledger) checkDirect(ctx context.Context, p *preparedBlock, batch Batch) error {
 	if p.parent == nil || MarkTooOld(batch.Mark.Height, p.Height) {
-		return fmt.Errorf("batch %s: %w: its mark is outside the window", batch.ID.Short(), FaultBatchWindow)
+		return fmt.Errorf("batch %s: %w: it was signed on a commit that is too old", batch.ID.Short(), FaultBatchWindow)
 	}
 	err := checkMark(ctx, p.ancestors(l.Chain), batch.Mark, FaultBatchElsewhere)
 	if err == nil {
@@ -188,7 +188,7 @@ func (l *Ledger) checkAuthor(ctx context.Context, p *preparedBlock, batch Batch)
 	}
 	may, err := l.mayStillWrite(ctx, p, batch)
 	if err == nil && !may {
-		err = fmt.Errorf("%w: its author may not write here", FaultBatchAuthor)
+		err = fmt.Errorf("%w: its author has no write access", FaultBatchAuthor)
 	}
 	return err
 }

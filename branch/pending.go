@@ -21,7 +21,7 @@ import (
 const MaterialiseTransactions = 256
 
 // ErrStale means that pending transactions no longer apply to their branch's head.
-var ErrStale = problem.New("branch.stale", "pending transactions no longer apply")
+var ErrStale = problem.New("branch.stale", "uncommitted changes no longer apply")
 
 // PendingBatch holds the uncommitted transactions of a branch, also called its pool. The next commit signs
 // them as one batch.
@@ -47,7 +47,7 @@ type Callers struct {
 }
 
 // ErrCaller means that the pending contract calls were made for another key than the signer's.
-var ErrCaller = problem.New("branch.caller", "pending calls of contracts are by another identity")
+var ErrCaller = problem.New("branch.caller", "another identity has uncommitted contract calls")
 
 // PendingResult is the result of executing the first Count pending transactions on PendingBatch.Base.
 type PendingResult struct {
@@ -215,7 +215,7 @@ func (e *ExcludedError) Error() string {
 		return text + ": " + e.Rows()
 	}
 
-	text += fmt.Sprintf(": transaction %d is refused: %s", first.Index+1, first.Found)
+	text += fmt.Sprintf(": transaction %d was refused: %s", first.Index+1, first.Found)
 	if len(e.Exclusions) > 1 {
 		text += fmt.Sprintf(" (and %d more)", len(e.Exclusions)-1)
 	}
@@ -227,7 +227,7 @@ func (e *ExcludedError) Hint() string {
 	if e.timeMillis == 0 {
 		return ""
 	}
-	return "aergo stash puts what is pending aside, and aergo stash pop brings back all that is not refused"
+	return "run aergo stash, then aergo stash pop, which restores the changes that still apply"
 }
 
 // Rows names the conflicting rows, each with the reason.

@@ -105,7 +105,7 @@ func (r *Rehearsal) Admit(ctx context.Context, batch Batch) ([]object.Run, error
 		return nil, err
 	}
 	if MarkTooOld(batch.Mark.Height, r.head.Height+1) {
-		return nil, fmt.Errorf("batch %s: %w: its mark is outside the window", batch.ID.Short(), FaultBatchWindow)
+		return nil, fmt.Errorf("batch %s: %w: it was signed on a commit that is too old", batch.ID.Short(), FaultBatchWindow)
 	}
 	blocks := map[object.Hash]Block{}
 	if at, ok := r.marks[batch.Mark]; ok {

@@ -139,7 +139,7 @@ func TestRehearsalsKnowTheWindow(t *testing.T) {
 		w.write(func(sw store.Writer) { head = w.sealHeader(sw, &far, w.ada) })
 		batch := w.stranded(w.ada, w.root, nil, put("new", num("n", 1)))
 		_, err := w.Rehearse(t.Context(), w.branch, head).Admit(t.Context(), batch)
-		if got := err != nil && strings.Contains(err.Error(), "outside the window"); got != old {
+		if got := err != nil && strings.Contains(err.Error(), "too old"); got != old {
 			t.Errorf("%d beyond: %v", beyond, err)
 		}
 	}

@@ -63,7 +63,7 @@ func decodeHashes(data []byte, most int) ([]object.Hash, error) {
 		ids = append(ids, r.Hash())
 	}
 	if err := r.End(); err != nil {
-		return nil, fmt.Errorf("grounds: %w", err)
+		return nil, fmt.Errorf("inputs of the merge logic: %w", err)
 	}
 	return ids, nil
 }
@@ -92,13 +92,13 @@ func (l *Ledger) loadResolverBases(ctx context.Context, p *preparedBlock) ([]Blo
 	for _, id := range ids {
 		b, err := l.Block(ctx, id)
 		if errors.Is(err, store.ErrNotFound) {
-			return nil, fmt.Errorf("%w: ground: %w", FaultResolverBases, err)
+			return nil, fmt.Errorf("%w: input of the merge logic: %w", FaultResolverBases, err)
 		}
 		if err != nil {
 			return nil, err
 		}
 		if at, err := p.ancestors(l.Chain).At(ctx, b.Height); err != nil || at != id {
-			return nil, fmt.Errorf("%w: ground %s is not a block of its branch", FaultResolverBases, id.Short())
+			return nil, fmt.Errorf("%w: the merge logic's input %s is not a block of its branch", FaultResolverBases, id.Short())
 		}
 		bases = append(bases, b)
 	}

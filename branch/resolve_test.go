@@ -124,9 +124,9 @@ func TestHeadersOfResolvedBlocks(t *testing.T) {
 	}{
 		{"nothing", "", block, func(*draft) {}},
 		{"another resolver", "its branch has", block, func(d *draft) { d.header.Resolver = rules("ours").Hash() }},
-		{"no resolver", "names a resolver", block, func(d *draft) { d.header.Resolver = object.Hash{} }},
-		{"resolver of a plain merge", "names a resolver", plain, func(d *draft) { d.header.Resolver = m.logic.Hash() }},
-		{"another mode", "merges by", block, func(d *draft) {
+		{"no resolver", "merge mode and its merge logic do not match", block, func(d *draft) { d.header.Resolver = object.Hash{} }},
+		{"resolver of a plain merge", "merge mode and its merge logic do not match", plain, func(d *draft) { d.header.Resolver = m.logic.Hash() }},
+		{"another mode", "its merge mode is", block, func(d *draft) {
 			d.header.MergeMode, d.header.Resolver, d.header.Extensions = object.ModeExclude, object.Hash{}, nil
 		}},
 		{"a branch without logic", "no merge logic", block, func(d *draft) { d.header.Branch, d.body.Orders = m.branch, []object.Hash{bare} }},
@@ -134,18 +134,18 @@ func TestHeadersOfResolvedBlocks(t *testing.T) {
 		{"grounds on the source", "not a block of its branch", block, grounds(encodeHashes([]object.Hash{m.theirs.ID}))},
 		{"later grounds", "not a block of its branch", block, grounds(encodeHashes([]object.Hash{next.ID}))},
 		{"one of the grounds elsewhere", "not a block of its branch", block, grounds(encodeHashes([]object.Hash{m.base.ID, m.theirs.ID}))},
-		{"too many grounds", "grounds", block, grounds(encodeHashes([]object.Hash{m.base.ID, m.ours.ID, m.base.Parent}))},
-		{"grounds that are none", "grounds", block, grounds([]byte{0x81})},
-		{"more than grounds", "grounds", block, grounds(append(encodeHashes([]object.Hash{m.base.ID}), 0))},
+		{"too many grounds", "inputs of the merge logic", block, grounds(encodeHashes([]object.Hash{m.base.ID, m.ours.ID, m.base.Parent}))},
+		{"grounds that are none", "inputs of the merge logic", block, grounds([]byte{0x81})},
+		{"more than grounds", "inputs of the merge logic", block, grounds(append(encodeHashes([]object.Hash{m.base.ID}), 0))},
 		{"grounds twice", "", block, grounds(encodeHashes([]object.Hash{m.base.ID, m.base.ID}))},
-		{"other grounds", "its verdict is not what execution gives", block, grounds(encodeHashes([]object.Hash{m.ours.ID}))},
-		{"no grounds", "its verdict is not what execution gives", block, func(d *draft) { d.header.Extensions = nil }},
+		{"other grounds", "execution gives a different verdict", block, grounds(encodeHashes([]object.Hash{m.ours.ID}))},
+		{"no grounds", "execution gives a different verdict", block, func(d *draft) { d.header.Extensions = nil }},
 		{"grounds that are not critical", "not critical", block, func(d *draft) { d.header.Extensions[0].Critical = false }},
-		{"grounds of a plain merge", "names grounds", plain, func(d *draft) {
+		{"grounds of a plain merge", "lists inputs for merge logic", plain, func(d *draft) {
 			d.header.Extensions = []object.Extension{EncodeResolverBases([]Block{m.base})}
 		}},
 		{"another answer", "state root", block, func(d *draft) { d.header.State = plain.Header.State }},
-		{"plain verdicts", "its verdict is not", block, func(d *draft) { d.body.Entries = m.open(plain).body.Entries }},
+		{"plain verdicts", "execution gives a different verdict", block, func(d *draft) { d.body.Entries = m.open(plain).body.Entries }},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			d := m.open(test.of)

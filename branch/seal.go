@@ -223,7 +223,7 @@ func (l *Ledger) PutRoot(ctx context.Context, w store.Writer, branch object.Hash
 func CheckText(what, text string, maxBytes int) error {
 	switch {
 	case len(text) > maxBytes:
-		return fmt.Errorf("%s of %d bytes: %w: at most %d", what, len(text), value.ErrLimit, maxBytes)
+		return fmt.Errorf("%s of %d bytes: %w: the limit is %d", what, len(text), value.ErrLimit, maxBytes)
 	case !utf8.ValidString(text):
 		return fmt.Errorf("%s: %w: not valid UTF-8", what, value.ErrSyntax)
 	}
@@ -253,7 +253,7 @@ func SignBatch(b *object.Batch, author Signer) (batch Batch, record []byte, seal
 	b.Author = author.Identity
 	record = b.Encode()
 	if len(record) > object.MaxSizeBytes || len(b.Chunks) > object.MaxChunks {
-		return Batch{}, nil, seal, fmt.Errorf("batch: %w: %d chunks do not fit one record", FaultBatchSize, len(b.Chunks))
+		return Batch{}, nil, seal, fmt.Errorf("batch: %w: %d chunks do not fit in one record", FaultBatchSize, len(b.Chunks))
 	}
 	batch = Batch{ID: object.Sum(record), Batch: b}
 	return batch, record, author.Private.Sign(key.DomainBatch, b.Lineage, batch.ID), nil
@@ -268,7 +268,7 @@ func PutOrder(w store.Writer, o *object.Order, signer Signer) (object.Hash, erro
 	o.Signer = signer.Identity
 	data := o.Encode()
 	if len(data) > object.MaxSizeBytes || len(o.Items) > object.MaxOrderItems {
-		return object.Hash{}, fmt.Errorf("order: %w: %d items do not fit one record", FaultOrderSize, len(o.Items))
+		return object.Hash{}, fmt.Errorf("order: %w: %d items do not fit in one record", FaultOrderSize, len(o.Items))
 	}
 	id := object.Sum(data)
 	sig := signer.Private.Sign(key.DomainOrder, o.Lineage, id)

@@ -52,7 +52,7 @@ func (l *Ledger) checkShortcuts(ctx context.Context, b Block) error {
 		return err
 	}
 	if got, has := object.FindExtension(b.Extensions, object.ExtensionShortcuts); has != (want != nil) || !bytes.Equal(got, want) {
-		return fmt.Errorf("%w: its shortcuts do not follow from its ancestors", FaultExtensionForm)
+		return fmt.Errorf("%w: its shortcuts do not match its ancestors", FaultExtensionForm)
 	}
 	return nil
 }

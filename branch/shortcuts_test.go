@@ -42,7 +42,7 @@ func TestShortcutsFollowFromTheAncestors(t *testing.T) {
 			}
 		})
 	}
-	const wrong = "its shortcuts do not follow"
+	const wrong = "its shortcuts do not match"
 	b.validateCases(t, []faultCase{
 		{"right", with(linked, right), "", ""},
 		{"missing", with(linked), FaultExtensionForm, wrong},

@@ -81,18 +81,18 @@ func (s *stage) nameOfUnit(u dtt.Unit, offset int) (dtt.Unit, error) {
 			return dtt.Unit((offset+tx)<<claimBits | i), nil
 		}
 	}
-	return 0, fmt.Errorf("transaction %d declares too much", tx)
+	return 0, fmt.Errorf("transaction %d declares too many rows", tx)
 }
 
 // unitOfName is the inverse of nameOfUnit for a whole stage. It fails if the unit may not be claimed.
 func (s *stage) unitOfName(name dtt.Unit) (dtt.Unit, error) {
 	r, ok := s.accessNamed(name)
 	if !ok {
-		return 0, fmt.Errorf("%w: nothing is declared there", FaultTreeCut)
+		return 0, fmt.Errorf("%w: no transaction declares that row", FaultTreeCut)
 	}
 	u, ok := s.units[r.unit()]
 	if !ok || !s.claimable(u) {
-		return 0, fmt.Errorf("%w: it may not be claimed", FaultTreeCut)
+		return 0, fmt.Errorf("%w: that row may not be claimed", FaultTreeCut)
 	}
 	return u, nil
 }
@@ -144,7 +144,7 @@ func (s *stage) resolveClaims(published dtt.Tree) (dtt.Tree, error) {
 		return published, nil
 	}
 	if n := published.Len(); n != len(s.txs) {
-		return dtt.Tree{}, fmt.Errorf("%w: it is of %d transactions, not %d", dtt.ErrLength, n, len(s.txs))
+		return dtt.Tree{}, fmt.Errorf("%w: it covers %d transactions, not %d", dtt.ErrLength, n, len(s.txs))
 	}
 	var parts []dtt.Tree
 	for _, n := range seriesOf(published) {
@@ -201,7 +201,7 @@ func (c checkpointer) Install(at, outer dtt.Space, claims []dtt.Claim) error {
 				fresh.row = claim.Value
 			}
 		} else if !bytes.Equal(there.row, claim.Value) {
-			return fmt.Errorf("row %x is claimed to be two things at once", c.slot(id).key)
+			return fmt.Errorf("two different values are claimed for row %x", c.slot(id).key)
 		}
 	}
 	return nil

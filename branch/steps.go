@@ -14,7 +14,7 @@ import (
 // deterministically, so no clock decides whether a block is too slow.
 
 // ErrSteps means that calls exceed the step limit of a block.
-var ErrSteps = problem.New("branch.steps", "too many steps for one block")
+var ErrSteps = problem.New("branch.steps", "too many steps for one commit")
 
 // StepsError is ErrSteps with details.
 type StepsError struct {
@@ -24,7 +24,7 @@ type StepsError struct {
 }
 
 func (e *StepsError) Error() string {
-	return fmt.Sprintf("%v: the calls take %d steps, and the Directory allows %d", ErrSteps, e.Steps, e.Limit)
+	return fmt.Sprintf("%v: the calls take %d steps, but the repository's limit is %d", ErrSteps, e.Steps, e.Limit)
 }
 
 // Is makes errors.Is(err, ErrSteps) true.
@@ -32,7 +32,7 @@ func (e *StepsError) Is(target error) bool { return target == ErrSteps }
 
 // Hint says how to proceed.
 func (e *StepsError) Hint() string {
-	return fmt.Sprintf("commit or merge fewer calls at once, or have an administrator type aergo directory limit --block-steps %d", e.Steps)
+	return fmt.Sprintf("commit or merge fewer calls at once, or ask an administrator to run aergo directory limit --block-steps %d", e.Steps)
 }
 
 // Steps returns the total cost, in execution steps, of the contract calls in b, whether they were applied or
@@ -123,7 +123,7 @@ func (x *Executor) validateSteps(ctx context.Context, c Chain) error {
 	err := x.checkSteps(ctx, c)
 	many := new(StepsError)
 	if errors.As(err, &many) {
-		return fmt.Errorf("%w: its calls take %d steps, and its Directory allows %d", FaultSteps, many.Steps, many.Limit)
+		return fmt.Errorf("%w: its calls take %d steps, but its Directory allows only %d", FaultSteps, many.Steps, many.Limit)
 	}
 	return err
 }

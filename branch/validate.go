@@ -254,13 +254,13 @@ func checkRetried(want, spans []Span) error {
 		for at := s.First; s.Again && at < s.First+s.Count; at++ {
 			id := TxID{Batch: s.Batch.ID, Index: at}
 			if !open[id] {
-				return fmt.Errorf("batch %s: %w: transaction %d is excluded here already", s.Batch.ID.Short(), FaultDecided, at)
+				return fmt.Errorf("batch %s: %w: transaction %d is already excluded on this branch", s.Batch.ID.Short(), FaultDecided, at)
 			}
 			delete(open, id)
 		}
 	}
 	for id := range open {
-		return fmt.Errorf("%w: the source has decided what transaction %s.%d was excluded for, and the merge leaves it out",
+		return fmt.Errorf("%w: the source resolved the conflict that excluded transaction %s.%d, but the merge omits it",
 			FaultUndecided, id.Batch.Short(), id.Index)
 	}
 	return nil
@@ -278,7 +278,7 @@ func (l *Ledger) prepareResolver(ctx context.Context, p *preparedBlock, base sta
 		return nil, nil
 	}
 	if p.parent == nil {
-		return nil, fmt.Errorf("%w: a first block merges nothing", FaultResolver)
+		return nil, fmt.Errorf("%w: the first block cannot be a merge", FaultResolver)
 	}
 
 	logic, err := l.MergeLogic(ctx, *p.parent, p.Branch)
@@ -289,9 +289,9 @@ func (l *Ledger) prepareResolver(ctx context.Context, p *preparedBlock, base sta
 	case err != nil:
 		return nil, err
 	case logic == nil:
-		return nil, fmt.Errorf("%w: it merges by a resolver: %w", FaultResolver, ErrNoLogic)
+		return nil, fmt.Errorf("%w: it uses merge logic: %w", FaultResolver, ErrNoLogic)
 	case logic.Hash() != p.Resolver:
-		return nil, fmt.Errorf("%w: it merges by resolver %s, its branch has %s", FaultResolver, p.Resolver.Short(), logic.Hash().Short())
+		return nil, fmt.Errorf("%w: it uses merge logic %s, but its branch has %s", FaultResolver, p.Resolver.Short(), logic.Hash().Short())
 	}
 
 	source, err := l.mergeSource(ctx, p)
@@ -321,7 +321,7 @@ func (l *Ledger) mergeSource(ctx context.Context, p *preparedBlock) (Block, erro
 			return l.Block(ctx, o.Source)
 		}
 	}
-	return Block{}, fmt.Errorf("%w: it merges by a resolver, and no order merges anything", FaultResolver)
+	return Block{}, fmt.Errorf("%w: it uses merge logic, but has no merge order", FaultResolver)
 }
 
 // next describes the block as its producer began it. The absorbed head is not needed, since the block's time
@@ -398,7 +398,7 @@ func (l *Ledger) compareResults(ctx context.Context, b Block, body *object.Body,
 	}
 	// A block that replaces one erased value by another changes nothing, and so ends at its parent's root.
 	if got, now := x.State().Root(), l.Erased.Now(); now.Resolve(got) != now.Resolve(b.Header.State) {
-		return fmt.Errorf("%w: state root is %s, execution gives %s", FaultStateRoot, b.Header.State.Short(), got.Short())
+		return fmt.Errorf("%w: state root is %s, but execution gives %s", FaultStateRoot, b.Header.State.Short(), got.Short())
 	}
 
 	pieces, err := object.Split(object.KindReceipts, x.Receipts().Encode())
@@ -406,7 +406,7 @@ func (l *Ledger) compareResults(ctx context.Context, b Block, body *object.Body,
 		return err
 	}
 	if got := pieces[len(pieces)-1].Hash; got != b.Receipts && !erased {
-		return fmt.Errorf("%w: receipts are %s, execution gives %s", FaultReceipts, b.Receipts.Short(), got.Short())
+		return fmt.Errorf("%w: receipts are %s, but execution gives %s", FaultReceipts, b.Receipts.Short(), got.Short())
 	}
 
 	if err := cmp.Or(made.err, checkOpaque(b, x.isOpaque), x.validateSteps(ctx, l.Chain)); err != nil {
@@ -416,7 +416,7 @@ func (l *Ledger) compareResults(ctx context.Context, b Block, body *object.Body,
 		return err
 	}
 	if got := made.tree.Root(); got != b.Header.Account {
-		return fmt.Errorf("%w: account root is %s, execution gives %s", FaultAccountRoot, b.Header.Account.Short(), got.Short())
+		return fmt.Errorf("%w: verdict root is %s, but execution gives %s", FaultAccountRoot, b.Header.Account.Short(), got.Short())
 	}
 	if b.Absorbed.IsZero() || b.Branch.IsZero() { // a Directory takes no transactions from the Directory that it follows
 		return nil
@@ -427,7 +427,7 @@ func (l *Ledger) compareResults(ctx context.Context, b Block, body *object.Body,
 		return err
 	}
 	return EachMissing(ctx, made.tree, l.Verdicts(source), func(e BatchVerdicts) error {
-		return fmt.Errorf("%w: it absorbs %s but decides nothing of transaction %s.%d",
+		return fmt.Errorf("%w: it merges %s, but has no verdict for transaction %s.%d",
 			FaultUndecided, source.ID.Short(), e.Batch.Short(), e.Runs[0].First)
 	})
 }
@@ -436,25 +436,25 @@ func (l *Ledger) compareResults(ctx context.Context, b Block, body *object.Body,
 func compareBodies(want, got *object.Body) error {
 	for i := range want.Entries {
 		if i >= len(got.Entries) {
-			return fmt.Errorf("%w: entry %d takes what is no transaction", FaultEntryForm, i)
+			return fmt.Errorf("%w: entry %d refers to a transaction that does not exist", FaultEntryForm, i)
 		}
 		w, g := &want.Entries[i], &got.Entries[i]
 		for j := range w.Runs {
 			if j >= len(g.Runs) || w.Runs[j] != g.Runs[j] {
-				return fmt.Errorf("%w: transaction %s.%d: its verdict is not what execution gives",
+				return fmt.Errorf("%w: transaction %s.%d: execution gives a different verdict",
 					FaultVerdict, w.Batch.Short(), w.Runs[j].First)
 			}
 		}
 		for j := range w.Excluded {
 			if j >= len(g.Excluded) || !sameExclusion(&w.Excluded[j], &g.Excluded[j]) {
-				return fmt.Errorf("%w: transaction %s.%d: it is not excluded for the reason given",
+				return fmt.Errorf("%w: transaction %s.%d: execution gives a different reason for excluding it",
 					FaultExclusion, w.Batch.Short(), w.Excluded[j].Index)
 			}
 		}
 	}
 
 	if wantHash, gotHash := object.Sum(want.Encode()), object.Sum(got.Encode()); wantHash != gotHash {
-		return fmt.Errorf("%w: its entries are not in the form that execution gives", FaultEntryForm)
+		return fmt.Errorf("%w: its entries differ from those that execution gives", FaultEntryForm)
 	}
 	return nil
 }
@@ -475,4 +475,4 @@ func (l *Ledger) addSignature(ctx context.Context, to *signatureBatch, domain ke
 }
 
 // ErrForeign is wrapped when a block, batch or order belongs to another lineage.
-var ErrForeign = problem.New("branch.foreign", "foreign lineage")
+var ErrForeign = problem.New("branch.foreign", "unrelated repository")

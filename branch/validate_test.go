@@ -51,17 +51,17 @@ func TestHeadersThatBreakARuleAreRefused(t *testing.T) {
 		{"height too low", w.ours, "height", func(h *object.Header) { h.Height-- }},
 		{"time of the parent", w.ours, "time", func(h *object.Header) { h.TimeMillis = w.base.TimeMillis }},
 		{"later time", w.ours, "", func(h *object.Header) { h.TimeMillis++ }},
-		{"time of what it absorbs", w.merged, "not later than what it absorbs", func(h *object.Header) { h.TimeMillis = w.dropped.TimeMillis }},
+		{"time of what it absorbs", w.merged, "not later than that of the block that it merges", func(h *object.Header) { h.TimeMillis = w.dropped.TimeMillis }},
 		{"parent that is not there", w.ours, "not found", func(h *object.Header) { h.Parent = other }},
-		{"another parent", w.ours, "mark", func(h *object.Header) { h.Parent, h.Height = w.root.ID, 1 }},
+		{"another parent", w.ours, "signed on", func(h *object.Header) { h.Parent, h.Height = w.root.ID, 1 }},
 		{"later parent", w.ours, "time", func(h *object.Header) { h.Parent, h.Height = w.third.ID, w.third.Height+1 }},
-		{"no branch", w.ours, "no branch", func(h *object.Header) { h.Branch = object.Hash{} }},
+		{"no branch", w.ours, "neither a branch nor", func(h *object.Header) { h.Branch = object.Hash{} }},
 		{"another branch, directly", w.ours, "", func(h *object.Header) { h.Branch = other }},
 		{"another branch, by an order", w.merged, "for another branch", func(h *object.Header) { h.Branch = other }},
-		{"slot", w.ours, "one delegate", func(h *object.Header) { h.Slot = 1 }},
-		{"consensus", w.ours, "one delegate", func(h *object.Header) { h.Consensus = []byte{1} }},
-		{"access lists", w.ours, "from edition 2 on", func(h *object.Header) { h.Access = other }},
-		{"resolver", w.ours, "names a resolver", func(h *object.Header) { h.Resolver = other }},
+		{"slot", w.ours, "only a network of delegates", func(h *object.Header) { h.Slot = 1 }},
+		{"consensus", w.ours, "only a network of delegates", func(h *object.Header) { h.Consensus = []byte{1} }},
+		{"access lists", w.ours, "need edition 2", func(h *object.Header) { h.Access = other }},
+		{"resolver", w.ours, "merge mode and its merge logic do not match", func(h *object.Header) { h.Resolver = other }},
 		{"directory that is not here", w.ours, "not found", func(h *object.Header) { h.Directory = other }},
 		{"producer who may not", w.ours, "may not make blocks", func(h *object.Header) { h.Producer = stranger.Identity }},
 		{"producer who may not, by another directory", w.ours, "not found",
@@ -70,7 +70,7 @@ func TestHeadersThatBreakARuleAreRefused(t *testing.T) {
 		{"delegates", w.ours, "delegates", func(h *object.Header) { h.Delegates = other }},
 		{"next delegates", w.ours, "delegates", func(h *object.Header) { h.NextDelegates = other }},
 		{"state root", w.ours, "state root", func(h *object.Header) { h.State = w.base.Header.State }},
-		{"account root", w.ours, "account root", func(h *object.Header) { h.Account = w.base.Header.Account }},
+		{"account root", w.ours, "verdict root", func(h *object.Header) { h.Account = w.base.Header.Account }},
 		{"receipts of another block", w.ours, "receipts", func(h *object.Header) { h.Receipts = w.root.Receipts }},
 		{"body of another block", w.ours, "tree", func(h *object.Header) { h.Entries = w.root.Entries }},
 		{"body that is not there", w.ours, "body", func(h *object.Header) { h.Entries = other }},
@@ -82,14 +82,14 @@ func TestHeadersThatBreakARuleAreRefused(t *testing.T) {
 			h.Extensions = []object.Extension{{ID: 7, Critical: true}}
 		}},
 		{"extension", w.ours, "", func(h *object.Header) { h.Extensions = []object.Extension{{ID: 7}} }},
-		{"mode without an order", w.ours, "without an order", func(h *object.Header) { h.MergeMode = object.ModeOurs }},
-		{"mode that the order does not say", w.merged, "merges by", func(h *object.Header) { h.MergeMode = object.ModeOurs }},
-		{"mode of a resolver", w.merged, "resolver", func(h *object.Header) { h.MergeMode = object.ModeResolve }},
-		{"absorbs without an order", w.ours, "no order merges", func(h *object.Header) { h.Absorbed = w.base.ID }},
-		{"absorbs something else", w.merged, "no order merges", func(h *object.Header) { h.Absorbed = w.theirs.ID }},
+		{"mode without an order", w.ours, "no merge order", func(h *object.Header) { h.MergeMode = object.ModeOurs }},
+		{"mode that the order does not say", w.merged, "its merge mode is", func(h *object.Header) { h.MergeMode = object.ModeOurs }},
+		{"mode of a resolver", w.merged, "merge logic", func(h *object.Header) { h.MergeMode = object.ModeResolve }},
+		{"absorbs without an order", w.ours, "no merge order for it", func(h *object.Header) { h.Absorbed = w.base.ID }},
+		{"absorbs something else", w.merged, "no merge order for it", func(h *object.Header) { h.Absorbed = w.theirs.ID }},
 		{"absorbs what is not there", w.merged, "not found", func(h *object.Header) { h.Absorbed = other }},
 		{"absorbs nothing", w.merged, "", func(h *object.Header) { h.Absorbed = object.Hash{} }},
-		{"root of a branch with transactions", w.ours, "mark", func(h *object.Header) { h.Parent, h.Height = object.Hash{}, 0 }},
+		{"root of a branch with transactions", w.ours, "signed on", func(h *object.Header) { h.Parent, h.Height = object.Hash{}, 0 }},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			d := w.open(test.of)
@@ -174,7 +174,7 @@ func TestBodiesThatExecutionDoesNotGiveAreRefused(t *testing.T) {
 		{"nothing", w.merged, "", func(*draft) {}},
 		{"applied becomes no-op", w.ours, "verdict", func(d *draft) { d.body.Entries[0].Runs[0].Verdict = object.VerdictNoop }},
 		{"applied becomes resolved", w.ours, "verdict", func(d *draft) { d.body.Entries[0].Runs[0].Verdict = object.VerdictResolved }},
-		{"applied becomes dropped", w.ours, "not by the order", func(d *draft) { d.body.Entries[0].Runs[0].Verdict = object.VerdictDropped }},
+		{"applied becomes dropped", w.ours, "without a matching order", func(d *draft) { d.body.Entries[0].Runs[0].Verdict = object.VerdictDropped }},
 		{"applied becomes dropped by a merge", w.merged, "applied on the source",
 			func(d *draft) { entryOf(d, w.thirdBatch).Runs[0].Verdict = object.VerdictDropped }},
 		{"dropped becomes applied", w.merged, "dropped on the source", func(d *draft) {
@@ -206,13 +206,13 @@ func TestBodiesThatExecutionDoesNotGiveAreRefused(t *testing.T) {
 		{"inherited from a block that is not there", w.merged, "not found", func(d *draft) {
 			entryOf(d, w.thirdBatch).Excluded[0].Block = object.Hash{3}
 		}},
-		{"made here that was inherited", w.merged, "was on the source already", func(d *draft) {
+		{"made here that was inherited", w.merged, "the source had already excluded it", func(d *draft) {
 			x := &entryOf(d, w.thirdBatch).Excluded[0]
 			x.Reason, x.Block = object.ReasonFieldChanged, object.Hash{}
 		}},
 		{"entry left out", w.merged, "tree", func(d *draft) { d.body.Entries = d.body.Entries[1:] }},
-		{"entry twice", w.merged, "taken twice", func(d *draft) { d.body.Entries = append(d.body.Entries, d.body.Entries[0]) }},
-		{"transaction twice in an entry", w.ours, "taken twice", func(d *draft) {
+		{"entry twice", w.merged, "included twice", func(d *draft) { d.body.Entries = append(d.body.Entries, d.body.Entries[0]) }},
+		{"transaction twice in an entry", w.ours, "included twice", func(d *draft) {
 			d.body.Entries[0].Runs = []object.Run{{First: 1, Count: 1}, {First: 0, Count: 2}}
 		}},
 		{"transaction that the batch does not have", w.ours, "has no transaction 2", func(d *draft) { d.body.Entries[0].Runs[0].Count++ }},
@@ -222,7 +222,7 @@ func TestBodiesThatExecutionDoesNotGiveAreRefused(t *testing.T) {
 		{"batch that is not there", w.ours, "not found", func(d *draft) { d.body.Entries[0].Batch = object.Hash{3} }},
 		{"batch that is none", w.ours, "malformed", func(d *draft) { d.body.Entries[0].Batch = w.ours.Entries }},
 		{"other order of entries", w.merged, "receipts", func(d *draft) { slices.Reverse(d.body.Entries) }},
-		{"one entry as two", w.ours, "goes on with the one before", func(d *draft) {
+		{"one entry as two", w.ours, "should be part of the previous entry", func(d *draft) {
 			e := d.body.Entries[0]
 			d.body.Entries = []object.Entry{
 				{Batch: e.Batch, Runs: []object.Run{{First: 0, Count: 1}}}, {Batch: e.Batch, Runs: []object.Run{{First: 1, Count: 1}}},
@@ -232,7 +232,7 @@ func TestBodiesThatExecutionDoesNotGiveAreRefused(t *testing.T) {
 			d.body.Entries[0].Runs = []object.Run{{First: 1, Count: 1}, {First: 0, Count: 1}}
 			d.receipts.Add(1, object.Receipt{Cost: 1})
 		}},
-		{"order left out", w.merged, "may not write", func(d *draft) {
+		{"order left out", w.merged, "no write access", func(d *draft) {
 			d.body.Orders, d.header.Absorbed = nil, object.Hash{}
 			for i := range d.body.Entries {
 				d.body.Entries[i].Order = 0
@@ -242,9 +242,9 @@ func TestBodiesThatExecutionDoesNotGiveAreRefused(t *testing.T) {
 		}},
 		{"order that is not there", w.merged, "not found", func(d *draft) { d.body.Orders[0] = object.Hash{4} }},
 		{"order that is none", w.merged, "malformed", func(d *draft) { d.body.Orders[0] = w.ours.Entries }},
-		{"order twice", w.merged, "stands twice", func(d *draft) { d.body.Orders = append(d.body.Orders, d.body.Orders[0]) }},
+		{"order twice", w.merged, "appears twice", func(d *draft) { d.body.Orders = append(d.body.Orders, d.body.Orders[0]) }},
 		{"tree that is needlessly serial", w.merged, "", func(d *draft) { d.tree = dtt.Serial(d.tree.Len()) }},
-		{"tree that hides a conflict", w.conflicting(), "side by side", func(d *draft) { d.tree = dtt.Even(2, 2) }},
+		{"tree that hides a conflict", w.conflicting(), "in parallel", func(d *draft) { d.tree = dtt.Even(2, 2) }},
 		{"tree that is too short", w.merged, "differ in length", func(d *draft) { d.tree = dtt.Serial(d.tree.Len() - 1) }},
 		{"tree that is too long", w.merged, "differ in length", func(d *draft) { d.tree = dtt.Serial(d.tree.Len() + 1) }},
 		{"cost in a receipt", w.ours, "receipts", func(d *draft) { d.receipts.Runs[0].Receipt.Cost++ }},
@@ -302,7 +302,7 @@ func TestWhatMayNotEnterIsRefused(t *testing.T) {
 		{"expires later", direct(w.ada, head, func(b *object.Batch) { b.Expiry = head.Height + 1 }), ""},
 		{"expired", direct(w.ada, head, func(b *object.Batch) { b.Expiry = head.Height }), "expired"},
 		{"scope is here", direct(w.ada, head, func(b *object.Batch) { b.Scope = w.branch }), ""},
-		{"scope is elsewhere", direct(w.ada, head, func(b *object.Batch) { b.Scope = object.Hash{1} }), "scope"},
+		{"scope is elsewhere", direct(w.ada, head, func(b *object.Batch) { b.Scope = object.Hash{1} }), "signed for another branch"},
 		{"another lineage", direct(w.ada, head, func(b *object.Batch) { b.Lineage = object.Hash{1} }), "lineage"},
 		{
 			"critical extension", direct(w.ada, head, func(b *object.Batch) {
@@ -310,16 +310,16 @@ func TestWhatMayNotEnterIsRefused(t *testing.T) {
 			}), "critical extension 3",
 		},
 		{"extension", direct(w.ada, head, func(b *object.Batch) { b.Extensions = []object.Extension{{ID: 3}} }), ""},
-		{"author who may not write", direct(w.ben, head, nil), "may not write"},
+		{"author who may not write", direct(w.ben, head, nil), "no write access"},
 		{"author who pretends", direct(Signer{Identity: w.ada.Identity, Private: w.ben.Private}, head, nil), "bad signature"},
-		{"mark on another branch", direct(w.ada, w.third, nil), "not a block of this branch"},
-		{"mark of another height", direct(w.ada, head, func(b *object.Batch) { b.Mark.Height-- }), "mark"},
-		{"mark that is not there", direct(w.ada, head, func(b *object.Batch) { b.Mark.Block = object.Hash{8} }), "mark"},
-		{"mark that is no block", direct(w.ada, head, func(b *object.Batch) { b.Mark.Block = head.Entries }), "mark"},
+		{"mark on another branch", direct(w.ada, w.third, nil), "is not on this branch"},
+		{"mark of another height", direct(w.ada, head, func(b *object.Batch) { b.Mark.Height-- }), "signed on"},
+		{"mark that is not there", direct(w.ada, head, func(b *object.Batch) { b.Mark.Block = object.Hash{8} }), "signed on"},
+		{"mark that is no block", direct(w.ada, head, func(b *object.Batch) { b.Mark.Block = head.Entries }), "signed on"},
 		{"chunks that hold less than they say", plan{parent: &head, spans: []Span{all(w.boastful(), 0)}}, "holds 1"},
 
 		{"pick", ordered(object.OrderPick, w.ada, nil), ""},
-		{"order by who may not write", ordered(object.OrderPick, w.ben, nil), "may not write"},
+		{"order by who may not write", ordered(object.OrderPick, w.ben, nil), "no write access"},
 		{"order of who pretends", ordered(object.OrderPick, Signer{Identity: w.ada.Identity, Private: w.ben.Private}, nil), "bad signature"},
 		{"order for another branch", ordered(object.OrderPick, w.ada, func(o *object.Order) { o.Branch = object.Hash{1} }), "another branch"},
 		{"order for another lineage", ordered(object.OrderPick, w.ada, func(o *object.Order) { o.Lineage = object.Hash{1} }), "lineage"},
@@ -328,48 +328,48 @@ func TestWhatMayNotEnterIsRefused(t *testing.T) {
 		{
 			"order marked on another branch", ordered(object.OrderPick, w.ada, func(o *object.Order) {
 				o.Mark = object.Mark{Block: w.third.ID, Height: w.third.Height}
-			}), "mark",
+			}), "signed on",
 		},
-		{"order marked in the future", ordered(object.OrderPick, w.ada, func(o *object.Order) { o.Mark.Height += 10 }), "mark"},
+		{"order marked in the future", ordered(object.OrderPick, w.ada, func(o *object.Order) { o.Mark.Height += 10 }), "signed on"},
 		{
 			"order with a critical extension", ordered(object.OrderPick, w.ada, func(o *object.Order) {
 				o.Extensions = []object.Extension{{ID: 5, Critical: true}}
 			}), "critical extension 5",
 		},
-		{"order of another mode", ordered(object.OrderPick, w.ada, func(o *object.Order) { o.Mode = object.ModeOurs }), "merges by"},
+		{"order of another mode", ordered(object.OrderPick, w.ada, func(o *object.Order) { o.Mode = object.ModeOurs }), "its merge mode is"},
 		{
 			"order that names another transaction",
-			with(ordered(object.OrderPick, w.ada, nil), func(p *plan) { p.spans[0].First = 1 }), "not what the order",
+			with(ordered(object.OrderPick, w.ada, nil), func(p *plan) { p.spans[0].First = 1 }), "not covered by the order",
 		},
-		{"order that names fewer", with(ordered(object.OrderPick, w.ada, nil), func(p *plan) { p.spans[0].Count = 2 }), "not what the order"},
+		{"order that names fewer", with(ordered(object.OrderPick, w.ada, nil), func(p *plan) { p.spans[0].Count = 2 }), "not covered by the order"},
 		{
 			"order that names another batch",
-			ordered(object.OrderPick, w.ada, items(object.Selection{Batch: w.oursBatch.ID, Count: 1})), "not what the order",
+			ordered(object.OrderPick, w.ada, items(object.Selection{Batch: w.oursBatch.ID, Count: 1})), "not covered by the order",
 		},
 		{"pick of what is here", with(ordered(object.OrderPick, w.ada, items(object.Selection{Batch: w.theirsBatch.ID, Count: 4})),
-			func(p *plan) { p.spans = []Span{{Batch: w.theirsBatch, Order: 1, Count: 1}} }), "applied here already"},
-		{"replay of what was never here", ordered(object.OrderReplay, w.ada, nil), "not excluded here"},
-		{"drop of what was never here", with(ordered(object.OrderDrop, w.ada, nil), drops), "not excluded here"},
+			func(p *plan) { p.spans = []Span{{Batch: w.theirsBatch, Order: 1, Count: 1}} }), "already applied on this branch"},
+		{"replay of what was never here", ordered(object.OrderReplay, w.ada, nil), "not excluded on this branch"},
+		{"drop of what was never here", with(ordered(object.OrderDrop, w.ada, nil), drops), "not excluded on this branch"},
 		{"replay of what applied", with(ordered(object.OrderReplay, w.ada, items(object.Selection{Batch: w.oursBatch.ID, Count: 1})),
-			func(p *plan) { p.spans = []Span{{Batch: w.oursBatch, Order: 1, Count: 1}} }), "not excluded here"},
+			func(p *plan) { p.spans = []Span{{Batch: w.oursBatch, Order: 1, Count: 1}} }), "not excluded on this branch"},
 		{"drop of what applied", with(ordered(object.OrderDrop, w.ada, items(object.Selection{Batch: w.oursBatch.ID, Count: 1})),
-			func(p *plan) { p.spans = []Span{{Batch: w.oursBatch, Order: 1, Count: 1}}; drops(p) }), "not excluded here"},
+			func(p *plan) { p.spans = []Span{{Batch: w.oursBatch, Order: 1, Count: 1}}; drops(p) }), "not excluded on this branch"},
 		{"replay of what was excluded", w.again(object.OrderReplay), ""},
 		{"drop of what was excluded", with(w.again(object.OrderDrop), drops), ""},
-		{"drop that runs it", w.again(object.OrderDrop), "not by the order"},
-		{"replay that drops it", with(w.again(object.OrderReplay), drops), "not by the order"},
-		{"replay twice in a block", with(w.again(object.OrderReplay), func(p *plan) { p.spans = append(p.spans, p.spans[0]) }), "taken twice"},
-		{"dropped without an order", with(direct(w.ada, head, nil), drops), "not by the order"},
+		{"drop that runs it", w.again(object.OrderDrop), "without a matching order"},
+		{"replay that drops it", with(w.again(object.OrderReplay), drops), "without a matching order"},
+		{"replay twice in a block", with(w.again(object.OrderReplay), func(p *plan) { p.spans = append(p.spans, p.spans[0]) }), "included twice"},
+		{"dropped without an order", with(direct(w.ada, head, nil), drops), "without a matching order"},
 		{"inherited by a pick", with(ordered(object.OrderPick, w.ada, nil), func(p *plan) {
 			p.spans[0].Decided, p.spans[0].Verdict, p.spans[0].Block = true, object.VerdictExcluded, w.theirs.ID
 		}), "inherited without a merge"},
 		{"inherited without an order", with(direct(w.ada, head, nil), func(p *plan) {
 			p.spans[0].Decided, p.spans[0].Verdict, p.spans[0].Block = true, object.VerdictExcluded, w.theirs.ID
 		}), "inherited without a merge"},
-		{"taken again", plan{parent: &head, spans: []Span{all(w.oursBatch, 0)}}, "applied here already"},
-		{"taken directly by who may not", plan{parent: &head, spans: []Span{all(w.pickBatch, 0)}}, "may not write"},
-		{"root with transactions", plan{spans: []Span{all(w.stranded(w.ada, head, nil, put("new")), 0)}}, "mark"},
-		{"root with an order", plan{orders: []object.Hash{w.order(head, object.OrderMerge, w.ada, from(w.third))}}, "mark"},
+		{"taken again", plan{parent: &head, spans: []Span{all(w.oursBatch, 0)}}, "already applied on this branch"},
+		{"taken directly by who may not", plan{parent: &head, spans: []Span{all(w.pickBatch, 0)}}, "no write access"},
+		{"root with transactions", plan{spans: []Span{all(w.stranded(w.ada, head, nil, put("new")), 0)}}, "signed on"},
+		{"root with an order", plan{orders: []object.Hash{w.order(head, object.OrderMerge, w.ada, from(w.third))}}, "signed on"},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			err := w.Validate(t.Context(), w.make(test.plan))
@@ -427,17 +427,17 @@ func TestMergesThatDoNotTakeTheirSourceAreRefused(t *testing.T) {
 		do   func(p *plan)
 	}{
 		{"nothing", "", func(*plan) {}},
-		{"one left out", "decides nothing of transaction", func(p *plan) { p.spans = p.spans[1:] }},
-		{"the last left out", "decides nothing of transaction", func(p *plan) { p.spans = p.spans[:len(p.spans)-1] }},
+		{"one left out", "no verdict for transaction", func(p *plan) { p.spans = p.spans[1:] }},
+		{"the last left out", "no verdict for transaction", func(p *plan) { p.spans = p.spans[:len(p.spans)-1] }},
 		{"a part, absorbing nothing", "", func(p *plan) { p.spans, p.absorbed = p.spans[2:], nil }},
-		{"something of elsewhere", "not what the order", func(p *plan) {
+		{"something of elsewhere", "not covered by the order", func(p *plan) {
 			p.spans = append(p.spans, Span{Batch: w.pickBatch, Order: 1, Count: 1, Merged: true})
 		}},
-		{"something decided here", "not what the order", func(p *plan) {
+		{"something decided here", "not covered by the order", func(p *plan) {
 			p.spans = append(p.spans, Span{Batch: w.oursBatch, Order: 1, Count: 1, Merged: true})
 		}},
-		{"one twice", "taken twice", func(p *plan) { p.spans = append(p.spans, p.spans[0]) }},
-		{"excluded there, run here", "was on the source already", func(p *plan) { find(p, w.thirdBatch, 1).Decided = false }},
+		{"one twice", "included twice", func(p *plan) { p.spans = append(p.spans, p.spans[0]) }},
+		{"excluded there, run here", "the source had already excluded it", func(p *plan) { find(p, w.thirdBatch, 1).Decided = false }},
 		{"dropped there, run here", "dropped on the source", func(p *plan) { find(p, w.thirdBatch, 2).Decided = false }},
 		{"excluded there, dropped here", "excluded on the source", func(p *plan) { find(p, w.thirdBatch, 1).Verdict = object.VerdictDropped }},
 		{"dropped there, inherited here", "dropped on the source", func(p *plan) {
@@ -452,7 +452,7 @@ func TestMergesThatDoNotTakeTheirSourceAreRefused(t *testing.T) {
 			first := p.spans[0]
 			p.spans = append(p.spans[1:], first)
 		}},
-		{"two sources", "merges something else", func(p *plan) {
+		{"two sources", "already has a merge order", func(p *plan) {
 			p.orders = append(p.orders, w.order(w.ours, object.OrderMerge, w.ada, from(w.third)))
 		}},
 		{"source that is not there", "not found", func(p *plan) {
@@ -487,9 +487,9 @@ func TestMarksHaveAWindow(t *testing.T) {
 	var head Block
 	w.write(func(sw store.Writer) { head = w.sealHeader(sw, &far, w.ada) })
 	batch := w.stranded(w.ada, w.root, nil, put("new", num("n", 1)))
-	wantRefusal(t, w.Validate(t.Context(), w.make(plan{parent: &head, spans: []Span{{Batch: batch, Count: 1}}})), "outside the window")
+	wantRefusal(t, w.Validate(t.Context(), w.make(plan{parent: &head, spans: []Span{{Batch: batch, Count: 1}}})), "too old")
 	order := w.order(w.root, object.OrderMerge, w.ada, from(w.third))
-	wantRefusal(t, w.Validate(t.Context(), w.make(plan{parent: &head, orders: []object.Hash{order}})), "outside the window")
+	wantRefusal(t, w.Validate(t.Context(), w.make(plan{parent: &head, orders: []object.Hash{order}})), "too old")
 	// Under an order the batch's own mark is free.
 	picked := w.order(head, object.OrderPick, w.ada, items(object.Selection{Batch: batch.ID, Count: 1}))
 	must.Do(t, w.Validate(t.Context(),

@@ -297,5 +297,5 @@ func ExampleBuild() {
 	fmt.Println(Check(l, Par(Serial(1), Serial(5))))
 	// Output:
 	// P(2,3,1) <nil>
-	// transactions 0 and 1 run side by side but conflict on unit 0
+	// transactions 0 and 1 run in parallel, but conflict on unit 0
 }

@@ -26,9 +26,9 @@ type ConflictError struct {
 
 func (e *ConflictError) Error() string {
 	if e.Cut {
-		return fmt.Sprintf("transactions %d and %d run side by side but a cut at one of them claims unit %d", e.First, e.Second, e.Unit)
+		return fmt.Sprintf("transactions %d and %d run in parallel, but a cut at one of them claims unit %d", e.First, e.Second, e.Unit)
 	}
-	return fmt.Sprintf("transactions %d and %d run side by side but conflict on unit %d", e.First, e.Second, e.Unit)
+	return fmt.Sprintf("transactions %d and %d run in parallel, but conflict on unit %d", e.First, e.Second, e.Unit)
 }
 
 // Unwrap returns ErrConflict.

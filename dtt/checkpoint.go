@@ -8,7 +8,7 @@ import (
 )
 
 // ErrCheckpoint is wrapped when the claim of a cut is false, or cannot be verified.
-var ErrCheckpoint = errors.New("checkpoint does not hold")
+var ErrCheckpoint = errors.New("checkpoint does not match execution")
 
 // CheckpointError reports a false claim: the transactions before Position leave a different value in Unit.
 type CheckpointError struct {
@@ -17,7 +17,7 @@ type CheckpointError struct {
 }
 
 func (e *CheckpointError) Error() string {
-	return fmt.Sprintf("cut before transaction %d: another value of unit %d is claimed", e.Position, e.Unit)
+	return fmt.Sprintf("cut before transaction %d: the claimed value of unit %d is wrong", e.Position, e.Unit)
 }
 
 // Unwrap returns ErrCheckpoint.

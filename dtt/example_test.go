@@ -41,7 +41,7 @@ func Example() {
 	fmt.Println(ran, err)
 	// Output:
 	// S(P(1,1),P(1,1),1) <nil>
-	// transactions 0 and 2 run side by side but conflict on unit 0
+	// transactions 0 and 2 run in parallel, but conflict on unit 0
 	// 5 3
 	// [1 1 1 1 1] <nil>
 }

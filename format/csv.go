@@ -21,7 +21,7 @@ import (
 // the input is not as it should be; an input without a header is one.
 func ReadCSV(r io.Reader, opt Options) (*Table, error) {
 	if opt.Delimiter >= utf8.RuneSelf || strings.IndexByte("\"\r\n", opt.Delimiter) >= 0 && opt.Delimiter != 0 {
-		return nil, NewError(ErrSyntax, "%q cannot separate cells", opt.Delimiter)
+		return nil, NewError(ErrSyntax, "%q cannot be used as a delimiter", opt.Delimiter)
 	}
 	if err := opt.checkKey(); err != nil {
 		return nil, err
@@ -41,7 +41,7 @@ func ReadCSV(r io.Reader, opt Options) (*Table, error) {
 	if more, err := s.scan(); err != nil {
 		return nil, err
 	} else if !more {
-		return nil, &Error{Line: s.line, Err: NewError(ErrHeader, "input is empty, want a header line with the columns' names")}
+		return nil, &Error{Line: s.line, Err: NewError(ErrHeader, "input is empty; expected a header line with column names")}
 	}
 	if err := c.readHeader(); err != nil {
 		return nil, err
@@ -65,7 +65,7 @@ func ReadCSV(r io.Reader, opt Options) (*Table, error) {
 // checkNull checks that a null word can stand in a cell without quotes.
 func checkNull(word string) error {
 	if strings.ContainsAny(word, "\",\n\r") || !utf8.ValidString(word) {
-		return NewError(ErrSyntax, "null word %q would need quotes", word)
+		return NewError(ErrSyntax, "the null marker %q cannot be written without quotes", word)
 	}
 	return nil
 }
@@ -98,7 +98,7 @@ func (c *csvReader) readHeader() error {
 		names = append([]string{""}, names...)
 	}
 	if above := c.scanner.line - 1; above > 0 && c.opt.HeaderRow == 0 && strings.TrimSpace(c.dialect.Preamble) != "" {
-		c.addNote("the column names are on line %d; what is above them is left out", above+1)
+		c.addNote("the column names are on line %d; the lines above are skipped", above+1)
 	}
 
 	first := make(map[string]int, len(names))
@@ -112,7 +112,7 @@ func (c *csvReader) readHeader() error {
 		}
 	}
 	if len(names) > table.MaxFields {
-		return &Error{Line: c.scanner.line, Err: NewError(ErrLimit, "%d columns are above the limit of %d", len(names), table.MaxFields)}
+		return &Error{Line: c.scanner.line, Err: NewError(ErrLimit, "%d columns exceed the limit of %d", len(names), table.MaxFields)}
 	}
 	c.scanner.names, c.width = names, len(names)
 	if c.opt.keyIsIndex(names) {
@@ -167,7 +167,7 @@ func checkColumn(name string, i int, first map[string]int) error {
 		return NewError(ErrSyntax, "column has no name")
 	}
 	if at, twice := first[name]; twice {
-		return NewError(ErrSyntax, "column %q is already in column %d", name, at+1)
+		return NewError(ErrSyntax, "the name %q is already used by column %d", name, at+1)
 	}
 	first[name] = i
 	return value.CheckName(name)
@@ -246,7 +246,7 @@ func (c *csvReader) storeRow() error {
 		}
 		if (cell.isError || len(data) > 0 && data[0] == '#') && !null && c.isError(cell) {
 			if null = true; i < c.t.keys {
-				return s.cellError(at, NewError(ErrType, "key is %s, an error of a spreadsheet", data))
+				return s.cellError(at, NewError(ErrType, "key is the spreadsheet error %s", data))
 			}
 			c.seen[i].errors.Add(s.line, data)
 		}
@@ -276,7 +276,7 @@ func (c *csvReader) fitToHeader() (isRow bool, err error) {
 		return false, &Error{Line: s.line, Err: NewError(ErrLayout, jsonscan.FenceCause)}
 	}
 	if len(s.cells) != c.width {
-		return false, &Error{Line: s.line, Err: NewError(ErrLayout, "cells in the row: %d, in the header: %d", len(s.cells), c.width)}
+		return false, &Error{Line: s.line, Err: NewError(ErrLayout, "wrong number of cells: %d in the row, %d in the header", len(s.cells), c.width)}
 	}
 	if len(c.nameless) > 0 && c.nameless[0] == 0 && c.t.Len() == 0 && !blank(s.cells[0]) {
 		if err := c.nameIndex(); err != nil {
@@ -286,7 +286,7 @@ func (c *csvReader) fitToHeader() (isRow bool, err error) {
 	for _, i := range c.nameless {
 		if !blank(s.cells[i]) {
 			return false, s.cellError(i,
-				NewError(ErrHeader, "column has no name, and holds %s", inputerr.Abbreviate(fmt.Sprintf("%q", s.cells[i].data))))
+				NewError(ErrHeader, "column has no name, but contains %s", inputerr.Abbreviate(fmt.Sprintf("%q", s.cells[i].data))))
 		}
 	}
 	return true, nil

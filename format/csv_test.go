@@ -114,7 +114,7 @@ func TestReadCSV(t *testing.T) {
 
 func TestReadCSVRefuses(t *testing.T) {
 	integer := map[string]value.Type{"age": value.TypeInteger}
-	const overCell, cells = "cell of 501 bytes is above the limit of 500", 500
+	const overCell, cells = "cell of 501 bytes exceeds the limit of 500", 500
 	long := strings.Repeat("x", cells+1)
 	for _, c := range []struct {
 		name, in string
@@ -122,26 +122,26 @@ func TestReadCSVRefuses(t *testing.T) {
 		want     string
 		is       error
 	}{
-		{"empty", "", Options{}, "line 1: input is empty, want a header line with the columns' names", ErrSyntax},
-		{"only a mark", "\ufeff", Options{}, "line 1: input is empty, want a header line with the columns' names", ErrSyntax},
+		{"empty", "", Options{}, "line 1: input is empty; expected a header line with column names", ErrSyntax},
+		{"only a mark", "\ufeff", Options{}, "line 1: input is empty; expected a header line with column names", ErrSyntax},
 		{
 			"utf-16 named as something else", "\xff\xfei\x00d\x00", Options{Encoding: "windows-1252"},
-			"line 1: input begins with the mark of UTF-16LE and is to be read as windows-1252", ErrEncoding,
+			"line 1: input begins with the byte order mark of UTF-16LE, but the encoding is set to windows-1252", ErrEncoding,
 		},
-		{"too few cells", "id,v\na,b\nc\n", Options{}, "line 3: cells in the row: 1, in the header: 2", ErrSyntax},
-		{"too many cells", "id,v\n\na,b,c\n", Options{}, "line 3: cells in the row: 3, in the header: 2", ErrSyntax},
+		{"too few cells", "id,v\na,b\nc\n", Options{}, "line 3: wrong number of cells: 1 in the row, 2 in the header", ErrSyntax},
+		{"too many cells", "id,v\n\na,b,c\n", Options{}, "line 3: wrong number of cells: 3 in the row, 2 in the header", ErrSyntax},
 		{
 			"text after quote", "id,v\n\"x\"z,1\n", Options{},
-			"line 2, column 1 (id): text after the closing quote: a quote inside a quoted cell is doubled", ErrSyntax,
+			"line 2, column 1 (id): unexpected text after the closing quote; write a quote inside a quoted cell twice", ErrSyntax,
 		},
-		{"open quote", "id,v\n1,\"x\ny", Options{}, "line 2, column 2 (v): quoted cell has no closing quote in 4 bytes", ErrSyntax},
+		{"open quote", "id,v\n1,\"x\ny", Options{}, "line 2, column 2 (v): quoted cell has no closing quote within 4 bytes", ErrSyntax},
 		{
 			"not utf-8", "id,v\n1,\"a\n\"\n2,\xff\n", Options{},
-			"line 4, column 2 (v): cell is not valid UTF-8; as windows-1252 it is \"ÿ\"", ErrEncoding,
+			"line 4, column 2 (v): cell is not valid UTF-8; in windows-1252 it reads \"ÿ\"", ErrEncoding,
 		},
-		{"column without name", "id,,v\n1,,a\n2,b,c\n", Options{}, `line 3, column 2: column has no name, and holds "b"`, ErrHeader},
-		{"no key column", "a,b\n", Options{}, `line 1: no column is called "id", the key: the columns are ["a" "b"]`, ErrSyntax},
-		{"key named twice", "id\n", Options{Key: []string{"id", "id"}}, `key column "id" is named twice`, ErrSyntax},
+		{"column without name", "id,,v\n1,,a\n2,b,c\n", Options{}, `line 3, column 2: column has no name, but contains "b"`, ErrHeader},
+		{"no key column", "a,b\n", Options{}, `line 1: there is no key column "id"; the columns are ["a" "b"]`, ErrSyntax},
+		{"key named twice", "id\n", Options{Key: []string{"id", "id"}}, `key column "id" is given twice`, ErrSyntax},
 		{"no integer", "id,x,age\n1,\"a\nb\",n/a\n", Options{Types: integer}, `line 3, column 3 (age): "n/a" is not an integer`, ErrType},
 		{"no integer, later", "id,age\n1,5\n2,5.5\n", Options{Types: integer}, `line 3, column 2 (age): "5.5" is not an integer`, ErrType},
 		{
@@ -156,8 +156,8 @@ func TestReadCSVRefuses(t *testing.T) {
 			"no bytes", "id,age\nx,ABC\n", Options{Types: map[string]value.Type{"age": value.TypeBytes}},
 			`line 2, column 2 (age): "ABC" is not bytes in lower-case hex`, ErrType,
 		},
-		{"null key", "id,v\nNA,1\n", Options{Null: ptr("NA")}, "line 2, column 1 (id): null has no place in a key", ErrType},
-		{"null word in quotes", "id\n", Options{Null: ptr("a,b")}, `null word "a,b" would need quotes`, ErrSyntax},
+		{"null key", "id,v\nNA,1\n", Options{Null: ptr("NA")}, "line 2, column 1 (id): a key cannot be null", ErrType},
+		{"null marker in quotes", "id\n", Options{Null: ptr("a,b")}, `the null marker "a,b" cannot be written without quotes`, ErrSyntax},
 		{"long cell", "id,v\n1," + long + "\n", Options{CellBytes: cells}, "line 2, column 2 (v): " + overCell, ErrLimit},
 		{"long cell before others", "id,v\n" + long + ",1\n", Options{CellBytes: cells}, "line 2, column 1 (id): " + overCell, ErrLimit},
 		{
@@ -166,17 +166,17 @@ func TestReadCSVRefuses(t *testing.T) {
 		},
 		{
 			"endless cell", "id,v\n1," + strings.Repeat("x", 1000), Options{RecordBytes: 900},
-			"line 2: row is above the limit of 900 bytes", ErrLimit,
+			"line 2: row exceeds the limit of 900 bytes", ErrLimit,
 		},
 		{
 			"endless quotes", "id,v\n1,\"" + strings.Repeat("\n", 1000), Options{RecordBytes: 900},
-			"line 2, column 2 (v): quoted cell has no closing quote in 900 bytes", ErrSyntax,
+			"line 2, column 2 (v): quoted cell has no closing quote within 900 bytes", ErrSyntax,
 		},
 		{
 			"stray quote at the start", "id,v\n\"1,2\n3,4\n5,\"6\"\n", Options{},
-			"line 2, column 1 (id): quoted cell has no closing quote: the one on line 4 does not end a cell", ErrSyntax,
+			"line 2, column 1 (id): quoted cell has no closing quote: the quote on line 4 is not at the end of a cell", ErrSyntax,
 		},
-		{"endless row", "id" + strings.Repeat(",x", 1000), Options{RecordBytes: 900}, "line 1: row is above the limit of 900 bytes", ErrLimit},
+		{"endless row", "id" + strings.Repeat(",x", 1000), Options{RecordBytes: 900}, "line 1: row exceeds the limit of 900 bytes", ErrLimit},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			if c.opt.Key == nil {

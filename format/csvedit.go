@@ -124,7 +124,7 @@ func (e *csvEditor) encode() ([]byte, error) {
 	if e.enc != nil {
 		coded, err := e.enc.NewEncoder().Bytes(out)
 		if err != nil {
-			return nil, NewError(ErrEncoding, "%s does not have all characters", e.t.dialect.Encoding)
+			return nil, NewError(ErrEncoding, "some characters cannot be encoded in %s", e.t.dialect.Encoding)
 		}
 		out = coded
 	}
@@ -222,7 +222,7 @@ func (e *csvEditor) changeRow(c *Change) error {
 	for _, f := range c.Fields {
 		i := slices.IndexFunc(e.t.columns, func(k Column) bool { return !k.Key && k.Name == f.Name })
 		if i < 0 {
-			return NewError(ErrHeader, "no column is called %q", f.Name)
+			return NewError(ErrHeader, "there is no column %q", f.Name)
 		}
 		at := cells[e.t.columns[i].Position]
 		with := e.formatCell(i, f.After, bytes.HasPrefix(bytes.TrimLeft(at.of(e.text), " "), quoteMark))

@@ -207,7 +207,7 @@ func (c *csvLineEncoder) loadCells(tuple, row []byte) error {
 			return fmt.Errorf("key %s: field %q %w", describeKey(tuple), name, ErrNoColumn)
 		}
 		if value.IsLong(enc) {
-			return fmt.Errorf("key %s: field %q: %w: its long value has not been read", describeKey(tuple), name, ErrType)
+			return fmt.Errorf("key %s: field %q: %w: its long value was not loaded", describeKey(tuple), name, ErrType)
 		}
 		cell := &c.cells[c.byName[at]]
 		if cell.state = cellNull; value.KindOf(enc) != value.KindNull {

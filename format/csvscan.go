@@ -173,7 +173,7 @@ func (s *csvScanner) splitQuoted(raw []byte) error {
 		if from := pos + s.countSpaces(raw[pos:]); from < len(raw) && raw[from] == '"' {
 			data, length := s.quotedCell(raw[from:])
 			if length == 0 {
-				return s.syntaxError(raw[:from], fmt.Sprintf("quoted cell has no closing quote in %d bytes", len(raw)-from))
+				return s.syntaxError(raw[:from], fmt.Sprintf("quoted cell has no closing quote within %d bytes", len(raw)-from))
 			}
 			c = cell{data: data, quoted: true}
 			end = from + length
@@ -209,9 +209,9 @@ func isTextFormula(c []byte) bool {
 func (s *csvScanner) unclosedQuoteError(before, quoted []byte) error {
 	if lines := bytes.Count(quoted, []byte{s.lineEnd}); lines > 0 {
 		next := s.line + bytes.Count(before, []byte{s.lineEnd}) + lines
-		return s.syntaxError(before, fmt.Sprintf("quoted cell has no closing quote: the one on line %d does not end a cell", next))
+		return s.syntaxError(before, fmt.Sprintf("quoted cell has no closing quote: the quote on line %d is not at the end of a cell", next))
 	}
-	return s.syntaxError(before, "text after the closing quote: a quote inside a quoted cell is doubled")
+	return s.syntaxError(before, "unexpected text after the closing quote; write a quote inside a quoted cell twice")
 }
 
 // countSpaces counts the spaces and tabs that text begins with, unless they separate cells.
@@ -278,7 +278,7 @@ func (s *csvScanner) name(i int) string {
 func (s *csvScanner) checkSizes() error {
 	for i, c := range s.cells {
 		if len(c.data) > s.longest {
-			return s.cellError(i, NewError(ErrLimit, "cell of %d bytes is above the limit of %d", len(c.data), s.longest))
+			return s.cellError(i, NewError(ErrLimit, "cell of %d bytes exceeds the limit of %d", len(c.data), s.longest))
 		}
 	}
 	return nil
@@ -299,5 +299,5 @@ func (s *csvScanner) overlongError(w []byte) error {
 	if err := s.splitQuoted(w); err != nil {
 		return err
 	}
-	return &Error{Line: s.line, Err: NewError(ErrLimit, "row is above the limit of %d bytes", s.in.limit-2)}
+	return &Error{Line: s.line, Err: NewError(ErrLimit, "row exceeds the limit of %d bytes", s.in.limit-2)}
 }

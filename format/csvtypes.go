@@ -28,7 +28,7 @@ type csvColumn struct {
 // observe checks a cell of a stated type, or learns from one whose type is to be inferred.
 func (c *csvReader) observe(i int, data []byte, null bool) error {
 	if null {
-		return NewError(ErrType, "null has no place in a key")
+		return NewError(ErrType, "a key cannot be null")
 	}
 	col, isKey := &c.seen[i], i < c.t.keys
 	if !col.stated {
@@ -156,8 +156,8 @@ func (c *csvReader) checkTotal(guesses []*columnGuess) error {
 		return nil
 	}
 	if len(guesses) > 0 && guesses[0].at == 0 && guesses[0].IsNumbersButOne() {
-		return t.cellError(line, 0, NewError(ErrLayout, "%q is below numbers, and seems to be their total", cell))
+		return t.cellError(line, 0, NewError(ErrLayout, "%q follows a column of numbers, and looks like a totals row", cell))
 	}
-	t.addNote("%s %q on line %d is a row of the table; if it sums up the others, line %d is the last", t.columns[0].Name, cell, line, line-1)
+	t.addNote("%s %q on line %d was imported as a row; if it is a totals row, the table should end on line %d", t.columns[0].Name, cell, line, line-1)
 	return nil
 }

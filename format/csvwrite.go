@@ -187,7 +187,7 @@ func (s *ColumnScan) Observe(tuple, row []byte) error {
 		s.fields, s.keys = map[string]struct{}{}, len(comps)
 	}
 	if len(comps) != s.keys {
-		return fmt.Errorf("key %s has %d components, others have %d", inputerr.Abbreviate(keytext.Format(comps)), len(comps), s.keys)
+		return fmt.Errorf("key %s has %d components, but other keys have %d", inputerr.Abbreviate(keytext.Format(comps)), len(comps), s.keys)
 	}
 	for name := range table.Fields(row) {
 		if _, ok := s.fields[string(name)]; !ok {

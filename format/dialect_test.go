@@ -94,41 +94,41 @@ func TestDoubtsAreNamed(t *testing.T) {
 	}{
 		{
 			"thousands or decimals",
-			"id,n\n1,\"1,234\"\n", Options{}, `line 2, column 2 (n): "1,234" is 1234 or 1.234, by the mark before decimals`, ErrDecimal,
+			"id,n\n1,\"1,234\"\n", Options{}, `line 2, column 2 (n): "1,234" could be 1234 or 1.234, depending on the decimal separator`, ErrDecimal,
 		},
 		{
 			"the same, of a stated type", "id;n\n1;5\n2;1,234\n", Options{Types: decimal},
-			`line 3, column 2 (n): "1,234" is 1234 or 1.234, by the mark before decimals`, ErrDecimal,
+			`line 3, column 2 (n): "1,234" could be 1234 or 1.234, depending on the decimal separator`, ErrDecimal,
 		},
 		{
 			"plain, with semicolons",
-			"id;n\n1;1.234\n2;2.500\n", Options{}, `line 2, column 2 (n): "1.234" is 1.234 or 1234, by the mark before decimals`, ErrDecimal,
+			"id;n\n1;1.234\n2;2.500\n", Options{}, `line 2, column 2 (n): "1.234" could be 1.234 or 1234, depending on the decimal separator`, ErrDecimal,
 		},
 		{
 			"no number of the stated type",
 			"id,n\n1,\"1,234.5\"\n2,5 kg\n", Options{Types: decimal}, `line 3, column 2 (n): "5 kg" is not a decimal number`, ErrType,
 		},
-		{"key without its name", "ID,n\n1,2\n", Options{}, `line 1: no column is called "id", the key, but one is called "ID"`, ErrHeader},
+		{"key without its name", "ID,n\n1,2\n", Options{}, `line 1: there is no key column "id"; a similar one is "ID"`, ErrHeader},
 		{
 			"key not in the line that is named",
-			"x\nid,n\n1,2\n", Options{HeaderRow: 1}, `line 1: no column is called "id", the key: the columns are ["x"]`, ErrHeader,
+			"x\nid,n\n1,2\n", Options{HeaderRow: 1}, `line 1: there is no key column "id"; the columns are ["x"]`, ErrHeader,
 		},
-		{"no such line", "id,n\n", Options{HeaderRow: 7}, "line 7: input ends above, on line 1", ErrHeader},
+		{"no such line", "id,n\n", Options{HeaderRow: 7}, "line 7: input ends earlier, on line 1", ErrHeader},
 		{"row without a key", "id,n\n1,2\n,5\n", Options{}, "line 3, column 1 (id): key is empty", ErrLayout},
 		{
 			"totals", "id,n\n1,2\n2,3\nTotal,5\n", Options{},
-			`line 4, column 1 (id): "Total" is below numbers, and seems to be their total`, ErrLayout,
+			`line 4, column 1 (id): "Total" follows a column of numbers, and looks like a totals row`, ErrLayout,
 		},
 		{
 			"rounded key", "id,n\n1.23457E+11,2\n", Options{},
-			"line 2, column 1 (id): key has been rounded, as spreadsheets do with long numbers: 1.23457E+11", ErrType,
+			"line 2, column 1 (id): key looks like a long number that a spreadsheet has rounded: 1.23457E+11", ErrType,
 		},
-		{"unknown encoding", "id\n", Options{Encoding: "klingon"}, `no encoding is called "klingon"`, ErrEncoding},
+		{"unknown encoding", "id\n", Options{Encoding: "klingon"}, `unknown encoding "klingon"`, ErrEncoding},
 		{
 			"not in the encoding", "id\n\x81\n", Options{Encoding: "windows-1252"},
-			"line 2, column 1 (id): cell has bytes that windows-1252 does not have", ErrEncoding,
+			"line 2, column 1 (id): cell contains bytes that are not valid in windows-1252", ErrEncoding,
 		},
-		{"quote as separator", "id\n", Options{Delimiter: '"'}, `'"' cannot separate cells`, ErrSyntax},
+		{"quote as separator", "id\n", Options{Delimiter: '"'}, `'"' cannot be used as a delimiter`, ErrSyntax},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			c.opt.Key = []string{"id"}
@@ -179,7 +179,7 @@ func TestWhatLooksLikeNumbersStaysText(t *testing.T) {
 func TestNumbersAmongWhichIsText(t *testing.T) {
 	tab, err := ReadCSV(strings.NewReader("id,n\n1,5\n2,n/a\n3,7\n4,8\n"), Options{Key: []string{"id"}})
 	must.Do(t, err)
-	if got := tab.Notes(); !slices.Equal(got, []string{`n is text, not a number, as line 3 has "n/a"`}) {
+	if got := tab.Notes(); !slices.Equal(got, []string{`n is read as text, not as a number, because line 3 has "n/a"`}) {
 		t.Errorf("%q", got)
 	}
 }

@@ -24,7 +24,7 @@ const (
 func encodingOf(name string) (encoding.Encoding, string, error) {
 	e, usual, ok := LookupEncoding(name)
 	if !ok {
-		return nil, "", NewError(ErrEncoding, "no encoding is called %q", name)
+		return nil, "", NewError(ErrEncoding, "unknown encoding %q", name)
 	}
 	return e, usual, nil
 }
@@ -65,7 +65,7 @@ func (in *input) detectEncoding(asked string) error {
 	if found != "" && found != name {
 		if asked != "" {
 			return &Error{
-				Line: 1, Err: NewError(ErrEncoding, "input begins with the mark of %s and is to be read as %s", strings.ToUpper(found), name),
+				Line: 1, Err: NewError(ErrEncoding, "input begins with the byte order mark of %s, but the encoding is set to %s", strings.ToUpper(found), name),
 			}
 		}
 		name = found
@@ -103,13 +103,13 @@ func detectUTF16(head []byte) string {
 // encodingError says what is wrong with bytes that are not UTF-8, or that the encoding does not have.
 func (in *input) encodingError(what string, text []byte) error {
 	if in.decoded {
-		return NewError(ErrEncoding, "%s has bytes that %s does not have", what, in.encoding)
+		return NewError(ErrEncoding, "%s contains bytes that are not valid in %s", what, in.encoding)
 	}
 	western, err := charmap.Windows1252.NewDecoder().Bytes(text)
 	if err != nil || bytes.Contains(western, replacement) {
 		return NewError(ErrEncoding, "%s is not valid UTF-8", what)
 	}
-	return NewError(ErrEncoding, "%s is not valid UTF-8; as windows-1252 it is %s", what, inputerr.Abbreviate(fmt.Sprintf("%q", western)))
+	return NewError(ErrEncoding, "%s is not valid UTF-8; in windows-1252 it reads %s", what, inputerr.Abbreviate(fmt.Sprintf("%q", western)))
 }
 
 // replacement is what decoders put where there is no character.

@@ -88,7 +88,7 @@ func (c *csvReader) noteNewNames(cells []string) {
 	for i, name := range ColumnNames(cells) {
 		_, isFound := c.opt.Found[name]
 		if _, isStated := c.opt.Types[name]; name != cells[i] && !isFound && !isStated {
-			c.addNote("column %d is called %q, since a name is one short line and occurs once", i+1, name)
+			c.addNote("column %d was renamed to %q, since column names must be short, unique and on one line", i+1, name)
 		}
 	}
 }

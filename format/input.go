@@ -94,7 +94,7 @@ func (in *input) line(lineEnd byte) ([]byte, bool, error) {
 			in.from = in.to
 			return w, len(w) > 0, nil
 		case in.isFull():
-			return nil, false, NewError(ErrLimit, "line is above the limit of %d bytes", in.limit-1)
+			return nil, false, NewError(ErrLimit, "line exceeds the limit of %d bytes", in.limit-1)
 		}
 		if err := in.fill(); err != nil {
 			return nil, false, err

@@ -137,16 +137,16 @@ func TestReadJSONRefuses(t *testing.T) {
 		want     string
 	}{
 		{"no object", "\n 5\n", Options{}, "line 2, column 2: '5', want an object"},
-		{"array of no objects", "[{\"id\":1},\n5]", Options{}, "line 2, column 1: want an object"},
-		{"two trailing commas", "[{\"id\":1},,]", Options{}, "line 1, column 11: want an object"},
-		{"rows twice", `{"a":[{"id":1}],"b":[{"id":2}]}`, Options{}, `line 1, column 1: the rows may be those of "a" or of "b"`},
-		{"no such rows", `{"a":[{"id":1}]}`, Options{Sheet: "b"}, `line 1, column 1: no member "b" is an array of objects with the key`},
-		{"rows cut off", `{"a":[{"id":1}]`, Options{}, `line 1, column 16: object around the rows has no end`},
-		{"text behind rows", `{"a":[{"id":1}]} x`, Options{}, `line 1, column 18: text after the array`},
-		{"no comma", "[{\"id\":1}\n{\"id\":2}]", Options{}, "line 2, column 1: want ',' or ']' after an object"},
-		{"array without end", "[{\"id\":1}\n", Options{}, "line 2, column 1: want ',' or ']' after an object"},
-		{"object without end", "[\n{\"id\":[1}\n", Options{}, "line 2, column 1: object has no end"},
-		{"text after the array", "[{\"id\":1}]\nx", Options{}, "line 2, column 1: text after the array"},
+		{"array of no objects", "[{\"id\":1},\n5]", Options{}, "line 2, column 1: expected an object"},
+		{"two trailing commas", "[{\"id\":1},,]", Options{}, "line 1, column 11: expected an object"},
+		{"rows twice", `{"a":[{"id":1}],"b":[{"id":2}]}`, Options{}, `line 1, column 1: the rows could be in "a" or in "b"`},
+		{"no such rows", `{"a":[{"id":1}]}`, Options{Sheet: "b"}, `line 1, column 1: there is no member "b" with an array of objects that have the key`},
+		{"rows cut off", `{"a":[{"id":1}]`, Options{}, `line 1, column 16: the object around the rows is not closed`},
+		{"text behind rows", `{"a":[{"id":1}]} x`, Options{}, `line 1, column 18: unexpected text after the array`},
+		{"no comma", "[{\"id\":1}\n{\"id\":2}]", Options{}, "line 2, column 1: expected ',' or ']' after an object"},
+		{"array without end", "[{\"id\":1}\n", Options{}, "line 2, column 1: expected ',' or ']' after an object"},
+		{"object without end", "[\n{\"id\":[1}\n", Options{}, "line 2, column 1: object is not closed"},
+		{"text after the array", "[{\"id\":1}]\nx", Options{}, "line 2, column 1: unexpected text after the array"},
 		{"two objects on a later line", "{\"id\":0}\n{\"id\":1} {\"id\":2}", Options{}, "line 2, column 10: '{' after the value"},
 		{
 			"bad syntax", "{\"id\":1}\n{\"id\":\"é\",\"v\":tru}\n", Options{},
@@ -166,9 +166,9 @@ func TestReadJSONRefuses(t *testing.T) {
 		{"member twice", `{"id":1,"v":1,"v":2}`, Options{}, `line 1, column 15: member "v" stands twice`},
 		{"member of a list's object twice", `{"id":1,"v":[{"a":1,"a":2}]}`, Options{}, `line 1, column 21: member "a" stands twice`},
 		{"path twice", `{"id":1,"n":{"x":1,"a":2,"\u0061":3}}`, Options{}, `line 1, column 26: member "a" stands twice`},
-		{"no key", `{"id":1}` + "\n" + ` {"v":1}`, Options{}, `line 2, column 1: object has no member "id", the key`},
-		{"key of a wrong kind", `{"v":1,"id":true}`, Options{}, "line 1, column 13 (id): true is not a key: want a text or an integer"},
-		{"null key", `{"id":null}`, Options{}, "line 1, column 7 (id): null is not a key: want a text or an integer"},
+		{"no key", `{"id":1}` + "\n" + ` {"v":1}`, Options{}, `line 2, column 1: object is missing the key member "id"`},
+		{"key of a wrong kind", `{"v":1,"id":true}`, Options{}, "line 1, column 13 (id): true is not a valid key: expected text or an integer"},
+		{"null key", `{"id":null}`, Options{}, "line 1, column 7 (id): null is not a valid key: expected text or an integer"},
 		{
 			"stated text key is a list",
 			`{"id":[5]}`, Options{Types: map[string]value.Type{"id": value.TypeText}}, "line 1, column 7 (id): [5] is not a text",
@@ -183,20 +183,20 @@ func TestReadJSONRefuses(t *testing.T) {
 			Options{Types: integer}, `line 2, column 7 (n.age): 1.5 is not an integer`,
 		},
 		{"as Python writes it", `{"id":1,"v":NaN}`, Options{}, "line 1, column 13: NaN is not a JSON number: write null"},
-		{"comment", "// rows\n[]", Options{}, "line 1, column 1: JSON has no comments"},
+		{"comment", "// rows\n[]", Options{}, "line 1, column 1: JSON does not allow comments"},
 		{"fence", "```json\n[]", Options{}, "line 1, column 1: ``` is a Markdown fence, not part of a table"},
 		{
 			"huge number", `{"id":1,"v":1e400}`, Options{},
-			"line 1, column 13: a number has 77 digits at most, 64 of them behind the point; in quotes it is a text",
+			"line 1, column 13: a number can have at most 77 digits, with 64 after the point; put it in quotes to store it as text",
 		},
 		{"bad bytes", `{"id":1,"v":{"$bytes":"!"}}`, Options{}, "line 1, column 23: bad base64"},
 		{
 			"other form later", `{"key":"a","fields":{}}` + "\n" + `{"key":"a","v":1}`, Options{},
-			`line 2, column 1: object is not of the form {"key":K,"fields":{...}}, which the first is`,
+			`line 2, column 1: expected {"key":K,"fields":{...}}, as in the first object`,
 		},
 		{
 			"too few components", `{"key":["a"],"fields":{}}`, Options{Key: []string{"x", "y"}},
-			"line 1, column 8 (key): key has 1 components, the table's keys have 2",
+			"line 1, column 8 (key): key has 1 components, but the table's keys have 2",
 		},
 		{"empty K", `{"key":[],"fields":{}}`, Options{}, "line 1, column 8 (key): key is empty"},
 		{
@@ -211,15 +211,15 @@ func TestReadJSONRefuses(t *testing.T) {
 		},
 		{
 			"long line", `{"id":1}` + "\n" + `{"id":2,"v":"` + strings.Repeat("x", 1000),
-			Options{RecordBytes: 900}, "line 2: line is above the limit of 900 bytes",
+			Options{RecordBytes: 900}, "line 2: line exceeds the limit of 900 bytes",
 		},
 		{
 			"long object", `[{"id":1}` + ",\n" + `{"id":2,"v":"` + strings.Repeat("x", 1000),
-			Options{RecordBytes: 900}, "line 2, column 1: object is above the limit of 900 bytes",
+			Options{RecordBytes: 900}, "line 2, column 1: object exceeds the limit of 900 bytes",
 		},
 		{"long key", `{"id":"` + strings.Repeat("x", key.MaxTupleBytes) + `"}`, Options{}, "line 1, column 1: key: "},
 		{"long value", `{"id":1,"v":"` + strings.Repeat("x", value.MaxLongBytes+9) + `"}`, Options{}, "line 1, column 13: value of "},
-		{"no key named", "", Options{Key: []string{}}, "no key column is named"},
+		{"no key named", "", Options{Key: []string{}}, "no key column was given"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			if c.opt.Key == nil {
@@ -300,7 +300,7 @@ func TestWritersRefuse(t *testing.T) {
 		want       string
 	}{
 		"unknown field":   {csvOf(Column{Name: "k", Key: true}), id, row, `key 7: field "id" is not a column`},
-		"name of the key": {NewJSONWriter(io.Discard, []string{"id"}), id, row, `key 7: field "id" has the name of a key column`},
+		"name of the key": {NewJSONWriter(io.Discard, []string{"id"}), id, row, `key 7: field "id" has the same name as a key column`},
 	} {
 		err := c.w.WriteRow(c.tuple, c.row)
 		if err == nil || err.Error() != c.want {

@@ -27,7 +27,7 @@ func (s *jsonSplitter) detectLayout(opt Options) error {
 	if opt.Sheet != "" {
 		arrays = slices.DeleteFunc(arrays, func(a jsonscan.Array) bool { return a.Path != opt.Sheet })
 		if len(arrays) == 0 {
-			return s.at.WrapError("", NewError(ErrSheet, "no member %q is an array of objects with the key", opt.Sheet))
+			return s.at.WrapError("", NewError(ErrSheet, "there is no member %q with an array of objects that have the key", opt.Sheet))
 		}
 	}
 	switch len(arrays) {
@@ -37,10 +37,10 @@ func (s *jsonSplitter) detectLayout(opt Options) error {
 		return nil
 	case 1:
 	default:
-		return s.at.WrapError("", NewError(ErrSheet, "the rows may be those of %q or of %q", arrays[0].Path, arrays[1].Path))
+		return s.at.WrapError("", NewError(ErrSheet, "the rows could be in %q or in %q", arrays[0].Path, arrays[1].Path))
 	}
 	s.envelope, s.array = arrays[0].Depth, true
-	s.note = fmt.Sprintf("the rows are those of %q", arrays[0].Path)
+	s.note = fmt.Sprintf("reading the rows from %q", arrays[0].Path)
 	s.consume(arrays[0].Offset)
 	return nil
 }
@@ -72,7 +72,7 @@ func (s *jsonSplitter) closeEnvelope() error {
 		}
 		s.consume(len(w))
 		if s.in.eof {
-			return s.at.WrapError("", NewError(ErrSyntax, "object around the rows has no end"))
+			return s.at.WrapError("", NewError(ErrSyntax, "the object around the rows is not closed"))
 		}
 		if err := s.in.fill(); err != nil {
 			return err

@@ -24,7 +24,7 @@ func (p Position) WrapJSONError(text []byte, err error) error {
 	case errors.Is(err, value.ErrSyntax):
 		err = &inputerr.Error{Text: err.Error(), Sentinel: errors.Join(ErrSyntax, err)}
 	case errors.Is(err, value.ErrRange):
-		err = NewError(err, "a number has 77 digits at most, %d of them behind the point; in quotes it is a text", value.MaxScale)
+		err = NewError(err, "a number can have at most 77 digits, with %d after the point; put it in quotes to store it as text", value.MaxScale)
 	case errors.Is(err, value.ErrLimit):
 		err = &inputerr.Error{Text: err.Error(), Sentinel: errors.Join(ErrLimit, err)}
 	}

@@ -141,7 +141,7 @@ func (j *jsonReader) readFieldsRow(text []byte, at Position, fields []value.Fiel
 		if !ok && j.t.Len() == 0 && (isColumnOriented(fields) || hasColumn(fields, name)) {
 			return at.WrapError("", errByColumns())
 		} else if !ok {
-			return at.WrapError("", NewError(ErrHeader, "object has no member %q, the key", name))
+			return at.WrapError("", NewError(ErrHeader, "object is missing the key member %q", name))
 		}
 		c, err := keytext.ComponentFromJSON(j.keyTypes[i], fields[n].Enc)
 		if err != nil {
@@ -153,7 +153,7 @@ func (j *jsonReader) readFieldsRow(text []byte, at Position, fields []value.Fiel
 	return j.storeRow(text, at, fields)
 }
 
-var errNotExported = NewError(ErrSyntax, `object is not of the form {"key":K,"fields":{...}}, which the first is`)
+var errNotExported = NewError(ErrSyntax, `expected {"key":K,"fields":{...}}, as in the first object`)
 
 // readExportedRow keeps a row of the form {"key":K,"fields":{...}}.
 func (j *jsonReader) readExportedRow(text []byte, at Position) error {

@@ -78,7 +78,7 @@ func (s *jsonSplitter) next() ([]byte, Position, error) {
 	case s.array && c == ']':
 		return nil, s.at, s.end()
 	case s.begun && c != ',':
-		return nil, s.at, s.at.WrapError("", NewError(ErrSyntax, "want ',' or ']' after an object"))
+		return nil, s.at, s.at.WrapError("", NewError(ErrSyntax, "expected ',' or ']' after an object"))
 	case s.begun:
 		s.consume(1)
 		if c, err = s.peek(); err != nil {
@@ -90,7 +90,7 @@ func (s *jsonSplitter) next() ([]byte, Position, error) {
 		}
 	}
 	if c != '{' {
-		return nil, s.at, s.at.WrapError("", NewError(ErrSyntax, "want an object"))
+		return nil, s.at, s.at.WrapError("", NewError(ErrSyntax, "expected an object"))
 	}
 	s.begun = true
 	return s.element()
@@ -159,9 +159,9 @@ func (s *jsonSplitter) element() ([]byte, Position, error) {
 		scanned = len(w)
 		switch {
 		case s.in.eof:
-			return nil, s.at, s.at.WrapError("", NewError(ErrSyntax, "object has no end"))
+			return nil, s.at, s.at.WrapError("", NewError(ErrSyntax, "object is not closed"))
 		case s.in.isFull():
-			return nil, s.at, s.at.WrapError("", NewError(ErrLimit, "object is above the limit of %d bytes", s.in.limit-1))
+			return nil, s.at, s.at.WrapError("", NewError(ErrLimit, "object exceeds the limit of %d bytes", s.in.limit-1))
 		}
 		if err := s.in.fill(); err != nil {
 			return nil, s.at, err
@@ -180,7 +180,7 @@ func (s *jsonSplitter) end() error {
 	if c, err := s.peek(); err != nil || c == 0 && len(s.in.window()) == 0 {
 		return err
 	}
-	return s.at.WrapError("", NewError(ErrSyntax, "text after the array"))
+	return s.at.WrapError("", NewError(ErrSyntax, "unexpected text after the array"))
 }
 
 var comma = []byte{','}

@@ -59,7 +59,7 @@ func appendPlainRow(dst []byte, keyNames []string, tuple, row []byte) ([]byte, e
 	slices.SortFunc(fields, func(a, b value.Field) int { return strings.Compare(a.Name, b.Name) })
 	for i := 1; i < len(fields); i++ {
 		if fields[i-1].Name == fields[i].Name {
-			return dst, fmt.Errorf("key %s: field %q has the name of a key column", inputerr.Abbreviate(keytext.Format(comps)), fields[i].Name)
+			return dst, fmt.Errorf("key %s: field %q has the same name as a key column", inputerr.Abbreviate(keytext.Format(comps)), fields[i].Name)
 		}
 	}
 	return value.AppendJSONObject(dst, fields), nil

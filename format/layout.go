@@ -65,7 +65,7 @@ func (c *csvReader) detectLayout() error {
 	for s.next < opt.HeaderRow {
 		line, more, err := s.in.line(s.lineEnd)
 		if err != nil || !more {
-			return cmp.Or[error](err, &Error{Line: opt.HeaderRow, Err: NewError(ErrHeader, "input ends above, on line %d", s.next-1)})
+			return cmp.Or[error](err, &Error{Line: opt.HeaderRow, Err: NewError(ErrHeader, "input ends earlier, on line %d", s.next-1)})
 		}
 		c.dialect.Preamble += string(line) + string(rune(s.lineEnd))
 		s.next++
@@ -174,14 +174,14 @@ func (opt *Options) canonicalNames(names []string) []string {
 func missingKeyError(name string, names []string) error {
 	for _, n := range names {
 		if strings.EqualFold(strings.TrimSpace(n), name) {
-			return NewError(ErrHeader, "no column is called %q, the key, but one is called %q", name, n)
+			return NewError(ErrHeader, "there is no key column %q; a similar one is %q", name, n)
 		}
 	}
 	shown := fmt.Sprintf("%q", names)
 	if len(names) > maxShownNames {
 		shown = fmt.Sprintf("%q and %d more", names[:maxShownNames], len(names)-maxShownNames)
 	}
-	return NewError(ErrHeader, "no column is called %q, the key: the columns are %s", name, shown)
+	return NewError(ErrHeader, "there is no key column %q; the columns are %s", name, shown)
 }
 
 const maxShownNames = 20

@@ -49,7 +49,7 @@ func (c *csvReader) nameIndex() error {
 	names[0], c.nameless = indexName(names), c.nameless[1:]
 	c.dialect.Nameless = names[0]
 	if _, known := c.opt.Found[names[0]]; !known && !c.opt.AnyCase {
-		c.addNote("the first column has no name, and is called %q", names[0])
+		c.addNote("the first column has no name, so it was named %q", names[0])
 	}
 	return c.orderCells(names)
 }

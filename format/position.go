@@ -15,11 +15,11 @@ var (
 	// ErrSyntax is wrapped when the input is not in the form it should have.
 	ErrSyntax = inputerr.ErrSyntax
 	// ErrLimit is wrapped when a line, row, cell or nesting is above its limit.
-	ErrLimit = problem.New("format.limit", "above the limit")
+	ErrLimit = problem.New("format.limit", "limit exceeded")
 	// ErrType is wrapped when a cell or member does not fit its column's type.
 	ErrType = inputerr.ErrType
 	// ErrDuplicate is wrapped when a key stands twice.
-	ErrDuplicate = problem.New("format.duplicate", "key stands twice")
+	ErrDuplicate = problem.New("format.duplicate", "duplicate key")
 )
 
 // Sentinels for errors that an option of the import can resolve. All but ErrRefused wrap ErrSyntax.
@@ -44,7 +44,7 @@ var (
 	ErrMarks = problem.Register("format.marks", fmt.Errorf("%w: two decimal marks", ErrSyntax))
 	// ErrDateOrder is wrapped when nothing shows whether the day or the month comes first in a column of
 	// dates.
-	ErrDateOrder = problem.Register("format.dates", fmt.Errorf("%w: order of day and month", ErrSyntax))
+	ErrDateOrder = problem.Register("format.dates", fmt.Errorf("%w: ambiguous order of day and month", ErrSyntax))
 )
 
 // Error is something wrong at a place of the input.

@@ -94,14 +94,14 @@ func (s *Sheet) scanPreamble(number int, cells []SheetCell) error {
 
 func (s *Sheet) noHeaderError() error {
 	if s.widest == nil {
-		return &Error{Line: 1, Err: NewError(ErrHeader, "sheet is empty, want a row with the columns' names")}
+		return &Error{Line: 1, Err: NewError(ErrHeader, "sheet is empty; expected a header row with column names")}
 	}
 	for _, name := range s.c.opt.Key {
 		if !hasKeyColumns(s.widest, []string{name}) {
 			return &Error{Line: s.line, Err: missingKeyError(name, s.widest)}
 		}
 	}
-	return &Error{Line: s.line, Err: NewError(ErrHeader, "no row has the names of all columns of the key")}
+	return &Error{Line: s.line, Err: NewError(ErrHeader, "found no header row that names all key columns")}
 }
 
 // Table returns the table after the last row.

@@ -161,7 +161,7 @@ func (t *Table) EachIn(from, to int, fn func(i int, tuple, row []byte) error) er
 // FieldNames, in place of the row: what table.Template takes.
 func (t *Table) EachValues(from, to int, fn func(i int, tuple, values []byte) error) error {
 	if t.bodied {
-		return errors.New("rows of this table do not have the same fields")
+		return errors.New("the rows of this table have different fields")
 	}
 	return t.each(from, to, rowEncoder{t: t, valuesOnly: true}, fn)
 }
@@ -266,7 +266,7 @@ func (t *Table) appendTuple(dst []byte, line int, rest []byte) ([]byte, []byte, 
 		}
 	}
 	if n := len(dst) - start; n > key.MaxTupleBytes {
-		return dst, rest, &Error{Line: line, Err: NewError(ErrLimit, "key of %d bytes is above the limit of %d", n, key.MaxTupleBytes)}
+		return dst, rest, &Error{Line: line, Err: NewError(ErrLimit, "key of %d bytes exceeds the limit of %d", n, key.MaxTupleBytes)}
 	}
 	return dst, rest, nil
 }
@@ -307,11 +307,11 @@ func (t *Table) cellError(line, i int, err error) error {
 func (opt *Options) checkKey() error {
 	names := opt.Key
 	if len(names) == 0 && opt.Heads == nil {
-		return NewError(ErrSyntax, "no key column is named")
+		return NewError(ErrSyntax, "no key column was given")
 	}
 	for i, name := range names {
 		if slices.Contains(names[:i], name) {
-			return NewError(ErrSyntax, "key column %q is named twice", name)
+			return NewError(ErrSyntax, "key column %q is given twice", name)
 		}
 		if err := value.CheckName(name); err != nil {
 			return fmt.Errorf("key column: %w", err)

@@ -61,14 +61,14 @@ func TestColumnsOfEdition2(t *testing.T) {
 		note  string // a part of the notes
 	}{
 		// Exceptions
-		{"7.50|n/a|8.70", Options{}, `decimal 7.50 "n/a" 8.70`, `v: "n/a" on line 3 is an exception in a column of type decimal`},
+		{"7.50|n/a|8.70", Options{}, `decimal 7.50 "n/a" 8.70`, `v: "n/a" on line 3 is not of type decimal, and is kept as an exception`},
 		{
 			"NA|NA|NA|NA|5", Options{}, `integer "NA" "NA" "NA" "NA" 5`,
-			`"NA" on line 4 and 1 more are exceptions in a column of type integer; import --null 'NA'`,
+			`"NA" on line 4 and 1 more are not of type integer, and are kept as exceptions; to read them as empty, import with --null 'NA'`,
 		},
 		{"sold out|5|7", Options{}, `integer "sold out" 5 7`, "line 2"},
 		{"5|sold out", Options{}, `text "5" "sold out"`, ""},
-		{"1|2|3|4|x|y", Options{}, `text "1" "2" "3" "4" "x" "y"`, `v is text, not a number, as line 6 has "x"`},
+		{"1|2|3|4|x|y", Options{}, `text "1" "2" "3" "4" "x" "y"`, `v is read as text, not as a number, because line 6 has "x"`},
 		{"x|y" + strings.Repeat("|1", 20), Options{}, `integer "x" "y"` + strings.Repeat(" 1", 20), `"x" on line 2 and "y" on line 3`},
 		{"n/a|?", Options{}, `text "n/a" "?"`, ""},
 		{"10115|20095|01067", Options{}, `text "10115" "20095" "01067"`, ""},
@@ -86,9 +86,9 @@ func TestColumnsOfEdition2(t *testing.T) {
 		{"1.234|n/a|2.345", Options{}, `decimal 1.234 "n/a" 2.345`, "n/a"},
 
 		// Errors of spreadsheets
-		{"5|#DIV/0!|#WERT!", Options{}, `integer 5 null null`, `v: "#DIV/0!" on line 3 and "#WERT!" on line 4 are errors of a spreadsheet`},
+		{"5|#DIV/0!|#WERT!", Options{}, `integer 5 null null`, `v: "#DIV/0!" on line 3 and "#WERT!" on line 4 are spreadsheet errors`},
 		{"5|#NAME?|Err:502", stated(value.TypeInteger), `integer 5 null null`, "#NAME?"},
-		{`Ada|#N/A|"#N/A"|#1|#NAME?`, Options{}, `text "Ada" null "#N/A" "#1" "#NAME?"`, `"#N/A" on line 3 is an error`},
+		{`Ada|#N/A|"#N/A"|#1|#NAME?`, Options{}, `text "Ada" null "#N/A" "#1" "#NAME?"`, `"#N/A" on line 3 is a spreadsheet error`},
 
 		// Numbers
 		{"-0.0|(0.00)|1.5", Options{}, `decimal 0.0 0.00 1.5`, ""},
@@ -104,7 +104,7 @@ func TestColumnsOfEdition2(t *testing.T) {
 		{"7,- €|8,50 €", Options{}, `decimal 7 8.50`, ""},
 		{
 			"1e-313|0.5|6e-65", Options{}, `decimal 0 0.5 0.` + strings.Repeat("0", 63) + "1",
-			`"1e-313" on line 2 and 1 more are rounded to the 64 decimals`,
+			`"1e-313" on line 2 and 1 more are rounded to the limit of 64 decimal`,
 		},
 		{"1e+300|1|2", Options{}, `integer "1e+300" 1 2`, "exception"},
 
@@ -149,13 +149,13 @@ func TestWhatIsAskedAbout(t *testing.T) {
 		is    error
 		want  string
 	}{
-		{"7.50|8,70|9.10", Options{}, ErrMarks, `line 3, column 2 (v): "8,70" has a decimal comma, and "7.50" on line 2 a decimal point`},
+		{"7.50|8,70|9.10", Options{}, ErrMarks, `line 3, column 2 (v): "8,70" has a decimal comma, but "7.50" on line 2 has a decimal point`},
 		{"7,50|8,70|9.10", found(value.TypeDecimal), ErrMarks, `line 4, column 2 (v): "9.10" has a decimal point`},
-		{"01/02/2024", found(value.TypeDate), ErrDateOrder, `line 2, column 2 (v): "01/02/2024" may have the day or the month first`},
-		{"01/02/2024", wroteBefore("%d.%m.%Y"), ErrDateOrder, "may have the day or the month first"},
+		{"01/02/2024", found(value.TypeDate), ErrDateOrder, `line 2, column 2 (v): "01/02/2024" could have the day or the month first`},
+		{"01/02/2024", wroteBefore("%d.%m.%Y"), ErrDateOrder, "could have the day or the month first"},
 		{"7.50|n/a", stated(value.TypeDecimal), ErrType, `line 3, column 2 (v): "n/a" is not a decimal number`},
 		{"2024-01-13|2024-01-13 08:30", stated(value.TypeDate), ErrType, `line 3, column 2 (v): "2024-01-13 08:30" is not a date`},
-		{"5|#N/A", Options{Key: []string{"v"}}, ErrType, "line 3, column 2 (v): key is #N/A, an error of a spreadsheet"},
+		{"5|#N/A", Options{Key: []string{"v"}}, ErrType, "line 3, column 2 (v): key is the spreadsheet error #N/A"},
 	} {
 		if _, err := ReadCSV(strings.NewReader(fileOf(c.cells)), typed(c.opt)); !errors.Is(err, c.is) || !strings.Contains(err.Error(), c.want) {
 			t.Errorf("%s: %v, want %s", c.cells, err, c.want)

@@ -43,7 +43,7 @@ func (v *Values) Of(tuple, row []byte) ([][]byte, error) {
 			continue
 		}
 		if next == len(comps) {
-			return nil, fmt.Errorf("key %s: %d components, and more key columns", inputerr.Abbreviate(keytext.Format(comps)), len(comps))
+			return nil, fmt.Errorf("key %s: %d components are too few for the key columns", inputerr.Abbreviate(keytext.Format(comps)), len(comps))
 		}
 		if v.out[i], err = ValueOf(nil, comps[next]); err != nil {
 			return nil, err

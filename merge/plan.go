@@ -149,7 +149,7 @@ func (g *spanCollector) walkBack(ctx context.Context, sourceOnly map[object.Hash
 	}
 
 	for batch := range g.needed {
-		return fmt.Errorf("block %s: %w: its account decides batch %s, which none of its blocks took",
+		return fmt.Errorf("block %s: %w: its verdict tree lists batch %s, which is in none of its blocks",
 			g.plan.Source.ID.Short(), branch.FaultAccountRoot, batch.Short())
 	}
 	return nil
@@ -173,7 +173,7 @@ func (g *spanCollector) visitBlock(ctx context.Context, b branch.Block, only boo
 	for i := len(body.Entries) - 1; i >= 0; i-- {
 		e := &body.Entries[i]
 		if runset.Count(runset.Union(e.Runs)) != runset.Count(e.Runs) {
-			return fmt.Errorf("%w: it takes a transaction of batch %s twice", branch.FaultTwice, e.Batch.Short())
+			return fmt.Errorf("%w: it includes a transaction of batch %s twice", branch.FaultTwice, e.Batch.Short())
 		}
 		// Transactions that came by a merge were not made on the source.
 		if only && !merges[e.Order] {

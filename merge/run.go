@@ -18,7 +18,7 @@ var (
 	ErrNothing = problem.New("merge.nothing", "nothing to do")
 	// ErrExcluded is wrapped when a pick names a transaction that the target has excluded. Only a replay can
 	// decide it again.
-	ErrExcluded = errors.New("excluded here")
+	ErrExcluded = errors.New("already excluded on this branch")
 )
 
 // Request holds the parameters of an order: a merge, pick, replay or drop.
@@ -85,7 +85,7 @@ func newOrderBuilder(l *branch.Ledger, w store.Writer, target branch.Block, abso
 // passes branch.Ledger.Validate. Merge fails with a *SchemaConflictError rather than damage a schema.
 func Merge(ctx context.Context, l *branch.Ledger, w store.Writer, p *Plan, req Request) (*Result, error) {
 	if p.UpToDate {
-		return nil, fmt.Errorf("merge: %w: the target has all of the source", ErrNothing)
+		return nil, fmt.Errorf("merge: %w: the target already has all commits of the source", ErrNothing)
 	}
 
 	m := newOrderBuilder(l, w, p.Target, &p.Source, req)
@@ -107,7 +107,7 @@ func Merge(ctx context.Context, l *branch.Ledger, w store.Writer, p *Plan, req R
 }
 
 // errDecided is returned when a merge turns out to bring nothing, although its plan was not UpToDate.
-var errDecided = fmt.Errorf("merge: %w: the target has decided all of the source", ErrNothing)
+var errDecided = fmt.Errorf("merge: %w: the target has already merged all changes of the source", ErrNothing)
 
 // checkScopes checks that the expiry and scope of each batch allow it on the target.
 func (m *orderBuilder) checkScopes(spans []branch.Span) error {

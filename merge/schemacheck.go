@@ -55,7 +55,7 @@ func defectConflicts(ctx context.Context, target, result state.Tree) ([]SchemaCo
 
 // defectConflict returns the conflict for a defect in the schema row that a merge leaves.
 func defectConflict(name string, row []byte, d table.SchemaDefect) SchemaConflict {
-	c := SchemaConflict{SchemaField: SchemaField{name, d.Field}, Problem: "afterwards " + d.Problem}
+	c := SchemaConflict{SchemaField: SchemaField{name, d.Field}, Problem: "after the merge, " + d.Problem}
 	cell, _ := table.Lookup(row, d.Field)
 	column, _ := table.ParseColumn(d.Field, cell)
 	repaired := []value.Field{{Name: d.Field, Enc: d.Repaired}}
@@ -116,8 +116,8 @@ func (m *orderBuilder) checkTablesAreBack(ctx context.Context, result state.Tree
 		if rows > 0 && table.ReadStoredSchema(schema).IsDropped() {
 			return newConflictError([]SchemaConflict{{
 				SchemaField: SchemaField{name, table.DroppedField},
-				Problem:     "it cannot come back: " + string(x.Found),
-				Advice:      "merge without --ours and --theirs, and then decide with aergo resolve",
+				Problem:     "it cannot be restored: " + string(x.Found),
+				Advice:      "merge without --ours and --theirs, then run aergo resolve",
 			}})
 		}
 	}
@@ -145,7 +145,7 @@ func blameSource(ctx context.Context, l *branch.Ledger, p *Plan, cause error) er
 			conflicts = append(conflicts, SchemaConflict{
 				SchemaField: field,
 				Problem:     "the source is damaged: " + d.Problem,
-				Advice: "run aergo fsck --repair where the source is; or repair a copy here: " +
+				Advice: "run aergo fsck --repair in the source's repository; or repair a copy here: " +
 					"aergo branch repaired " + p.Source.ID.Short() + " && aergo fsck --repair && aergo merge repaired",
 			})
 		}

@@ -62,7 +62,7 @@ func TestMergeRefusesToHideAnEdit(t *testing.T) {
 	ours.commit(put("r", num("n", 2)))
 	theirs.commit(defineColumn(func(c *table.Column) { c.Dropped = true }))
 	theirs.merge(ours.head, object.ModeExclude) // the edit waits
-	ours.wantRefusal(theirs.head, "would hide the edit")
+	ours.wantRefusal(theirs.head, "would hide an edit")
 }
 
 func TestMergeDropsAColumnWhoseEditsWereSeen(t *testing.T) {

@@ -66,7 +66,7 @@ func newConflictError(conflicts []SchemaConflict) error {
 }
 
 // chooseSide is advice that works for every conflict with Ours and Theirs.
-const chooseSide = "merge or pull with --ours or --theirs, which decides all conflicts of the merge for that side"
+const chooseSide = "merge or pull with --ours or --theirs, which resolves all conflicts of the merge in favour of that side"
 
 // QuoteArgument quotes an argument of a suggested command, if a shell needs that.
 func QuoteArgument(s string) string {

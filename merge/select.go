@@ -28,9 +28,9 @@ func Select(ctx context.Context, l *branch.Ledger, w store.Writer, s Selection, 
 	case err != nil:
 		return nil, err
 	case len(left.Overruled) > 0:
-		return &left, fmt.Errorf("%s: %w: %d of what it names", s.Kind, ErrExcluded, countEntries(left.Overruled))
+		return &left, fmt.Errorf("%s: %w: %d of the selected transactions", s.Kind, ErrExcluded, countEntries(left.Overruled))
 	case len(spans) == 0:
-		return &left, fmt.Errorf("%s: %w: all of it has been decided here", s.Kind, ErrNothing)
+		return &left, fmt.Errorf("%s: %w: this branch has already merged all of it", s.Kind, ErrNothing)
 	}
 
 	order := &object.Order{Kind: s.Kind}

@@ -31,7 +31,7 @@ func TestPushToFirstRelease(t *testing.T) {
 	repotest.Put(t, b, "y", "n", 2)
 	_, err := b.Push(t.Context(), repo.PushRequest{Remote: "aergo://there"})
 	var h interface{ Hint() string }
-	if !errors.Is(err, branch.ErrInvalid) || !errors.As(err, &h) || !strings.Contains(h.Hint(), "runs an earlier version") {
+	if !errors.Is(err, branch.ErrInvalid) || !errors.As(err, &h) || !strings.Contains(h.Hint(), "runs an older version") {
 		t.Errorf("the push gives %v", err)
 	}
 }

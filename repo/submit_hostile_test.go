@@ -236,7 +236,7 @@ func TestWhoMaySubmit(t *testing.T) {
 	late := repotest.Submit(t, r, byBob("master", repotest.PutLine("d", 1)))
 	w.Change(r, directory.Change{Revoke: "bob"})
 	after, err := r.Submission(ctx, "master", late.Batch, repo.UntilBlock)
-	if err != nil || after.State != repo.SubmissionRefused || !strings.Contains(after.Refusal, "may not write") {
+	if err != nil || after.State != repo.SubmissionRefused || !strings.Contains(after.Refusal, "has no write access") {
 		t.Errorf("after he was revoked it is %+v, %v", after, err)
 	}
 	if _, err := r.Submit(ctx, byBob("master", repotest.PutLine("e", 1))); !errors.Is(err, repo.ErrNotPermitted) {

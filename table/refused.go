@@ -39,12 +39,12 @@ func (e *RefusedError) RefusalHint() string {
 		if holds == value.TypeAny {
 			holds = value.TypeText
 		}
-		return "if " + e.Field + " is to be a column: aergo schema " + e.Table + " '" + e.Field + "=" + holds.String() + "'"
+		return "to add the column " + e.Field + ", run aergo schema " + e.Table + " '" + e.Field + "=" + holds.String() + "'"
 	}
 
-	advice := "aergo schema " + cmp.Or(e.Table, "TABLE") + " shows what the table takes"
+	advice := "aergo schema " + cmp.Or(e.Table, "TABLE") + " shows the table's columns and types"
 	if e.Reason == object.ReasonType && e.Code == Incr {
-		return "incr adds a number to a number, and aergo put sets any other cell; " + advice
+		return "incr works only on numbers, so set other values with aergo put; " + advice
 	}
 	return advice
 }

@@ -112,7 +112,7 @@ func (t *Tree) checkFormIsCurrent(ctx context.Context, name string) error {
 	w := t.record.Files[name]
 	shared, err := t.sharedDetails(ctx, name)
 	if err == nil && (t.hasNewerForm(name, w) || !maps.Equal(shared, w.Form.Details)) {
-		err = fmt.Errorf("%s: %w: it lacks changes of others, and gets them once its edits are taken in", name, ErrForm)
+		err = fmt.Errorf("%s: %w: it is missing other people's changes, and will be updated once you add its edits", name, ErrForm)
 	}
 	return err
 }
@@ -158,8 +158,8 @@ func (t *Tree) openBook(ctx context.Context, name string, e *edits) error {
 	others, err := t.openOtherTables(ctx, name)
 	for _, other := range others {
 		if errors.Is(other.edits.fault, format.ErrSheet) {
-			return hint.With(format.NewError(format.ErrSheet, "it lacks the sheet of table %s", other.state.Table),
-				"bring the sheet back, or stop tracking it: aergo add --untrack "+other.name)
+			return hint.With(format.NewError(format.ErrSheet, "the sheet for table %s is missing", other.state.Table),
+				"restore the sheet, or stop tracking it: aergo add --untrack "+other.name)
 		}
 		if other.edits.fault != nil {
 			return fmt.Errorf("%s: %w", other.name, other.edits.fault)
@@ -241,8 +241,8 @@ func (t *Tree) planBook(ctx context.Context, p *plan, e *edits, req Request) (pu
 	if isMine {
 		c = e.book.sinceCopy
 	} else if e.hasOldForm {
-		p.Notes = append(p.Notes, "it was saved over newer cells or sheets, which it gets again; "+
-			"to change them, edit again and use aergo add FILE --form mine")
+		p.Notes = append(p.Notes, "it was saved over newer cells or sheets, which will be restored; "+
+			"to change them, edit again and run aergo add FILE --form mine")
 	}
 	own := maps.Clone(c.details)
 	own.Seal(c.Details)
@@ -362,7 +362,7 @@ func (t *Tree) describeRivals(ctx context.Context, name string, own []string) st
 		m, _ := f.Manifest(formatOf(name)) // a damaged form has no words
 		theirs = cmp.Or(strings.Join(m.Changes, ", "), theirs)
 	}
-	return fmt.Sprintf("the file has %s, and the others have %s", cmp.Or(strings.Join(own, ", "), "its own form"), theirs)
+	return fmt.Sprintf("your file has %s, but the shared version has %s", cmp.Or(strings.Join(own, ", "), "its own layout"), theirs)
 }
 
 // describeClash names the first detail that two sides have changed differently, with both texts. It returns
@@ -374,7 +374,7 @@ func describeClash(o workbook.Outline, own, theirs form.Details) string {
 			if !isThere {
 				at = a
 			}
-			return fmt.Sprintf("%s is %q in the file, and %q for the others", at, a.Describe(own[a]), a.Describe(text))
+			return fmt.Sprintf("%s is %q in your file, but %q in the shared version", at, a.Describe(own[a]), a.Describe(text))
 		}
 	}
 	return ""

@@ -45,7 +45,7 @@ func (d *bookDraft) book() (book form.Book) {
 func (d *bookDraft) describeOthers() []string {
 	notes := d.notes
 	for _, table := range d.tables[1:] {
-		notes = append(notes, fmt.Sprintf("its sheet %q shows table %s", table.state.Reading.Sheet, table.state.Table))
+		notes = append(notes, fmt.Sprintf("its sheet %q holds table %s", table.state.Reading.Sheet, table.state.Table))
 	}
 	return notes
 }
@@ -79,7 +79,7 @@ func describeOverruled(o workbook.Outline, overruled []workbook.Address, newer f
 	for _, a := range overruled {
 		at, ok := o.Locate(a)
 		if ok && slices.ContainsFunc(newer.Addresses(), func(b workbook.Address) bool { return a == b || a.Contains(b) }) {
-			notes = append(notes, fmt.Sprintf("%s stays: one person has removed it, and another has edited a cell in it", at))
+			notes = append(notes, fmt.Sprintf("kept %s: one person removed it, but another edited a cell in it", at))
 		}
 	}
 	return notes

@@ -95,7 +95,7 @@ func (t *Tree) firstFile(ctx context.Context, out *WriteResult, w *fileState, sh
 			return file.Data, draft, nil
 		}
 		w.Reading = ReadSettings{Format: w.Reading.Format}
-		out.Notes = append(out.Notes, fmt.Sprintf("it is written without the shared form: %v", err))
+		out.Notes = append(out.Notes, fmt.Sprintf("written without the shared layout: %v", err))
 		if isWorkbook(out.Path) {
 			w.Form.Shared = "" // so that no details of that form are patched into it
 		}
@@ -149,7 +149,7 @@ func (t *Tree) fill(ctx context.Context, w *fileState, shown *importer.Table, f 
 	// The results of formulas in a workbook are the spreadsheet's to compute.
 	differ, err := shown.Beyond(ctx, c, importer.TableChanges{})
 	if added, changed, removed := differ.Count(); err == nil && (added+removed > 0 || changed > 0 && f.Workbook == nil) {
-		err = fmt.Errorf("row %s would not be read as the table has it", change.KeyText(differ[0].Tuple))
+		err = fmt.Errorf("row %s would be read back with different values", change.KeyText(differ[0].Tuple))
 	}
 	return c, err
 }
@@ -178,10 +178,10 @@ func isUsual(delimiter string) bool {
 
 // The notes on a shared form.
 const (
-	keepsOwnForm   = "others have changed its form, and it keeps its own; to decide: aergo add FILE --form mine, or --form theirs"
-	waitsForEdits  = "others have changed its form, which it gets once its edits are taken in"
-	formDoesNotFit = "it keeps its form, since the one that others have given it does not fit: %v"
-	hasSharedForm  = "it now has the new shared form"
+	keepsOwnForm   = "kept your layout, although others have changed it; to choose, run aergo add FILE --form mine, or --form theirs"
+	waitsForEdits  = "others have changed the layout; the file will be updated once you add its edits"
+	formDoesNotFit = "kept your layout, since the shared layout does not fit: %v"
+	hasSharedForm  = "updated to the new shared layout"
 )
 
 // applySharedForm gives a file that has its table's rows the form that other clones have given it. It does

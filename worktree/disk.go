@@ -27,7 +27,7 @@ var (
 type openError struct{ Holder }
 
 func (e *openError) Error() string {
-	return fmt.Sprintf("%s has it open in a spreadsheet, as %s says", cmp.Or(e.Who, "somebody"), e.Lock)
+	return fmt.Sprintf("%s has it open in a spreadsheet, according to %s", cmp.Or(e.Who, "somebody"), e.Lock)
 }
 
 func (e *openError) Unwrap() error { return ErrOpen }
@@ -73,7 +73,7 @@ func (t *Tree) CheckWhole(e *FileStatus) error {
 	}
 	data, err := t.read(e.Path)
 	if err == nil && isEnded(copied) && !isEnded(data) {
-		err = fmt.Errorf("%s: %w, and lacks rows", e.Path, ErrTruncated)
+		err = fmt.Errorf("%s: %w, and rows are missing", e.Path, ErrTruncated)
 	}
 	return err
 }
@@ -124,7 +124,7 @@ func (t *Tree) put(name string, data []byte) error {
 	}
 	if then, wasRead := t.seen[pathOf(name)]; wasRead {
 		if now, _ := t.stamp(name); now != then {
-			return errors.New("somebody is saving it")
+			return errors.New("another program is saving it")
 		}
 	}
 	delete(t.seen, pathOf(name))

@@ -19,7 +19,7 @@ import (
 //
 // A file's form is shared through its row in TiesTable. It is stored only when the file is added or its form
 // is changed, so edits of cells never conflict there. This file stages forms; create.go writes them.
-var ErrForm = problem.New("files.form", "its form has changed both here and in the shared version")
+var ErrForm = problem.New("files.form", "its layout was changed both here and in the shared version")
 
 // Side says whose form a file is to have.
 type Side string
@@ -104,7 +104,7 @@ func (t *Tree) planForm(ctx context.Context, p *plan, e *edits, req Request) err
 			p.written.Form.next = &formState{bookState: bookState{Outline: e.book.sinceCopy.now.Outline}}
 		}
 		if e.hasOldForm && !req.Drops {
-			p.Notes = append(p.Notes, "it was saved over a newer form, which it gets again; to share its own: aergo add FILE --form mine")
+			p.Notes = append(p.Notes, "it was saved over a newer layout, which will be restored; to share yours instead, run aergo add FILE --form mine")
 		}
 		return nil
 	case req.Form == "" && !e.hasNewForm && !e.hasOldForm && !isRetabled:

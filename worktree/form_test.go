@@ -143,7 +143,7 @@ func TestTheFormOfAWorkbookTravels(t *testing.T) {
 	ben.editWorkbook(func(b *excelize.File) error { return b.SetCellStr(sheet, "A1", "Ben's") })
 	ben.pullWorkbook(ada)
 	if _, err := ben.commitWorkbook(""); !errors.Is(err, worktree.ErrForm) ||
-		!strings.Contains(err.Error(), `Sheet1!A1 is "Ben's" in the file, and "Ada's" for the others`) {
+		!strings.Contains(err.Error(), `Sheet1!A1 is "Ben's" in your file, but "Ada's" in the shared version`) {
 		t.Fatalf("the error is %v", err)
 	}
 	commit(ben, worktree.Mine, true)

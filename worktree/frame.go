@@ -113,8 +113,8 @@ func (t *Tree) planFrame(ctx context.Context, p *plan, e *edits, req Request) (i
 		}
 	}
 	if len(f.unseen) > 0 && req.Form == "" {
-		p.Notes = append(p.Notes, fmt.Sprintf("it was saved over a newer form, and gets its %s again; "+
-			"to share its own: aergo add FILE --form mine", strings.Join(f.unseen, ", ")))
+		p.Notes = append(p.Notes, fmt.Sprintf("it was saved over a newer layout, whose %s will be restored; "+
+			"to share yours instead, run aergo add FILE --form mine", strings.Join(f.unseen, ", ")))
 	}
 	state.isFramePlanned = true
 	return len(frame.Changed(next, f.after)) == 0, t.planFramePut(ctx, p, e, shared, next)
@@ -134,7 +134,7 @@ func (f *frameEdit) mergeInto(shared frame.Frame, state *layoutState, isStale, i
 		case isMine:
 			next.Set(field, f.after[field])
 		default:
-			return nil, fmt.Errorf("%w: %s is %s in the file, and %s for the others",
+			return nil, fmt.Errorf("%w: %s is %s in your file, but %s in the shared version",
 				ErrForm, field, frame.Describe(f.after[field]), frame.Describe(shared[field]))
 		}
 	}

@@ -72,7 +72,7 @@ func (t *Tree) writeLinkTag(name string, info fs.FileInfo) {
 // newer than the last command of a clone that tracks the file, so the lack of a tag proves nothing.
 func (t *Tree) checkUnlinked(ctx context.Context, name, tableName string) error {
 	if info, err := t.stat(name); err == nil && hasLinks(info) && t.accumulates(ctx, tableName) {
-		return &OwnerError{Path: name, Reason: "it has hard links, and if another clone uses one of them, its edits count twice"}
+		return &OwnerError{Path: name, Reason: "it has hard links; if another clone uses one of them, its edits will count twice"}
 	}
 	return nil
 }

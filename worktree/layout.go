@@ -198,7 +198,7 @@ func (t *Tree) applyLayout(ctx context.Context, out *WriteResult, layouts *impor
 		out.Notes = append(out.Notes, fmt.Sprintf(formDoesNotFit, err))
 	case err != nil:
 		now = *w
-		out.Notes = append(out.Notes, fmt.Sprintf("it keeps its order and spelling, since the shared ones do not fit: %v", err))
+		out.Notes = append(out.Notes, fmt.Sprintf("kept your row order and formatting, since the shared layout does not fit: %v", err))
 	case !bytes.Equal(data, e.Copy.Data):
 		if err := t.store(out.Path, &now, data, data); err != nil {
 			return err
@@ -285,7 +285,7 @@ func (w *fileState) readArranged(e *edits, a importer.Arrangement) (arranged imp
 	differ, err := importer.Between(e.Copy, arranged)
 	if err == nil && (len(differ) > 0 || len(arranged.UnknownTo(e.Table.Schema)) > len(e.Copy.UnknownTo(e.Table.Schema)) ||
 		a.Reading.IsText() && len(arranged.Names) != len(e.Copy.Names)) {
-		err = errors.New("it would be read with other values")
+		err = errors.New("it would be read back with different values")
 	}
 	return arranged, err
 }

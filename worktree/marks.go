@@ -117,7 +117,7 @@ func (t *Tree) conflictMarks(ctx context.Context, w *fileState) (marks []conflic
 		for _, other := range c.Others {
 			sides = append(sides, describeClaim(other, c.Field))
 		}
-		text := strings.Join(sides, ", ") + ". To decide, run aergo resolve."
+		text := strings.Join(sides, ", ") + ". To resolve the conflict, run aergo resolve."
 		marks = append(marks, conflictMark{Tuple: key.Append(nil, c.Key...), Field: c.Field, Text: text})
 		return nil
 	})
@@ -140,10 +140,10 @@ func describeClaim(c exchange.Claim, field string) string {
 		author = shortenForMark(c.By.Author.Name)
 	}
 	if c.Waits {
-		return "a transaction of " + author + " waits"
+		return "a transaction by " + author + " is waiting"
 	}
 	if field == "" && c.Exists {
-		return author + " has another row"
+		return author + " has a different row"
 	}
 	return author + " has " + describeVersion(c.Version, field)
 }

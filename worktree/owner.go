@@ -28,7 +28,7 @@ import (
 // several folders, and carries a tag itself (hardlink.go).
 
 // ErrOwned reports that a clone may not use a file, because another clone does or may have done so.
-var ErrOwned = problem.New("files.owned", "a working file belongs to one clone")
+var ErrOwned = problem.New("files.owned", "a working file can belong to only one clone")
 
 // OwnerError explains why a clone may not use a file. It matches ErrOwned.
 type OwnerError struct {
@@ -60,9 +60,9 @@ func (t *Tree) ownedBy(name string, m *marker) error {
 	reason := fmt.Sprintf("it is a working file of the clone in %s on %s, and its edits would count twice", m.Folder, m.Host)
 	switch {
 	case m.Folder == "":
-		reason = fmt.Sprintf("%s, which says which clone uses it, is damaged", markerName(filepath.Base(name)))
+		reason = fmt.Sprintf("%s, which records the clone that uses it, is damaged", markerName(filepath.Base(name)))
 	case t.isThisClone(m):
-		reason = "this clone has used it under another path, or before the clone was restored or replaced, and its edits could count twice"
+		reason = "this clone used it under another path, or before being restored or replaced, so its edits could count twice"
 	}
 	return &OwnerError{Path: name, Reason: reason, owner: m}
 }
@@ -93,7 +93,7 @@ func (t *Tree) checkOwner(name string) error {
 			return t.ownedBy(name, owner)
 		}
 		if c.Token != "" {
-			reason := markerName(filepath.Base(name)) + ", which says which clone uses it, is missing, so its edits could count twice"
+			reason := markerName(filepath.Base(name)) + ", which records the clone that uses it, is missing, so its edits could count twice"
 			return &OwnerError{Path: name, Reason: reason}
 		}
 	}
@@ -160,7 +160,7 @@ func (t *Tree) claimFile(ctx context.Context, name string) error {
 	}
 	delete(t.record.Claims, name)
 	if w := t.record.Files[name]; w != nil && t.accumulates(ctx, w.Table) {
-		return fmt.Errorf("%w: cannot note beside it which clone counts its edits: %w", ErrPath, err)
+		return fmt.Errorf("%w: cannot write the marker file that records which clone uses it: %w", ErrPath, err)
 	}
 	return nil
 }
@@ -195,7 +195,7 @@ func (t *Tree) checkUncounted(ctx context.Context, name string) error {
 	if !slices.ContainsFunc(both, func(c format.Change) bool { return len(c.Fields) > 0 || c.Added && hasNewRows }) {
 		return nil
 	}
-	reason := "the table has similar changes, so another clone that uses this file may have counted its edits already"
+	reason := "the table has similar changes, so another clone may already have added this file's edits"
 	return &OwnerError{Path: name, Reason: reason, Problem: Unconfirmed}
 }
 

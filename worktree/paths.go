@@ -41,13 +41,13 @@ func (t *Tree) checkPath(name string) error {
 	}
 	refuse := func(why string) error { return fmt.Errorf("%s: %w: %s", name, ErrPath, why) }
 	if formatOf(name) == "" {
-		return refuse("only CSV, TSV, JSON, JSON lines, YAML, TOML, XLSX and ODS files are")
+		return refuse("only CSV, TSV, JSON, JSON lines, YAML, TOML, XLSX and ODS files are supported")
 	}
 	if isExternal(name) && t.record.Files[name] != nil {
 		return checkExternal(name)
 	}
 	if !filepath.IsLocal(name) || path.Clean(name) != name || strings.ContainsAny(name, forbiddenInPaths) {
-		return refuse("it is not below the folder of the repository")
+		return refuse("it is outside the repository's folder")
 	}
 	for part := name; part != "."; part = path.Dir(part) {
 		if strings.HasPrefix(path.Base(part), ".") {
@@ -55,7 +55,7 @@ func (t *Tree) checkPath(name string) error {
 		}
 		info, err := t.root.Lstat(part)
 		if err == nil && info.Mode()&fs.ModeSymlink != 0 {
-			return refuse(part + " is a link")
+			return refuse(part + " is a symbolic link")
 		}
 		if err == nil && part == name && !info.Mode().IsRegular() {
 			return refuse("it is not a regular file")

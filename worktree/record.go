@@ -109,7 +109,7 @@ func (t *Tree) load() error {
 		err = json.Unmarshal(data, &r)
 	}
 	if err == nil && r.Version > version {
-		err = fmt.Errorf("record of working files: %w: version %d, this program reads version %d", object.ErrLater, r.Version, version)
+		err = fmt.Errorf("list of working files: %w: it has version %d, but this aergo reads version %d", object.ErrLater, r.Version, version)
 	}
 	if err == nil {
 		t.record, t.text, t.found = r, data, map[string]*edits{}
@@ -235,7 +235,7 @@ func (t *Tree) loadContent(name string) ([]byte, error) {
 	defer r.Close()
 	data, err := r.DecodeAll(packed, nil)
 	if err == nil && nameOf(data) != name {
-		err = fmt.Errorf("copy %s of a working file is damaged", name[:8])
+		err = fmt.Errorf("the saved copy %s of a working file is damaged", name[:8])
 	}
 	return data, err
 }

@@ -188,12 +188,12 @@ func (t *Tree) followRenames(ctx context.Context) (tracked map[string]string, no
 		}
 		if !t.isMissing(old) {
 			if err := t.renameFile(old, name); err != nil {
-				notes[old] = []string{fmt.Sprintf("it is to be called %s, and keeps its name for now: %v", name, err)}
+				notes[old] = []string{fmt.Sprintf("could not rename it to %s yet: %v", name, err)}
 				tracked[old], t.trackingRows[old] = tracked[name], t.trackingRows[name]
 				delete(tracked, name)
 				continue
 			}
-			notes[name] = []string{"it was called " + old + " until now"}
+			notes[name] = []string{"renamed from " + old}
 		}
 		t.moveRecord(old, name)
 		if err := t.writeRecord(); err != nil {

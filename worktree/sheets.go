@@ -216,7 +216,7 @@ func (t *Tree) chooseTable(ctx context.Context, path string, req *Request) (stri
 			continue
 		}
 		if req.Table != "" && i != named {
-			return "", fmt.Errorf("%w: its sheet %q shows table %s", ErrPath, sheet, t.record.Files[name].Table)
+			return "", fmt.Errorf("%w: its sheet %q already holds table %s", ErrPath, sheet, t.record.Files[name].Table)
 		}
 		reading := *req.Reading
 		reading.Sheet, req.Reading = "", &reading
@@ -227,7 +227,7 @@ func (t *Tree) chooseTable(ctx context.Context, path string, req *Request) (stri
 	}
 	req.Table = cmp.Or(req.Table, tableNameOf(sheet+"."))
 	if slices.Contains(t.tablesOf(names), req.Table) {
-		return "", fmt.Errorf("%w: another of its sheets shows table %s", ErrPath, req.Table)
+		return "", fmt.Errorf("%w: another of its sheets already holds table %s", ErrPath, req.Table)
 	}
 	return path + tableSeparator + req.Table, nil
 }
@@ -241,7 +241,7 @@ func (t *Tree) addTable(ctx context.Context, name string, req Request) ([]StageR
 		return nil, err
 	}
 	if !editions.Of(main.Edition).LongValues {
-		return nil, fmt.Errorf("%s: %w: it shows table %s, and several tables need aergo upgrade", path, ErrPath, main.Name)
+		return nil, fmt.Errorf("%s: %w: it already holds table %s; for several tables in one file, run aergo upgrade", path, ErrPath, main.Name)
 	}
 	if _, err := t.importFile(ctx, &StageResult{Path: name}, req, true); err != nil {
 		return nil, err

@@ -252,7 +252,7 @@ func (out *StageResult) note(done repo.PendingSummary) {
 // plan computes the plan of a working file. It changes no existing file.
 func (t *Tree) plan(ctx context.Context, p *plan, req Request) error {
 	if req.Table != "" && req.Table != p.Table {
-		return fmt.Errorf("%s: %w: it shows table %s", p.Path, ErrPath, p.Table)
+		return fmt.Errorf("%s: %w: it already holds table %s", p.Path, ErrPath, p.Table)
 	}
 	if len(req.Key) > 0 {
 		schema, err := t.api.Schema(ctx, p.Table, "")

@@ -179,7 +179,7 @@ func (t *Tree) rebuildBase(ctx context.Context, name, tableName string, last mar
 		return nil, err
 	}
 	if len(back) > 0 && rev == "" && !req.AsIs {
-		reason := fmt.Sprintf("cannot tell which of its edits have been counted: it differs from table %s, first in row %s",
+		reason := fmt.Sprintf("cannot tell which of its edits were already added: it differs from table %s, starting at row %s",
 			tableName, change.KeyText(back[0].Tuple))
 		return nil, &OwnerError{Path: name, Reason: reason, Problem: UnknownBase}
 	}
@@ -242,4 +242,4 @@ func (t *Tree) Untrack(ctx context.Context, names []string) error {
 }
 
 // ErrTrackedByAll reports that a file cannot be untracked in one clone, because all clones track it.
-var ErrTrackedByAll = problem.New("files.shared-tie", "it is a working file of every clone")
+var ErrTrackedByAll = problem.New("files.shared-tie", "the file is tracked in every clone")

@@ -163,11 +163,11 @@ func (out *StageResult) noteSheets(file importedFile, asked string) {
 	}
 	if asked == "" && file.reading.Sheet != "" {
 		out.Notes = append(out.Notes,
-			fmt.Sprintf("the table is on sheet %q; for another one: aergo undo, then aergo add FILE --sheet NAME", file.reading.Sheet))
+			fmt.Sprintf("the table is on sheet %q; to use another sheet, run aergo undo, then aergo add FILE --sheet NAME", file.reading.Sheet))
 	}
 	if !isExternal(out.Path) {
-		out.Notes = append(out.Notes, "clones get the workbook with all its sheets; aergo import takes the table alone",
-			"to make a table of another sheet too: aergo add FILE --sheet NAME")
+		out.Notes = append(out.Notes, "clones get the whole workbook, with all its sheets; to share only the table, use aergo import",
+			"to track another sheet too, run aergo add FILE --sheet NAME")
 	}
 }
 
@@ -188,7 +188,7 @@ func (t *Tree) untrackMoved(ctx context.Context, out *plan) error {
 			}
 		}
 		t.forget(name)
-		out.Notes = append(out.Notes, fmt.Sprintf("%s shows table %s in place of %s, which is not there any more", out.Path, out.Table, name))
+		out.Notes = append(out.Notes, fmt.Sprintf("%s now holds table %s, replacing %s, which no longer exists", out.Path, out.Table, name))
 	}
 	return nil
 }

@@ -24,9 +24,9 @@ import (
 
 var (
 	// ErrPath is wrapped when a file cannot be tracked because of its location.
-	ErrPath = problem.New("files.path", "file cannot be a working file")
+	ErrPath = problem.New("files.path", "cannot track this file")
 	// ErrUntracked is wrapped when a file is not tracked.
-	ErrUntracked = problem.New("files.untied", "file is not a working file")
+	ErrUntracked = problem.New("files.untied", "file is not tracked")
 )
 
 // Errors about files that come from package importer.

@@ -270,21 +270,21 @@ func (e *edits) noteOnVersion() (notes []string) {
 		for i, c := range back {
 			named[i] = c.String()
 		}
-		notes = append(notes, fmt.Sprintf("it was saved over newer rows, and the table keeps %d of its cells and rows: %s; "+
-			"to change them, edit again and use aergo add --as-is", len(back)+more, strings.Join(named, "; ")))
+		notes = append(notes, fmt.Sprintf("it was saved over newer rows, so the table keeps its own values for %d of the cells and rows: %s; "+
+			"to change them, edit again and run aergo add --as-is", len(back)+more, strings.Join(named, "; ")))
 	}
 	some, more := e.replaced.FirstFew()
 	for _, c := range some {
-		notes = append(notes, fmt.Sprintf("%s; the file's counts, so check it if the file was open when that came", c))
+		notes = append(notes, fmt.Sprintf("%s; the file's value wins, so check it if the file was open when the table changed", c))
 	}
 	if more > 0 {
-		notes = append(notes, fmt.Sprintf("the file replaces %d more cells that others have changed", more))
+		notes = append(notes, fmt.Sprintf("the file overwrites %d more cells that others have changed", more))
 	}
 	if c := e.returned; c.Field != "" {
-		notes = append(notes, fmt.Sprintf("%s %s goes back from %q to %q", c.Key, c.Field, c.Table, c.File))
+		notes = append(notes, fmt.Sprintf("%s %s changes back from %q to %q", c.Key, c.Field, c.Table, c.File))
 	}
 	for _, name := range slices.Sorted(maps.Values(e.dropped)) {
-		notes = append(notes, fmt.Sprintf("it was saved with column %s, which stays dropped; to have it back, add it again and use aergo add --as-is", name))
+		notes = append(notes, fmt.Sprintf("ignored column %s, which was dropped from the table; to restore it, add it again and run aergo add --as-is", name))
 	}
 	return notes
 }

@@ -353,7 +353,7 @@ func edit(c importer.File, all change.List) (data []byte, notes []string, err er
 	done, err := importer.Between(c, now)
 	// Without a key, a row of which most has changed reads as one that is removed and one that is added.
 	if err == nil && len(done) > len(all) && (!c.HidesKey() || len(done) > 2*len(all)) {
-		err = fmt.Errorf("%w: its rows cannot be changed one by one", ErrPath)
+		err = fmt.Errorf("%w: its rows cannot be updated individually", ErrPath)
 	}
 	return data, notes, err
 }

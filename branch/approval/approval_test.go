@@ -86,9 +86,9 @@ func TestWhoseApprovalsCount(t *testing.T) {
 		{"not the author", "ben", "ben", 1, nil, "0 of 1 approval", false},
 		{"not a reader, a stranger or who has left", "ben", "dan mallory eve", 1, nil, "0 of 1 approval", false},
 		{"a reader whom the rule asks for", "ben", "fay", 1, finance, "1 of 1 approval", true},
-		{"nobody in their place", "ben", "cleo ada", 1, finance, "2 of 1 approval, waits for @finance", false},
+		{"nobody in their place", "ben", "cleo ada", 1, finance, "2 of 1 approval, waiting for @finance", false},
 		{"an unknown author could be the approver", "mallory", "cleo", 1, nil, "1 of 2 approvals", false},
-		{"or the one of the role", "mallory", "cleo fay", 1, finance, "2 of 2 approvals, waits for @finance", false},
+		{"or the one of the role", "mallory", "cleo fay", 1, finance, "2 of 2 approvals, waiting for @finance", false},
 		{"but not both of them", "mallory", "fay gus", 1, finance, "2 of 2 approvals", true},
 	} {
 		rule := directory.Protection{Branch: "master", Approvals: c.needed, From: c.from}

@@ -32,7 +32,7 @@ func (j Checker) CheckBlock(ctx context.Context, b chain.Block, cited *directory
 		return nil
 	}
 	if b.Parent.IsZero() {
-		return fmt.Errorf("%w: it begins the protected branch %s anew", chain.FaultProtected, rule.Branch)
+		return fmt.Errorf("%w: it restarts the protected branch %s", chain.FaultProtected, rule.Branch)
 	}
 
 	parent, err := j.Chain.Block(ctx, b.Parent)
@@ -60,17 +60,17 @@ func (j Checker) checkMerge(
 ) error {
 	isBeside := func(e object.Entry) bool { return e.Order == 0 }
 	if len(body.Orders) != 1 || b.Absorbed.IsZero() || slices.ContainsFunc(body.Entries, isBeside) {
-		return fmt.Errorf("%w: branch %s takes nothing but approved merges", chain.FaultUnapproved, rule.Branch)
+		return fmt.Errorf("%w: branch %s accepts only approved merges", chain.FaultUnapproved, rule.Branch)
 	}
 	if b.MergeMode == object.ModeOurs || b.MergeMode == object.ModeTheirs {
-		return fmt.Errorf("%w: branch %s takes no merge that chooses a side", chain.FaultUnapproved, rule.Branch)
+		return fmt.Errorf("%w: branch %s does not accept merges with --ours or --theirs", chain.FaultUnapproved, rule.Branch)
 	}
 	order, err := j.Order(ctx, body.Orders[0])
 	if err != nil {
 		return err
 	}
 	if order.Kind != object.OrderMerge || order.Source != b.Absorbed {
-		return fmt.Errorf("%w: its order does not merge what it absorbs", chain.FaultUnapproved)
+		return fmt.Errorf("%w: its merge order does not match its second parent", chain.FaultUnapproved)
 	}
 	approvals, err := Of(order)
 	if err != nil {
@@ -94,7 +94,7 @@ func (j Checker) checkMerge(
 		tally.Add(a.Key)
 	}
 	if !tally.Met() {
-		return fmt.Errorf("%w: the merge into %s has %s", chain.FaultUnapproved, rule.Branch, tally)
+		return fmt.Errorf("%w: the merge into %s has only %s", chain.FaultUnapproved, rule.Branch, tally)
 	}
 	return nil
 }
@@ -103,7 +103,7 @@ func (j Checker) checkMerge(
 // rule's name, or zero if there is none. The head must have passed CheckBlock.
 func (j Checker) CheckHead(ctx context.Context, d *directory.Directory, rule *directory.Protection, id, head object.Hash) error {
 	if id != rule.ID {
-		return fmt.Errorf("%w: the protected branch %s is gone, or another one has its name", chain.FaultProtected, rule.Branch)
+		return fmt.Errorf("%w: the protected branch %s was deleted or replaced", chain.FaultProtected, rule.Branch)
 	}
 
 	b, err := j.Chain.Block(ctx, head)
@@ -124,7 +124,7 @@ func (j Checker) checkUnderRule(ctx context.Context, b chain.Block, d *directory
 		return err
 	}
 	if cited.Genesis != d.Genesis || !rule.Equal(cited.ProtectionOf(b.Branch)) {
-		return fmt.Errorf("%w: block %s was not made under the rule of branch %s", chain.FaultProtected, b.ID.Short(), rule.Branch)
+		return fmt.Errorf("%w: block %s does not satisfy the protection rule of branch %s", chain.FaultProtected, b.ID.Short(), rule.Branch)
 	}
 	return nil
 }

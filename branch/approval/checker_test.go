@@ -139,7 +139,7 @@ func TestProtectedBranchesTakeOnlyApprovedMerges(t *testing.T) {
 	empty := func(m *mergeParts) { m.Absorbed, m.orders, m.body.Entries = object.Hash{}, 0, nil }
 	underRule, beforeRule := p.putHeader(p.child(p.start, p.now)), p.putHeader(p.child(p.start, p.before))
 
-	const protected, unapproved, onlyMerges = chain.FaultProtected, chain.FaultUnapproved, "nothing but approved merges"
+	const protected, unapproved, onlyMerges = chain.FaultProtected, chain.FaultUnapproved, "accepts only approved merges"
 	for _, test := range []struct {
 		name   string
 		fault  chain.Fault
@@ -150,16 +150,16 @@ func TestProtectedBranchesTakeOnlyApprovedMerges(t *testing.T) {
 		{"after a block under the rule", "", "", func(m *mergeParts) { m.Parent = underRule.ID }},
 		{"empty", "", "", empty},
 		{"unprotected branch", "", "", func(m *mergeParts) { m.Branch, m.order.Extensions = other, nil }},
-		{"root", protected, "anew", func(m *mergeParts) { m.Parent, m.Height = object.Hash{}, 0 }},
-		{"after a block that ignores the rule", protected, "not made under the rule", func(m *mergeParts) { m.Parent = beforeRule.ID }},
+		{"root", protected, "restarts the protected branch", func(m *mergeParts) { m.Parent, m.Height = object.Hash{}, 0 }},
+		{"after a block that ignores the rule", protected, "does not satisfy the protection rule", func(m *mergeParts) { m.Parent = beforeRule.ID }},
 		{"empty with another state", unapproved, onlyMerges, func(m *mergeParts) { empty(m); m.State = other }},
 		{"empty with other verdicts", unapproved, onlyMerges, func(m *mergeParts) { empty(m); m.Account = other }},
 		{"two orders", unapproved, onlyMerges, func(m *mergeParts) { m.orders = 2 }},
 		{"absorbs nothing", unapproved, onlyMerges, func(m *mergeParts) { m.Absorbed = object.Hash{} }},
 		{"entry beside the merge", unapproved, onlyMerges, func(m *mergeParts) { m.body.Entries[0].Order = 0 }},
-		{"ours", unapproved, "chooses a side", func(m *mergeParts) { m.MergeMode = object.ModeOurs }},
-		{"theirs", unapproved, "chooses a side", func(m *mergeParts) { m.MergeMode = object.ModeTheirs }},
-		{"order of another source", unapproved, "does not merge what it absorbs", func(m *mergeParts) { m.order.Source = other }},
+		{"ours", unapproved, "with --ours or --theirs", func(m *mergeParts) { m.MergeMode = object.ModeOurs }},
+		{"theirs", unapproved, "with --ours or --theirs", func(m *mergeParts) { m.MergeMode = object.ModeTheirs }},
+		{"order of another source", unapproved, "does not match its second parent", func(m *mergeParts) { m.order.Source = other }},
 		{"malformed approvals", unapproved, "approvals: ", func(m *mergeParts) { m.order.Extensions[0].Data = []byte{1} }},
 		{"approval of another head", unapproved, "has not approved", func(m *mergeParts) { m.order.Extensions = approve("ada", other) }},
 		{"no approval", unapproved, "0 of 1 approval", func(m *mergeParts) { m.order.Extensions = nil }},
@@ -184,7 +184,7 @@ func TestProtectedBranchesTakeOnlyApprovedMerges(t *testing.T) {
 func TestHeadsOfProtectedBranchesAreMadeUnderTheRule(t *testing.T) {
 	p := newProtectedBranch(t)
 	citing := func(d *directory.Directory) object.Hash { return p.putHeader(p.child(p.start, d)).ID }
-	const protected, notUnderRule = chain.FaultProtected, "not made under the rule"
+	const protected, notUnderRule = chain.FaultProtected, "does not satisfy the protection rule"
 	for _, test := range []struct {
 		name, says       string
 		id, head         object.Hash
@@ -195,7 +195,7 @@ func TestHeadsOfProtectedBranchesAreMadeUnderTheRule(t *testing.T) {
 		{"under a later rule", notUnderRule, p.rule.ID, citing(p.putRule(p.now, 2)), protected, ""},
 		{"before the rule", notUnderRule, p.rule.ID, citing(p.before), protected, protected},
 		{"under the rule of another Directory", notUnderRule, p.rule.ID, citing(p.putRule(p.putGenesis(2), 1)), protected, protected},
-		{"another branch has the name", "is gone", object.Hash{9}, p.start.ID, protected, protected},
+		{"another branch has the name", "deleted or replaced", object.Hash{9}, p.start.ID, protected, protected},
 	} {
 		wantFault(t, test.name, p.CheckHead(t.Context(), p.now, p.rule, test.id, test.head), test.held, test.says)
 		wantFault(t, test.name+", advertised", p.CheckAdvertised(t.Context(), p.now, "master", test.id, test.head), test.advertised, test.says)

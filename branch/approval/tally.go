@@ -92,7 +92,7 @@ func (t *Tally) String() string {
 		text += "s"
 	}
 	if len(t.Lacking) > 0 {
-		text += ", waits for " + FormatSubjects(t.Lacking)
+		text += ", waiting for " + FormatSubjects(t.Lacking)
 	}
 	return text
 }

@@ -117,7 +117,7 @@ func (c Chain) Chunk(ctx context.Context, b Batch, i int) (*object.Chunk, error)
 		return nil, fmt.Errorf("batch %s, chunk %d: %w", b.ID.Short(), i, FaultChunkRecord.Of(err))
 	}
 	if uint64(len(chunk.Transactions)) != ref.Count {
-		return nil, fmt.Errorf("batch %s, chunk %d: %w: holds %d transactions, the batch says %d",
+		return nil, fmt.Errorf("batch %s, chunk %d: %w: it holds %d transactions, but the batch declares %d",
 			b.ID.Short(), i, FaultChunkCount, len(chunk.Transactions), ref.Count)
 	}
 	if !b.NamesValues() {
@@ -153,7 +153,7 @@ type chunkRead struct {
 func (r *ChunkReader) Transactions(ctx context.Context, b Batch, first, count uint64,
 	fn func(index uint64, tx *object.Transaction, chunk *object.Chunk) error) error {
 	if first+count > b.Count || first+count < first {
-		return fmt.Errorf("batch %s: %w: it has %d transactions, not %d from the one numbered %d",
+		return fmt.Errorf("batch %s: %w: it has %d transactions, too few for %d starting at number %d",
 			b.ID.Short(), FaultNoTransaction, b.Count, count, first)
 	}
 	var ahead *chunkRead
@@ -282,7 +282,7 @@ func (c Chain) Seal(ctx context.Context, id object.Hash) (key.Signature, error) 
 		return key.Signature{}, err
 	}
 	if len(seal) != object.SealSize {
-		return key.Signature{}, fmt.Errorf("%s: %w: seal of %d bytes", id.Short(), FaultSeal, len(seal))
+		return key.Signature{}, fmt.Errorf("%s: %w: signature of %d bytes", id.Short(), FaultSeal, len(seal))
 	}
 	return key.Signature(seal), nil
 }
@@ -299,7 +299,7 @@ func (c Chain) AtHeight(ctx context.Context, head Block, height uint64) (Block, 
 func (c Chain) Back(ctx context.Context, b Block, n uint64) (Block, error) {
 	for n > 0 {
 		if b.Parent.IsZero() {
-			return Block{}, fmt.Errorf("block %s: %w: it is the root", b.ID.Short(), store.ErrNotFound)
+			return Block{}, fmt.Errorf("block %s: %w: it is the first block", b.ID.Short(), store.ErrNotFound)
 		}
 		next, span := b.Parent, uint64(1)
 		for i, s := range b.shortcuts().Decode() {

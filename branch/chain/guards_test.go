@@ -113,7 +113,7 @@ func TestWalksEndAtTheHeadAndTheRoot(t *testing.T) {
 	}{
 		{"above the head", "the head is at 0", errorOf(c.AtHeight(ctx, root, 1))},
 		{"above the head of an index", "the head is at 0", errorOf(NewHeightIndex(c, root).At(ctx, 1))},
-		{"before the root", "it is the root", errorOf(c.Back(ctx, root, 1))},
+		{"before the root", "it is the first block", errorOf(c.Back(ctx, root, 1))},
 	} {
 		if !errors.Is(test.err, store.ErrNotFound) || !strings.Contains(test.err.Error(), test.says) {
 			t.Errorf("%s: error is %v, want %q", test.name, test.err, test.says)

@@ -41,7 +41,7 @@ func appendVerdictKey(k []byte, markHeight uint64, batch object.Hash, span uint6
 // splitVerdictKey is the inverse of verdictKey.
 func splitVerdictKey(k []byte) (markHeight uint64, batch object.Hash, span uint64, err error) {
 	if len(k) != verdictKeySize {
-		return 0, object.Hash{}, 0, fmt.Errorf("account: %w: key of %d bytes", object.ErrMalformed, len(k))
+		return 0, object.Hash{}, 0, fmt.Errorf("verdict tree: %w: key of %d bytes", object.ErrMalformed, len(k))
 	}
 	return binary.BigEndian.Uint64(k), object.Hash(k[8 : 8+object.HashSize]), uint64(binary.BigEndian.Uint32(k[8+object.HashSize:])), nil
 }
@@ -77,12 +77,12 @@ func decodeRuns(value []byte, span uint64) ([]object.Run, error) {
 	r := object.NewReader(value)
 	runs := r.Runs()
 	if err := r.End(); err != nil {
-		return nil, fmt.Errorf("account: %w", err)
+		return nil, fmt.Errorf("verdict tree: %w", err)
 	}
 	at := span * verdictSpan
 	for _, run := range runs {
 		if run.First < at || runset.End(run) > (span+1)*verdictSpan {
-			return nil, fmt.Errorf("account: %w: runs overlap or leave their span", object.ErrMalformed)
+			return nil, fmt.Errorf("verdict tree: %w: ranges overlap or are out of bounds", object.ErrMalformed)
 		}
 		at = runset.End(run)
 	}

@@ -28,7 +28,7 @@ func ListedCount(ctx context.Context, tree state.Tree) (n uint64, ok bool, err e
 	r.ArrayOf(1)
 	n = r.Uint()
 	if err := r.End(); err != nil {
-		return 0, false, fmt.Errorf("record of the number of listed transactions: %w", err)
+		return 0, false, fmt.Errorf("stored count of conflicting transactions: %w", err)
 	}
 	return n, true, nil
 }

@@ -104,10 +104,10 @@ func decodeAlternative(record []byte) (a alternative, err error) {
 	a.row, a.field = string(r.Bytes(object.MaxStateKeyBytes)), r.Text(object.MaxNameBytes)
 	a.By = cellmerge.Tx{Batch: r.Hash(), Index: r.UintMax(object.MaxBatchItems)}
 	if !bytes.Equal(a.encode(), record) { // otherwise a truncated value would read as absent
-		r.Fail("it is not encoded as records are")
+		r.Fail("its encoding is not canonical")
 	}
 	if err := r.End(); err != nil {
-		return a, fmt.Errorf("record of an open cell: %w", err)
+		return a, fmt.Errorf("record of a conflict: %w", err)
 	}
 	return a, nil
 }
@@ -253,7 +253,7 @@ func decodeStatus(record []byte) (Status, error) {
 	s.IsAbsent, s.EndsByEdit = flags&1 != 0, flags&2 != 0
 	s.Row, s.Field = string(r.Bytes(object.MaxStateKeyBytes)), r.Text(object.MaxNameBytes)
 	if err := r.End(); err != nil {
-		return Status{}, fmt.Errorf("record of a transaction that waits: %w", err)
+		return Status{}, fmt.Errorf("record of a waiting transaction: %w", err)
 	}
 	return s, nil
 }
@@ -262,8 +262,8 @@ func decodeStatus(record []byte) (Status, error) {
 func decodeTx(k []byte) (cellmerge.Tx, error) {
 	if len(k) != object.HashSize+8 {
 		r := object.NewReader(nil)
-		r.Fail("its key names no transaction")
-		return cellmerge.Tx{}, fmt.Errorf("record of a transaction that waits: %w", r.End())
+		r.Fail("its key is not a transaction ID")
+		return cellmerge.Tx{}, fmt.Errorf("record of a waiting transaction: %w", r.End())
 	}
 	return cellmerge.Tx{Batch: object.Hash(k), Index: binary.BigEndian.Uint64(k[object.HashSize:])}, nil
 }

@@ -139,7 +139,7 @@ func decode(data []byte) (Dispute, error) {
 		err = object.ErrMalformed
 	}
 	if err != nil {
-		return d, fmt.Errorf("dispute: %w", err)
+		return d, fmt.Errorf("record of a conflict: %w", err)
 	}
 	return d, nil
 }
@@ -200,7 +200,7 @@ func decodeDecisions(data []byte) (decisionRecord, error) {
 		s.disputes = append(s.disputes, readLeftOut(r))
 	}
 	if err := r.End(); err != nil {
-		return s, fmt.Errorf("decision: %w", err)
+		return s, fmt.Errorf("record of a resolution: %w", err)
 	}
 	return s, nil
 }

@@ -10,7 +10,7 @@ import (
 )
 
 // ErrClaim means that a tree does not belong to the given transactions.
-var ErrClaim = errors.New("a cut claims what nobody declares")
+var ErrClaim = errors.New("a cut claims a row that no transaction declares")
 
 // Stage is a group of consecutive transactions that are scheduled together, with the rows that they declare.
 type Stage struct {

@@ -114,7 +114,7 @@ func Of(t *object.Tag) (*Record, error) {
 		case 0, 1:
 			v.Empty = n == 1
 		default:
-			r.Fail("%d in the place of a value", n)
+			r.Fail("expected a value, found %d", n)
 		}
 		out.Values = append(out.Values, v)
 	}

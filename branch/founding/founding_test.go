@@ -26,7 +26,7 @@ func TestMalformedLogicIsRefused(t *testing.T) {
 	}{
 		{"valid", row(2, "rules", "ours"), nil, ""},
 		{"valid with a language", row(3, "rules", "ours", 1), nil, ""},
-		{"language 0", row(3, "rules", "ours", 0), object.ErrMalformed, "names the first language"},
+		{"language 0", row(3, "rules", "ours", 0), object.ErrMalformed, "names the default language"},
 		{"too few items", row(1, "rules", "ours"), object.ErrMalformed, "of 1 items"},
 		{"no name", row(2, "", "ours"), object.ErrMalformed, "without a name or a source"},
 		{"no source", row(2, "rules", ""), object.ErrMalformed, "without a name or a source"},

@@ -35,10 +35,10 @@ func TestMalformedRecordsAreRefused(t *testing.T) {
 		{"decided", "", decidedBy(slices.Repeat([]byte{1}, object.HashSize))},
 		{"no records", "frame without records", appendRecords(nil)},
 		{"too few elements", "of 1 elements", appendRecords(nil, wal.Record(1, recordAccepted))},
-		{"another batch's chunk", "another one came", accepted(func(a *branch.AcceptedBatch) { a.Data = all[1].Data })},
-		{"another batch's receipt", "of another batch", accepted(func(a *branch.AcceptedBatch) { a.Receipt = all[1].Receipt })},
-		{"short block ID", "deciding block of 1 bytes", decidedBy([]byte{1})},
-		{"zero block ID", "or of zeros", decidedBy(make([]byte, object.HashSize))},
+		{"another batch's chunk", "received a different chunk", accepted(func(a *branch.AcceptedBatch) { a.Data = all[1].Data })},
+		{"another batch's receipt", "for a different batch", accepted(func(a *branch.AcceptedBatch) { a.Receipt = all[1].Receipt })},
+		{"short block ID", "block hash of 1 bytes", decidedBy([]byte{1})},
+		{"zero block ID", "or all zeros", decidedBy(make([]byte, object.HashSize))},
 	} {
 		_, err := parseInbox(1, test.frame)
 		switch {
@@ -54,7 +54,7 @@ func TestMalformedRecordsAreRefused(t *testing.T) {
 func TestOversizedFramesAreNotWritten(t *testing.T) {
 	b := New(memfs.New(), "inboxes/master")
 	err := b.write(inboxOf(t, b), [][]byte{make([]byte, wal.MaxBytes)})
-	if err == nil || !strings.Contains(err.Error(), "more than it takes") {
+	if err == nil || !strings.Contains(err.Error(), "cannot store") {
 		t.Errorf("error is %v", err)
 	}
 }

@@ -231,7 +231,7 @@ func (b *Inbox) Compact(c *Contents) error {
 func (b *Inbox) write(c *Contents, records [][]byte) error {
 	frame := appendRecords(nil, records...)
 	if len(frame) > wal.MaxBytes {
-		return fmt.Errorf("inbox: %d records of %d bytes at once are more than it takes", len(records), len(frame))
+		return fmt.Errorf("submissions: cannot store %d records of %d bytes at once", len(records), len(frame))
 	}
 	if c.position.File == 0 {
 		return b.createFirstFile(c, frame)
@@ -349,7 +349,7 @@ func (c *Contents) applyAccepted(r *object.Reader) {
 		return
 	}
 	if a.Receipt = receipt; receipt.Batch != a.Batch.ID {
-		r.Fail("the receipt is of another batch")
+		r.Fail("the receipt is for a different batch")
 		return
 	}
 	c.accept(a)
@@ -360,7 +360,7 @@ func readOutcome(r *object.Reader) Outcome {
 	if block := r.Bytes(object.HashSize); len(block) > 0 && r.Err() == nil {
 		h, err := object.HashFromBytes(block)
 		if err != nil || h.IsZero() {
-			r.Fail("deciding block of %d bytes, or of zeros", len(block))
+			r.Fail("block hash of %d bytes, or all zeros", len(block))
 		}
 		s.Block = h
 	}

@@ -13,7 +13,7 @@ func (j *Journal) At(p wal.Position) (Contents, error) {
 	}
 	data, err := j.Read(p.File)
 	if err == nil && int64(len(data)) < p.LengthBytes {
-		err = fmt.Errorf("%w: it is shorter than it was", wal.ErrDamaged)
+		err = fmt.Errorf("%w: the file was truncated", wal.ErrDamaged)
 	}
 	var c Contents
 	if err == nil {

@@ -44,7 +44,7 @@ func TestStoredAccessListsBelongToExecutedTransactions(t *testing.T) {
 		executed.Done.Access = &object.Access{Lists: test.lists}
 
 		err := c.applyFrame(append(object.AppendArray(nil, 1), doneRecord(&executed.Done)...))
-		if (err == nil) != test.isValid || err != nil && !strings.Contains(err.Error(), "the access lists are not those") {
+		if (err == nil) != test.isValid || err != nil && !strings.Contains(err.Error(), "the access lists do not match") {
 			t.Errorf("%s: error is %v", test.name, err)
 		}
 	}

@@ -161,7 +161,7 @@ func readAdd(r *object.Reader, p *branch.PendingBatch) {
 	for n := r.Array(object.MaxChunkNames); n > 0 && r.Err() == nil; n-- {
 		names := len(p.Open.Names())
 		if p.Open.Name(r.Text(object.MaxNameBytes)) != names {
-			r.Fail("a name joins the dictionary twice")
+			r.Fail("a name is added to the dictionary twice")
 		}
 	}
 	for n := r.Array(object.MaxSizeBytes); n > 0 && r.Err() == nil; n-- {
@@ -191,7 +191,7 @@ func readResult(r *object.Reader, p *branch.PendingBatch) {
 		received += d.Receipts.Runs[i].Count
 	}
 	if d.Count > p.Count() || d.Count != uint64(d.Tree.Len()) || d.Count != runset.Count(d.Runs) || d.Count != received {
-		r.Fail("%d transactions are said to be executed, %d are pending", d.Count, p.Count())
+		r.Fail("%d transactions are marked as executed, but only %d are stored", d.Count, p.Count())
 		return
 	}
 	p.Done = d
@@ -204,7 +204,7 @@ func readLists(r *object.Reader, d *branch.PendingResult) {
 	case err != nil:
 		r.Fail("%v", err)
 	case len(lists.Lists) == 0 || lists.Lists[len(lists.Lists)-1].Place >= d.Count:
-		r.Fail("the access lists are not those of the %d transactions that are executed", d.Count)
+		r.Fail("the access lists do not match the %d executed transactions", d.Count)
 	default:
 		d.Access = lists
 	}

@@ -79,7 +79,7 @@ func (j *Journal) write(at wal.Position, fresh bool, records [][]byte) (wal.Posi
 		return j.write(at, fresh, records[:len(records)-1])
 	}
 	if sizeBytes+wal.HeadBytes > wal.MaxBytes || len(records) > maxRecords {
-		return wal.Position{}, fmt.Errorf("pool: %d records of %d bytes at once are more than it takes", len(records), sizeBytes)
+		return wal.Position{}, fmt.Errorf("uncommitted changes: cannot store %d records of %d bytes at once", len(records), sizeBytes)
 	}
 	payload := object.AppendArray(make([]byte, 0, sizeBytes+9), len(records))
 	for _, r := range records {
@@ -169,7 +169,7 @@ func (j *Journal) Restore(to wal.Position) (wal.Position, error) {
 			return wal.Position{}, err
 		}
 		if int64(len(data)) < to.LengthBytes {
-			return wal.Position{}, fmt.Errorf("%s: %w: it is shorter than it was", j.Name(to.File), wal.ErrDamaged)
+			return wal.Position{}, fmt.Errorf("%s: %w: the file was truncated", j.Name(to.File), wal.ErrDamaged)
 		}
 		data = data[:to.LengthBytes]
 	}

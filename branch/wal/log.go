@@ -16,7 +16,7 @@ import (
 )
 
 // ErrDamaged is wrapped when a log is corrupt.
-var ErrDamaged = problem.New("branch.damaged", "damaged pool")
+var ErrDamaged = problem.New("branch.damaged", "damaged log of uncommitted changes")
 
 // Log is a folder of numbered files of frames. The highest number is the current file; the others are kept
 // for undo.
@@ -152,7 +152,7 @@ func EachFrame(data []byte, take func(payload []byte) error) (lengthBytes int64,
 		payload, size := Next(rest)
 		if payload == nil {
 			if FindNextFrame(rest) >= 0 {
-				return 0, fmt.Errorf("%w at byte %d: a frame cannot be read, and others follow", ErrDamaged, lengthBytes)
+				return 0, fmt.Errorf("%w at byte %d: a frame in the middle of the file is unreadable", ErrDamaged, lengthBytes)
 			}
 			return lengthBytes, nil
 		}

@@ -63,6 +63,6 @@ func (l Log) TruncationCheck() func(read Position) error {
 		if file < read.File || file == read.File && length <= read.LengthBytes {
 			return nil
 		}
-		return fmt.Errorf("%s: %w at byte %d: %d bytes were durable", l.Name(file), ErrDamaged, read.LengthBytes, length)
+		return fmt.Errorf("%s: %w at byte %d: the file should have %d bytes", l.Name(file), ErrDamaged, read.LengthBytes, length)
 	}
 }

@@ -137,7 +137,7 @@ func TestResultsYieldToPicksStashesAndReverts(t *testing.T) {
 		l.do("a add "+l.file, "a stash")
 		l.commit("a", price(12))
 		l.do("a stash pop", "a commit -m More")
-		l.says("a stash pop", "nothing is stashed")
+		l.says("a stash pop", "no stash found")
 		l.says("a export items", "ink,4,12,36\n", staleInk)
 
 		l.commit("a", quantity(5))
@@ -222,7 +222,7 @@ func TestWorkbookWithoutVersionIsNotGuessedAt(t *testing.T) {
 		eachItemList(t, func(l itemList) {
 			l.do("a schema items --counter qty", "a commit -m Count", "b pull")
 			l.saveOverPull([]string{"pen qty=4"}, func(b *spreadsheet.Book) { b.Item("pen").Quantity = 4 })
-			l.says("a commit -a -m Sale", "pen qty went from 5 to 4 in the table, and perhaps in the file too")
+			l.says("a commit -a -m Sale", "pen qty changed from 5 to 4 in the table, and perhaps in the file too")
 			l.do("a add " + l.file)
 			l.says("a export items", "pen,3,3,")
 		})

@@ -31,7 +31,7 @@ func TestWorkbookKeepsItsFormulas(t *testing.T) {
 	d.must("commit", "-m", "Stock")
 	says("2,pear,6,2.5,2023-03-16,15\n", "export", "stock")
 
-	const kept = `total: F5 keeps its formula, whose result is "15"; the table has "99"`
+	const kept = `total: F5 keeps its formula, whose result is "15", but the table has "99"`
 	d.must("put", "stock", "2", "total=99")
 	says(kept, "commit", "-m", "Another total")
 	says(kept, "export", "stock", "-o", "copy.xlsx")

@@ -211,25 +211,25 @@ func TestRefusals(t *testing.T) {
 		syntax     Syntax
 		text, want string
 	}{
-		{YAML, laughs, "aliases make the file"},
+		{YAML, laughs, "aliases expand the file"},
 		{YAML, chain, "nested more than"},
 		{YAML, deep, "nested more than"},
 		{JSON, deep, "nested more than"},
 		{TOML, "a = " + deep, "nested more than"},
 		{YAML, "- &a [*a]", "inside its own anchor"},
-		{YAML, "- id: 1\n---\n- id: 2\n", "second YAML document"},
-		{YAML, "- id: 1\n  id: 2\n", `line 2: member "id" stands twice`},
+		{YAML, "- id: 1\n---\n- id: 2\n", "more than one YAML document"},
+		{YAML, "- id: 1\n  id: 2\n", `line 2: member "id" appears twice`},
 		{YAML, "- id: 1\n- 2\n", "line 2: entry is not a row"},
-		{YAML, "- id: 1\n  [a]: 2\n", "name of a member"},
+		{YAML, "- id: 1\n  [a]: 2\n", "a member's name"},
 		{YAML, "- id: \xfc\n", "not in UTF-8"},
-		{YAML, "a:\n- id: 1\nb:\n- id: 2\n", `"a" or of "b"`},
+		{YAML, "a:\n- id: 1\nb:\n- id: 2\n", `"a" or in "b"`},
 		{YAML, "a: {id: 1}\nb: {id: 2}\n", `such as "key"`},
-		{YAML, "server: {port: 1}\nlog: {level: 2}\n", "no list of objects"},
+		{YAML, "server: {port: 1}\nlog: {level: 2}\n", "neither a list of objects"},
 		{TOML, "a = 1\na = 2\n", "line 2: not valid TOML"},
-		{JSON, "{} {}", "more follows"},
+		{JSON, "{} {}", "unexpected text after the first"},
 		{YAML, "```yaml\n- id: 1\n```\n", "Markdown fence"},
-		{YAML, "- id:\u00a01\n  n: 2\n", "line 1: a no-break space"},
-		{TOML, "[[a]]\nid =\u00a01\n", "line 2: a no-break space"},
+		{YAML, "- id:\u00a01\n  n: 2\n", "line 1: found a no-break space"},
+		{TOML, "[[a]]\nid =\u00a01\n", "line 2: found a no-break space"},
 	} {
 		var at *format.Error
 		if _, err := Read(c.syntax, []byte(c.text), byID); !errors.As(err, &at) || !strings.Contains(err.Error(), c.want) {

@@ -26,7 +26,7 @@ func (jsonSyntax) parse(text []byte, start int) (*node, error) {
 		return nil, err
 	}
 	if _, err := p.decoder.Token(); !errors.Is(err, io.EOF) {
-		return nil, errorAt(text, root.to, format.ErrSyntax, "more follows the first value")
+		return nil, errorAt(text, root.to, format.ErrSyntax, "unexpected text after the first JSON value")
 	}
 	return root, nil
 }

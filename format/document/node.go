@@ -136,7 +136,7 @@ func checkNames(text []byte, n *node) error {
 	seen := make(map[string]bool, len(n.entries))
 	for _, e := range n.entries {
 		if seen[e.name] {
-			return errorAt(text, e.from, format.ErrSyntax, "member %q stands twice", e.name)
+			return errorAt(text, e.from, format.ErrSyntax, "member %q appears twice", e.name)
 		}
 		seen[e.name] = true
 	}
@@ -149,7 +149,7 @@ func errorAt(text []byte, offset int, cause error, message string, args ...any) 
 }
 
 func depthError(text []byte, offset int) error {
-	return errorAt(text, offset, format.ErrLimit, "values are nested more than %d deep", maxDepth)
+	return errorAt(text, offset, format.ErrLimit, "values are nested more than %d levels deep", maxDepth)
 }
 
 // parseNumber returns a number that is written as in JSON, and anything else as a text: 007 and 0x1F are

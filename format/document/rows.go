@@ -63,7 +63,7 @@ func open(syntax Syntax, text []byte, opt format.Options) (*file, error) {
 	}
 	if len(f.key) > 1 || f.hasMember(f.key[0]) {
 		return nil, errorAt(text, f.rows.from, format.ErrHeader,
-			"the rows are named by their ids, so the key is one column that is none of their members, such as %q", f.unusedName())
+			"the rows are stored by ID, so the key must be one column that is not among their members, such as %q", f.unusedName())
 	}
 	return f, nil
 }
@@ -111,7 +111,7 @@ func (f *file) locate(opt format.Options) error {
 		}
 		// Only a working file is known to have had the member.
 		if !f.follow() || f.rows.isOpaque && len(f.rows.entries)+len(opt.Types)+len(opt.Found) == 0 {
-			return &format.Error{Err: format.NewError(format.ErrSheet, "no member %q holds rows", opt.Sheet)}
+			return &format.Error{Err: format.NewError(format.ErrSheet, "there is no member %q that holds rows", opt.Sheet)}
 		}
 		return nil
 	}
@@ -119,12 +119,12 @@ func (f *file) locate(opt format.Options) error {
 	paths := findTables(f.root, nil, opt)
 	switch {
 	case len(paths) > 1:
-		return &format.Error{Err: format.NewError(format.ErrSheet, "the rows may be those of %q or of %q",
+		return &format.Error{Err: format.NewError(format.ErrSheet, "the rows could be in %q or in %q",
 			value.JoinPath(paths[0]...), value.JoinPath(paths[1]...))}
 	case len(paths) == 1:
 		f.path = paths[0]
 	case f.root.kind != list && !f.root.isNull() && (f.root.kind == scalar || len(f.root.entries) > 0):
-		return &format.Error{Err: format.NewError(format.ErrSheet, "file has no list of objects, and no objects by id that look alike")}
+		return &format.Error{Err: format.NewError(format.ErrSheet, "found no table: the file has neither a list of objects nor similar objects stored by ID")}
 	}
 	f.follow()
 	return nil
@@ -209,7 +209,7 @@ func (f *file) read(opt format.Options) (*format.Table, error) {
 		return nil, err
 	}
 	if len(f.path) > 0 && opt.Sheet == "" {
-		rows.Note("the rows are those of " + strconv.Quote(f.sheet()))
+		rows.Note("reading the rows from " + strconv.Quote(f.sheet()))
 	}
 
 	line, counted := 1, 0

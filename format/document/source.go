@@ -41,7 +41,7 @@ func parse(syntax Syntax, text []byte) (*source, error) {
 	for at := 0; at < len(text); {
 		r, size := utf8.DecodeRune(text[at:])
 		if r == utf8.RuneError && size == 1 || r == 0 {
-			return nil, errorAt(text, at, format.ErrSyntax, "file is not in UTF-8, which YAML, TOML and JSON by ids are read in")
+			return nil, errorAt(text, at, format.ErrSyntax, "file is not in UTF-8, which is required for YAML, TOML and JSON with rows stored by ID")
 		}
 		at += size
 	}
@@ -66,7 +66,7 @@ func (s *source) explain(err error) error {
 	for _, mark := range []string{":\u00a0", "=\u00a0", "\n\u00a0"} {
 		offset := bytes.Index(s.text, []byte(mark)) + 1
 		if line := 1 + bytes.Count(s.text[:offset], []byte("\n")); offset > 0 && (line == at.Line || line == at.Line-1) {
-			return errorAt(s.text, offset, format.ErrSyntax, "a no-break space (U+00A0) stands where a plain space belongs")
+			return errorAt(s.text, offset, format.ErrSyntax, "found a no-break space (U+00A0) instead of a plain space")
 		}
 	}
 	return err

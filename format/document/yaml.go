@@ -37,7 +37,7 @@ func (yamlSyntax) parse(text []byte, start int) (*node, error) {
 		err = decoder.Decode(&second)
 	}
 	if err == nil {
-		return nil, &format.Error{Line: second.Line, Err: format.NewError(format.ErrSyntax, "a second YAML document begins")}
+		return nil, &format.Error{Line: second.Line, Err: format.NewError(format.ErrSyntax, "the file has more than one YAML document")}
 	}
 	if !errors.Is(err, io.EOF) {
 		return nil, yamlError(err)
@@ -158,9 +158,9 @@ func (w *yamlWalk) visitAlias(y *yaml.Node, depth int) (*node, error) {
 	w.deepest = depth + target.height
 	switch {
 	case !isComplete:
-		return nil, errorAt(w.text, w.at, format.ErrSyntax, "alias *%s stands inside its own anchor", y.Value)
+		return nil, errorAt(w.text, w.at, format.ErrSyntax, "alias *%s is used inside its own anchor", y.Value)
 	case w.room < 0:
-		return nil, errorAt(w.text, w.at, format.ErrLimit, "aliases make the file more than %d times as large", maxExpansion)
+		return nil, errorAt(w.text, w.at, format.ErrLimit, "aliases expand the file to more than %d times its size", maxExpansion)
 	case w.deepest > maxDepth:
 		return nil, depthError(w.text, w.at)
 	}
@@ -281,7 +281,7 @@ func (w *yamlWalk) visitEntry(in *node, content []*yaml.Node, depth int) (e *ent
 			return nil, err
 		}
 		if name.kind != scalar || name.isOpaque {
-			return nil, errorAt(w.text, e.from, format.ErrSyntax, "the name of a member is a list, a mapping or an alias")
+			return nil, errorAt(w.text, e.from, format.ErrSyntax, "a member's name cannot be a list, a mapping or an alias")
 		}
 		e.name, e.nameEnd = content[0].Value, w.at
 		w.accept(":")

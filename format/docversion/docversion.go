@@ -30,7 +30,7 @@ const (
 	odsSpace    = "urn:oasis:names:tc:opendocument:xmlns:"
 )
 
-var errIncomplete = errors.New("workbook lacks a list of its files or properties")
+var errIncomplete = errors.New("the workbook's file list or properties are missing")
 
 func open(file []byte) (*zipedit.Archive, error) {
 	z, err := zip.NewReader(bytes.NewReader(file), int64(len(file)))

@@ -59,7 +59,7 @@ func ReadField(name string, in io.Reader, typeOf func(name string) (value.Type, 
 		return nil, err
 	}
 	if len(content) > value.MaxLongBytes {
-		return nil, fmt.Errorf("field %s: %w", name, format.NewError(format.ErrLimit, "value is above the limit of %d bytes", value.MaxLongBytes))
+		return nil, fmt.Errorf("field %s: %w", name, format.NewError(format.ErrLimit, "value exceeds the limit of %d bytes", value.MaxLongBytes))
 	}
 	enc := value.AppendText(nil, string(content))
 	if t, _ := typeOf(name); t == value.TypeBytes || !utf8.Valid(content) {
@@ -75,7 +75,7 @@ func ParseFields(text []byte) ([]value.Field, error) { return parseFields(text, 
 func parseFields(text []byte, most int) ([]value.Field, error) {
 	at := format.Position{Line: 1, Column: 1}
 	if len(text) > most {
-		return nil, &format.Error{Err: format.NewError(format.ErrLimit, "object of %d bytes is above the limit of %d", len(text), most)}
+		return nil, &format.Error{Err: format.NewError(format.ErrLimit, "object of %d bytes exceeds the limit of %d", len(text), most)}
 	}
 	var r value.JSONReader
 	r.Begin(text)
@@ -103,7 +103,7 @@ func cutField(arg string) (name, text string, isJSON bool, err error) {
 		}
 		b.WriteByte(arg[i])
 	}
-	return "", "", false, format.NewError(format.ErrSyntax, "%s: want FIELD=VALUE or FIELD:=JSON", inputerr.Abbreviate(fmt.Sprintf("%q", arg)))
+	return "", "", false, format.NewError(format.ErrSyntax, "%s: expected FIELD=VALUE or FIELD:=JSON", inputerr.Abbreviate(fmt.Sprintf("%q", arg)))
 }
 
 // jsonFields reads the JSON of a field, or of the fields below a path.

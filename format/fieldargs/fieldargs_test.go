@@ -18,7 +18,7 @@ func TestParseFields(t *testing.T) {
 		"[]":                            "line 1, column 1: '[', want an object",
 		"{\"a\":1,\n \"a\":2}":          `line 2, column 2: member "a" stands twice`,
 		"{\"a\":1}}":                    "line 1, column 8: '}' after the value",
-		`{"a":"0123456789","b":"0123"}`: "object of 29 bytes is above the limit of 28",
+		`{"a":"0123456789","b":"0123"}`: "object of 29 bytes exceeds the limit of 28",
 	} {
 		if _, err := parseFields([]byte(in), 28); err == nil || err.Error() != want {
 			t.Errorf("%s: %v, want %s", inputerr.Abbreviate(in), err, want)
@@ -52,7 +52,7 @@ func TestParseField(t *testing.T) {
 		t.Error(fields, err)
 	}
 	for in, want := range map[string]string{
-		"a":       `"a": want FIELD=VALUE or FIELD:=JSON`,
+		"a":       `"a": expected FIELD=VALUE or FIELD:=JSON`,
 		"n=x":     `field n: "x" is not an integer`,
 		"b=FF":    `field b: "FF" is not bytes in lower-case hex`,
 		"l=x":     `field l: "x" is not a list in JSON`,

@@ -126,7 +126,7 @@ func totalsNote(t *format.Table) (note string) {
 	_ = t.EachIn(max(t.Len()-1, 0), t.Len(), func(i int, _, row []byte) error { // whoever reads the file meets the same error
 		for _, enc := range table.Fields(row) {
 			if text, _ := value.AsText(enc); format.IsTotal(string(text)) {
-				note = fmt.Sprintf("%q on line %d is a row of the table; if it sums up the others, line %d is the last", text, t.Line(i), t.Line(i)-1)
+				note = fmt.Sprintf("%q on line %d was imported as a row; if it is a totals row, the table should end on line %d", text, t.Line(i), t.Line(i)-1)
 			}
 		}
 		return nil

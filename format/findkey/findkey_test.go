@@ -74,7 +74,7 @@ func TestTheKeyIsFound(t *testing.T) {
 
 func TestItIsSaidWhyANameWasPassedOver(t *testing.T) {
 	got, err := Find("csv", []byte("id,what\n7,tea\n7,rye\n"), format.Options{}, "x")
-	if want := `id is not the key: line 3 has "7" again`; got.Note != want || err != nil {
+	if want := `id is not the key: line 3 repeats "7"`; got.Note != want || err != nil {
 		t.Errorf("it says %q, want %q: %v", got.Note, want, err)
 	}
 }

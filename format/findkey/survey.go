@@ -54,9 +54,9 @@ func surveyColumn(t *format.Table, name string) (c columnStats, err error) {
 		seen[maphash.Bytes(seed, tuple)] = struct{}{}
 		switch kind := value.KindOf(enc); {
 		case kind == value.KindBool || kind == value.KindList || len(cell) > longestKey:
-			c.fault = fmt.Sprintf("line %d has no value that can name a row", t.Line(i))
+			c.fault = fmt.Sprintf("the value on line %d cannot be a key", t.Line(i))
 		case len(seen) < c.cells:
-			c.fault = fmt.Sprintf("line %d has %q again", t.Line(i), cell)
+			c.fault = fmt.Sprintf("line %d repeats %q", t.Line(i), cell)
 		default:
 			return nil
 		}

@@ -167,7 +167,7 @@ func FromRow(row []byte, whole func(enc []byte) ([]byte, error)) (f Form, err er
 		case name == TemplateField && isBytes:
 			f.Template = append([]byte{}, book...) // which may be empty
 		case name != LayoutField || !isText || json.Unmarshal(text, &f.Layout) != nil:
-			return f, fmt.Errorf("its field %s holds no form", name)
+			return f, fmt.Errorf("its field %s is not a valid layout", name)
 		}
 	}
 	if f.Workbook != nil {

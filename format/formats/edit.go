@@ -72,7 +72,7 @@ func CanEdit(name string) bool {
 }
 
 func notEditableError(name string) error {
-	return format.NewError(format.ErrRefused, "files of format %s are written as a whole", name)
+	return format.NewError(format.ErrRefused, "%s files cannot be edited in place", name)
 }
 
 // Edit returns a file with some rows changed, and notes for the user. Everything else stays as it is. rows is

@@ -8,7 +8,7 @@ import (
 )
 
 func foreignError(kind string) error {
-	return &format.Error{Err: format.NewError(format.ErrForeign, "file is %s, which is not read", kind)}
+	return &format.Error{Err: format.NewError(format.ErrForeign, "file is %s, which aergo cannot read", kind)}
 }
 
 // CheckFileName refuses a file whose name says that it is of a format that is not read. Any text can be read
@@ -20,7 +20,7 @@ func CheckFileName(name string) error {
 		{"an INI file", "ini cfg conf properties env"}, {"SQL", "sql"}, {"JSON with comments", "json5 jsonc hjson"},
 		{"HCL", "hcl tf"}, {"a calendar", "ics"}, {"a vCard", "vcf"}, {"BibTeX", "bib"}, {"RDF", "ttl nt n3"},
 		{"a text document", "doc docx odt rtf rst tex"}, {"a dBase table", "dbf"}, {"Avro", "avro"}, {"ORC", "orc"},
-		{"Arrow", "arrow feather"}, {"an Access database", "mdb accdb"}, {"a file of Numbers", "numbers"},
+		{"Arrow", "arrow feather"}, {"an Access database", "mdb accdb"}, {"an Apple Numbers file", "numbers"},
 		{"source code", "py js ts go rb sh r java c h"},
 	} {
 		if suffix != "" && strings.Contains(" "+known[1]+" ", " "+suffix+" ") {

@@ -41,7 +41,7 @@ func ByName(name string) (format.Format, error) {
 			return f, nil
 		}
 	}
-	return nil, format.NewError(format.ErrFormat, "no format is called %q", name)
+	return nil, format.NewError(format.ErrFormat, "unknown format %q", name)
 }
 
 // ByFileName returns the format that a file's name tells, nil if it tells none.
@@ -69,7 +69,7 @@ func Read(name string, in io.Reader, opt format.Options) (*format.Table, error) 
 	}
 	if strings.HasPrefix(string(head), "version https://git-lfs.github.com/spec/") {
 		return nil, &format.Error{
-			Line: 1, Err: format.NewError(format.ErrSyntax, "file is a pointer of Git LFS; git lfs pull fetches its content"),
+			Line: 1, Err: format.NewError(format.ErrSyntax, "file is a Git LFS pointer; run git lfs pull to fetch its content"),
 		}
 	}
 	shown := detectFormat(head)
@@ -94,7 +94,7 @@ func Read(name string, in io.Reader, opt format.Options) (*format.Table, error) 
 		return nil, &format.Error{Line: 1, Err: format.NewError(format.ErrFormat, "input is empty, so it is not a table")}
 	}
 	if shown != nil && shown.Begins(head) && shown.Name() != name {
-		return nil, &format.Error{Line: 1, Err: format.NewError(format.ErrFormat, "file is of format %s, not %s", shown.Name(), name)}
+		return nil, &format.Error{Line: 1, Err: format.NewError(format.ErrFormat, "file is in %s format, not %s", shown.Name(), name)}
 	}
 	return f.Read(in, opt)
 }
@@ -102,9 +102,9 @@ func Read(name string, in io.Reader, opt format.Options) (*format.Table, error) 
 // detectUnsupported names the unsupported file type that head indicates, or returns "".
 func detectUnsupported(head string) string {
 	for _, known := range [][2]string{
-		{"\xd0\xcf\x11\xe0\xa1\xb1\x1a\xe1", "a workbook of the old kind (XLS)"}, {"%PDF-", "a PDF"},
-		{"\x1f\x8b", "packed by gzip"}, {"BZh91AY&SY", "packed by bzip2"}, {"\xfd7zXZ\x00", "packed by xz"},
-		{"\x28\xb5\x2f\xfd", "packed by zstd"}, {"7z\xbc\xaf", "packed by 7-Zip"},
+		{"\xd0\xcf\x11\xe0\xa1\xb1\x1a\xe1", "a workbook in the old XLS format"}, {"%PDF-", "a PDF"},
+		{"\x1f\x8b", "compressed with gzip"}, {"BZh91AY&SY", "compressed with bzip2"}, {"\xfd7zXZ\x00", "compressed with xz"},
+		{"\x28\xb5\x2f\xfd", "compressed with zstd"}, {"7z\xbc\xaf", "compressed with 7-Zip"},
 	} {
 		if strings.HasPrefix(head, known[0]) {
 			return known[1]

@@ -124,7 +124,7 @@ func TestFormatsAreFound(t *testing.T) {
 			continue
 		}
 		if _, err := Read("csv", strings.NewReader(file), format.Options{Key: []string{"id"}}); !errors.Is(err, format.ErrFormat) ||
-			err.Error() != "line 1: file is of format "+f.Name()+", not csv" {
+			err.Error() != "line 1: file is in "+f.Name()+" format, not csv" {
 			t.Errorf("%s read as csv: %v", f.Name(), err)
 		}
 		// A file that is cut off is refused, and does no harm.
@@ -145,10 +145,10 @@ func TestFormatsAreFound(t *testing.T) {
 
 func TestWhatAFormatCannotHoldIsRefused(t *testing.T) {
 	for name, c := range map[string]struct{ in, want string }{
-		"parquet": {`[{"id":1,"v":"x"},{"id":2,"v":7}]`, "key 2, column v: a column has values of one type, and this one has others"},
+		"parquet": {`[{"id":1,"v":"x"},{"id":2,"v":7}]`, "key 2, column v: a Parquet column needs values of one type, but this column has several types"},
 		"sqlite":  {`[{"id":1,"v":1234567890123456.78}]`, "key 1, column v: 1234567890123456.78 would be rounded"},
 		"ods":     {`[{"id":1,"v":"a\u0001"}]`, "key 1, column v: text has a control character, which a spreadsheet cannot hold"},
-		"xlsx":    {`[{"id":1,"v":"` + strings.Repeat("x", 40000) + `"}]`, "key 1, column v: text is longer than the 32767 characters of a cell"},
+		"xlsx":    {`[{"id":1,"v":"` + strings.Repeat("x", 40000) + `"}]`, "key 1, column v: text exceeds a cell's limit of 32767 characters"},
 	} {
 		f, err := ByName(name)
 		must.Do(t, err)
@@ -172,9 +172,9 @@ func TestWhatAFormatCannotHoldIsRefused(t *testing.T) {
 func TestForeignFilesAreNamed(t *testing.T) {
 	for begin, want := range map[string]string{
 		"\xd0\xcf\x11\xe0\xa1\xb1\x1a\xe1\x00\nid,v\n1,2\n": "" +
-			"file is a workbook of the old kind (XLS), which is not read",
-		"PK\x03\x04\x14\x00\x00\x08\x00\x00mimetypeapplication/vnd.oasis.opendocument.text": "file is an OpenDocument file without sheets, which is not read",
-		"\x1f\x8b\x08\x00": "file is packed by gzip, which is not read",
+			"file is a workbook in the old XLS format, which aergo cannot read",
+		"PK\x03\x04\x14\x00\x00\x08\x00\x00mimetypeapplication/vnd.oasis.opendocument.text": "file is an OpenDocument file without sheets, which aergo cannot read",
+		"\x1f\x8b\x08\x00": "file is compressed with gzip, which aergo cannot read",
 	} {
 		for _, name := range []string{"", "csv"} {
 			if _, err := Read(name, strings.NewReader(begin), format.Options{Key: []string{"id"}}); !errors.Is(err, format.ErrForeign) ||

@@ -21,7 +21,7 @@ func TestOtherFilesAreNamed(t *testing.T) {
 		f, err := ByName(name)
 		must.Do(t, err)
 		for want, data := range map[string][]byte{
-			"is empty": nil, "zeros": make([]byte, 900), "password": []byte("\xd0\xcf\x11\xe0\xa1"), "cut off": items(name)[:300],
+			"is empty": nil, "zero bytes": make([]byte, 900), "password": []byte("\xd0\xcf\x11\xe0\xa1"), "truncated": items(name)[:300],
 			"ODS": items(other), "Git LFS": []byte("version https://git-lfs.github.com/spec/v1\n"), "HTML": []byte(" <html>"),
 			"is text": []byte("id,n\n1,2\n"), "cannot be read": {1, 0, 2},
 		} {

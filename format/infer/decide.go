@@ -76,11 +76,11 @@ func (s *Survey) acceptsType(d *Decision, values int, what string) bool {
 	switch {
 	case !s.tolerates(values):
 		if s.others.N > 0 && values >= 2*(s.cells-values) && !s.codes {
-			d.addNote("%s is text, not %s, as line %d has %s", s.Name, what, s.others.First.Line, quoteCell(s.others.First.Text))
+			d.addNote("%s is read as text, not as %s, because line %d has %s", s.Name, what, s.others.First.Line, quoteCell(s.others.First.Text))
 		}
 		return false
 	case s.Texts > 0 && !s.keepsType() && !(s.allowsExceptions() && s.tolerates(values-s.Texts)):
-		d.addNote("%s is text, as its cells are, though they look like numbers", s.Name)
+		d.addNote("%s is read as text: its cells look like numbers, but are stored as text", s.Name)
 		return false
 	}
 	d.Odd = values < s.cells
@@ -147,7 +147,7 @@ func (s *Survey) numberNotation(e Evidence) (locale.Notation, *Question) {
 		return locale.Comma, nil
 	case only[fewest].N > 0 && s.rules.Typed && !s.Key:
 		odd, names := only[fewest].First, map[locale.Notation]string{locale.Point: "point", locale.Comma: "comma"}
-		return 0, newQuestion(ErrMarks, odd.Line, "%q has a decimal %s, and %q on line %d a decimal %s",
+		return 0, newQuestion(ErrMarks, odd.Line, "%q has a decimal %s, but %q on line %d has a decimal %s",
 			odd.Text, names[fewest], only[most].First.Text, only[most].First.Line, names[most])
 	case only[most].N > 0:
 		return most, nil
@@ -158,7 +158,7 @@ func (s *Survey) numberNotation(e Evidence) (locale.Notation, *Question) {
 	default:
 		point, _ := locale.Point.AppendPlain(nil, []byte(doubt.Text))
 		comma, _ := locale.Comma.AppendPlain(nil, []byte(doubt.Text))
-		return 0, newQuestion(ErrDecimal, doubt.Line, "%q is %s or %s, by the mark before decimals", doubt.Text, point, comma)
+		return 0, newQuestion(ErrDecimal, doubt.Line, "%q could be %s or %s, depending on the decimal separator", doubt.Text, point, comma)
 	}
 }
 
@@ -171,15 +171,15 @@ func (s *Survey) numberType(d *Decision, way locale.Notation) (value.Type, *Ques
 		return s.Type, nil
 	case s.Key && c.Rounded.N > 0:
 		return value.TypeText, newQuestion(ErrRounded, c.Rounded.First.Line,
-			"key has been rounded, as spreadsheets do with long numbers: %s", c.Rounded.First.Text)
+			"key looks like a long number that a spreadsheet has rounded: %s", c.Rounded.First.Text)
 	case s.Key && decimals && c.Unusual.N == 0:
-		d.addNote("%s is text, as keys with decimals are", s.Name)
+		d.addNote("%s is read as text, because keys cannot be decimals", s.Name)
 		return value.TypeText, nil
 	case s.Key && (decimals || c.Signed > 0):
 		return value.TypeText, nil
 	case !decimals && !s.keepsType() && c.MayBeTexts():
 		if c.Signed > 0 {
-			d.addNote("%s is text, as %s may be a code; --type %s=integer reads it as a number", s.Name, quoteCell(c.Unusual.First.Text), s.Name)
+			d.addNote("%s is read as text, because %s may be a code; use --type %s=integer to read it as a number", s.Name, quoteCell(c.Unusual.First.Text), s.Name)
 		}
 		return value.TypeText, nil
 	case s.Type == value.TypeDecimal, fraction, decimals && s.Type != value.TypeInteger:
@@ -200,7 +200,7 @@ func (s *Survey) noteNumbers(d *Decision) {
 	if plain, ok := d.AppendPlain(nil, []byte(example)); ok && example != c.Cut.First.Text {
 		doubt := ""
 		if c.Rounded.N > 0 && len(plain) >= roundedDigits {
-			doubt = "; a spreadsheet has rounded it if it had other digits there"
+			doubt = "; if it had more digits, a spreadsheet has rounded it"
 		}
 		d.addNote("%s: %s is read as %s%s", s.Name, quoteCell(example), plain, doubt)
 	}
@@ -215,7 +215,7 @@ func CutNote(cut locale.Tally) string {
 	if cut.N > 1 {
 		more = fmt.Sprintf(" and %d more are", cut.N-1)
 	}
-	return fmt.Sprintf("%s on line %d%s rounded to the %d decimals that a number can have",
+	return fmt.Sprintf("%s on line %d%s rounded to the limit of %d decimal places",
 		quoteCell(cut.First.Text), cut.First.Line, more, value.MaxScale)
 }
 
@@ -238,7 +238,7 @@ func (s *Survey) decideDates(d *Decision, e Evidence) *Question {
 		return nil
 	}
 	if latest := s.dates.Latest; s.isCenturyInDoubt() && !s.Type.IsDate() {
-		d.addNote("%s is text, not a date: %s on line %d may be in %d or in %d; write the years with four digits",
+		d.addNote("%s is read as text, not as a date: %s on line %d could be in %d or in %d; write the years with four digits",
 			s.Name, quoteCell(latest.Text), latest.Line, s.dates.LatestYear-100, s.dates.LatestYear)
 		return nil
 	} else if s.isCenturyInDoubt() {
@@ -319,13 +319,13 @@ func (s *Survey) dateOrder(e Evidence) (locale.Order, bool) {
 func (s *Survey) askOrder(d *Decision) *Question {
 	only := &s.dates.Only
 	doubt := only[locale.NoOrder].First
-	why := fmt.Sprintf("%q may have the day or the month first", doubt.Text)
+	why := fmt.Sprintf("%q could have the day or the month first", doubt.Text)
 	if day, month := only[locale.DayFirst].First, only[locale.MonthFirst].First; day.Text != "" {
-		doubt, why = month, fmt.Sprintf("%q has the month first, and %q on line %d the day", month.Text, day.Text, day.Line)
+		doubt, why = month, fmt.Sprintf("%q has the month first, but %q on line %d has the day first", month.Text, day.Text, day.Line)
 	}
 	if s.Type.IsDate() {
 		return newQuestion(ErrOrder, doubt.Line, "%s", why)
 	}
-	d.addNote("%s is text, not a date: on line %d, %s; --dates dmy or --dates mdy says which comes first", s.Name, doubt.Line, why)
+	d.addNote("%s is read as text, not as a date: on line %d, %s; choose the order with --dates dmy or --dates mdy", s.Name, doubt.Line, why)
 	return nil
 }

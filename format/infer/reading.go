@@ -92,21 +92,21 @@ func (l *CellList) String() string {
 // AsExceptions says that the cells are exceptions in a column of a type.
 func (l *CellList) AsExceptions(name string, t value.Type) string {
 	if l.n == 1 {
-		return fmt.Sprintf("%s: %s is an exception in a column of type %v", name, l, t)
+		return fmt.Sprintf("%s: %s is not of type %v, and is kept as an exception", name, l, t)
 	}
 	hint := ""
 	if l.gaps == l.n {
-		hint = fmt.Sprintf("; import --null '%s' reads them as empty", l.first[0].Text)
+		hint = fmt.Sprintf("; to read them as empty, import with --null '%s'", l.first[0].Text)
 	}
-	return fmt.Sprintf("%s: %s are exceptions in a column of type %v%s", name, l, t, hint)
+	return fmt.Sprintf("%s: %s are not of type %v, and are kept as exceptions%s", name, l, t, hint)
 }
 
 // AsErrors says that the cells are errors of a spreadsheet.
 func (l *CellList) AsErrors(name string) string {
 	if l.n == 1 {
-		return fmt.Sprintf("%s: %s is an error of a spreadsheet, and is read as empty", name, l)
+		return fmt.Sprintf("%s: %s is a spreadsheet error, and is read as empty", name, l)
 	}
-	return fmt.Sprintf("%s: %s are errors of a spreadsheet, and are read as empty", name, l)
+	return fmt.Sprintf("%s: %s are spreadsheet errors, and are read as empty", name, l)
 }
 
 // quoteCell returns a cell for a message: in quotes, and cut if it is long.

@@ -128,7 +128,7 @@ func (d *document) takeApart(row int, values [][]byte) (shape []byte, cells [][]
 		case d.exported && len(path) == 1:
 			i = len(d.columns)
 		case i < 0:
-			err = format.NewError(format.ErrRefused, "member %s is no column", value.JoinPath(path...))
+			err = format.NewError(format.ErrRefused, "member %s is not a column", value.JoinPath(path...))
 			return
 		default:
 			field = d.names.Fields[d.columns[i].Name]

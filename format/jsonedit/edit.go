@@ -74,7 +74,7 @@ type editor struct {
 // newEditor finds the rows in a file: they are as many as the table has, on the same lines.
 func newEditor(file []byte, rows *format.Table, opt format.Options) (*editor, error) {
 	if !utf8.Valid(file) {
-		return nil, format.NewError(format.ErrEncoding, "a JSON file is changed in UTF-8 only")
+		return nil, format.NewError(format.ErrEncoding, "only JSON files in UTF-8 can be updated")
 	}
 	order := rows.InputOrder()
 	e := &editor{
@@ -94,7 +94,7 @@ func newEditor(file []byte, rows *format.Table, opt format.Options) (*editor, er
 		found, e.array, e.begin, e.objects = true, s.array, s.begin, s.objects
 	}
 	if !found {
-		return nil, format.NewError(format.ErrSyntax, "the rows are not in one place in the file")
+		return nil, format.NewError(format.ErrSyntax, "the rows are not next to each other in the file")
 	}
 	for _, o := range e.objects {
 		e.texts = append(e.texts, file[o.from:o.to])

@@ -184,7 +184,7 @@ func DescribeInvalid(text []byte) string {
 	}
 	switch {
 	case bytes.HasPrefix(text, []byte("//")), bytes.HasPrefix(text, []byte("/*")):
-		return "JSON has no comments"
+		return "JSON does not allow comments"
 	case bytes.HasPrefix(text, []byte(Fence)):
 		return FenceCause
 	}

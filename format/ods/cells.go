@@ -49,7 +49,7 @@ func readRows(d *xml.Decoder, fn workbook.Row) error {
 				return &format.Error{Line: number + 1, Err: format.NewError(format.ErrLimit, "sheet has more than %d rows", workbook.MaxRows)}
 			}
 			if budget -= (times - 1) * len(cells); budget < 0 {
-				return &format.Error{Line: number + 1, Err: format.NewError(format.ErrDuplicate, "row occurs on the sheet %d times", times)}
+				return &format.Error{Line: number + 1, Err: format.NewError(format.ErrDuplicate, "row is repeated %d times on the sheet", times)}
 			}
 			for i := 1; i <= times; i++ {
 				if more, err := fn(number+i, slices.Clone(cells)); err != nil || !more {

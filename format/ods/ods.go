@@ -73,7 +73,7 @@ func openDocument(in *io.SectionReader) (*document, error) {
 		return nil, err
 	}
 	if len(b.sheets) == 0 {
-		return nil, damagedError(errors.New("it has no sheet"))
+		return nil, damagedError(errors.New("it has no sheets"))
 	}
 	return b, nil
 }
@@ -93,7 +93,7 @@ func checkUnencrypted(manifest *zip.File) error {
 		return damagedError(err)
 	}
 	if strings.Contains(string(text), "encryption-data") {
-		return &format.Error{Err: format.NewError(format.ErrForeign, "spreadsheet needs a password: save it without one")}
+		return &format.Error{Err: format.NewError(format.ErrForeign, "spreadsheet is password-protected; save it without a password")}
 	}
 	return nil
 }

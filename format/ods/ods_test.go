@@ -96,10 +96,10 @@ func TestBadSpreadsheets(t *testing.T) {
 		data []byte
 		want error
 	}{
-		"needs a password": {file(t, "", "", `<manifest:encryption-data/>`), format.ErrForeign},
-		"without sheets":   {file(t, "", "", ""), format.ErrFormat},
-		"with bad XML":     {file(t, "", "<table:table>", ""), format.ErrFormat},
-		"with no number":   {sheet("<table:table-row>" + fmt.Sprintf(cell, "x", 1) + "</table:table-row>"), format.ErrSyntax},
+		"is password-protected": {file(t, "", "", `<manifest:encryption-data/>`), format.ErrForeign},
+		"without sheets":        {file(t, "", "", ""), format.ErrFormat},
+		"with bad XML":          {file(t, "", "<table:table>", ""), format.ErrFormat},
+		"with no number":        {sheet("<table:table-row>" + fmt.Sprintf(cell, "x", 1) + "</table:table-row>"), format.ErrSyntax},
 		"with a wide row": {
 			sheet("<table:table-row>" + fmt.Sprintf(cell, "1", workbook.MaxColumns+1) + "</table:table-row>"), format.ErrLimit,
 		},

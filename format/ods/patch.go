@@ -79,7 +79,7 @@ func (b *document) newPatch(e *workbook.Edits) (*patch, error) {
 		p.rows = rowLines.split(p.own, e.Header, e.Last+1)
 	}
 	if len(p.rows) <= e.Last-e.Header {
-		return nil, damagedError(errors.New("its rows are not where they belong"))
+		return nil, damagedError(errors.New("its rows are not in the expected place"))
 	}
 	p.findArrays()
 

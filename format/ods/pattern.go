@@ -134,14 +134,14 @@ func (p *patch) extraContent(row int) (why string) {
 		case slices.ContainsFunc(c.Elements(), func(e *xmledit.Node) bool { return !isParagraph(e) && e.Name != "annotation" }):
 			return "it has a picture"
 		case !p.Within(column) && !isBlank(c):
-			return fmt.Sprintf("%s stands beside the table", place)
+			return fmt.Sprintf("%s is next to the table", place)
 		case times(c, "number-rows-spanned") > 1 ||
 			c.Name == "covered-table-cell" && peekCell(p.rows[row], column-1).Get("number-columns-spanned") == "":
 			return fmt.Sprintf("%s is merged with other cells", place)
 		case times(c, matrixRows) == 1 && !p.isPatterned(c, column, row):
 			formula.RewriteODF(formulaOf(c), func(r formula.Ref) string {
 				if r.Sheet == "" && (r.Top.N == 0 || r.Top.N < r.Bottom.N) {
-					why = fmt.Sprintf("%s has a formula of its own", place)
+					why = fmt.Sprintf("%s has its own formula", place)
 				}
 				return ""
 			})

@@ -63,7 +63,7 @@ func (p *patch) checkMovable(to map[int]int) error {
 	for row, r := range p.rows {
 		for column, c := range cellsIn(r) {
 			if to[row] > 0 && !p.Within(column) && !isBlank(c) {
-				return format.NewError(format.ErrRefused, "its rows keep their order, since %s is beside them", formula.Cell(column, row))
+				return format.NewError(format.ErrRefused, "its rows cannot be reordered, because %s is next to them", formula.Cell(column, row))
 			}
 			if rows := max(times(c, "number-rows-spanned"), times(c, matrixRows)); rows > 1 {
 				if err := workbook.CheckMovable(spannedArea(column, row, 1, rows), to); err != nil {

@@ -174,7 +174,7 @@ func TestNoFormulaIsOverwritten(t *testing.T) {
 	before := file(t, "", sheetXML("sales", "id|n|twice|array\n1|5|=[.B2]*2>10|"+array+"\n2|6|=[.B3]*2>12|18", ""), "")
 	bothWays(t, before, 0, "id,n,twice,array\n1,5,99,15\n2,6,12,98\n", func(data []byte, notes string) {
 		expect(t, data, 0, "id|n|twice|array\n1|5|=[.B2]*2>10|=[.B2:.B3]*3>15\n2|6|=[.B3]*2>12|>18")
-		if want := `twice: C2 keeps its formula, whose result is "10"; the table has "99"` +
+		if want := `twice: C2 keeps its formula, whose result is "10", but the table has "99"` +
 			"\n" + `array: D3 keeps`; !strings.HasPrefix(notes, want) {
 			t.Error(notes)
 		}
@@ -189,7 +189,7 @@ func TestRowThatIsReferredToStays(t *testing.T) {
 	before := file(t, "", sheetXML("sales", "id|n\n1|5\n2|6", "")+sheetXML("sums", "=[$sales.B2]>5", ""), "")
 	bothWays(t, before, 0, "id,n\n2,6\n", func(data []byte, notes string) {
 		expect(t, data, 0, "id|n\n\n2|6")
-		if notes != `row 2 is emptied and stays, since the formula in A1 of sheet "sums" refers to it` {
+		if notes != `row 2 was cleared instead of deleted, because the formula in A1 of sheet "sums" refers to it` {
 			t.Error(notes)
 		}
 	})

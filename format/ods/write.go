@@ -88,7 +88,7 @@ func (b *document) body() (root, body *xmledit.Node, err error) {
 	}
 	for _, prefix := range []string{"office", "table", "text"} {
 		if root.Get("xmlns:"+prefix) == "" || root.Find("spreadsheet") == nil {
-			return nil, nil, damagedError(errors.New("its XML does not have the usual names"))
+			return nil, nil, damagedError(errors.New("its XML uses unsupported namespace prefixes"))
 		}
 	}
 	return b.Tree(contentPart), root.Find("spreadsheet"), nil

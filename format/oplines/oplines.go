@@ -193,7 +193,7 @@ func (p *opParser) parseLine() (specs []table.Spec, err error) {
 	members, isTx := 0, false
 	err = p.reader.Members(func(name []byte, at int) error {
 		if members++; isTx {
-			return p.errorAt(at, "", format.NewError(format.ErrSyntax, "member %q stands beside tx", name))
+			return p.errorAt(at, "", format.NewError(format.ErrSyntax, "member %q is not allowed together with tx", name))
 		}
 		if isTx = members == 1 && string(name) == "tx"; isTx {
 			specs, err = p.parseTransaction()
@@ -223,7 +223,7 @@ func (p *opParser) parseTransaction() ([]table.Spec, error) {
 			}
 			err := p.finish()
 			if p.spec.Call != nil {
-				err = p.errorAt(p.begins, "", format.NewError(format.ErrSyntax, "a call is a transaction of its own"))
+				err = p.errorAt(p.begins, "", format.NewError(format.ErrSyntax, "a call must be in its own transaction"))
 			}
 			specs = append(specs, p.spec)
 			return err
@@ -233,7 +233,7 @@ func (p *opParser) parseTransaction() ([]table.Spec, error) {
 		}
 	}
 	if len(specs) == 0 {
-		return nil, p.errorAt(at, "tx", format.NewError(format.ErrSyntax, "want an array of one or more operations"))
+		return nil, p.errorAt(at, "tx", format.NewError(format.ErrSyntax, "expected an array of one or more operations"))
 	}
 	return specs, nil
 }
@@ -251,7 +251,7 @@ func (p *opParser) parseMember(name []byte, at int) error {
 		p.hasOp = true
 		if p.spec.Code, err = table.ParseCode(word); err != nil || p.spec.Code == table.Define {
 			return p.errorAt(p.reader.Last(), "op",
-				format.NewError(format.ErrSyntax, "no operation is called %.40q: want put, insert, replace, del, incr, append or remove", word))
+				format.NewError(format.ErrSyntax, "unknown operation %.40q: expected put, insert, replace, del, incr, append or remove", word))
 		}
 		return nil
 	case "table":
@@ -293,7 +293,7 @@ func (p *opParser) parseMember(name []byte, at int) error {
 func (p *opParser) parseText(name string) (string, error) {
 	text, ok, err := p.reader.Text()
 	if err == nil && !ok {
-		err = p.errorAt(p.reader.Last(), name, format.NewError(format.ErrSyntax, "want a text"))
+		err = p.errorAt(p.reader.Last(), name, format.NewError(format.ErrSyntax, "expected a string"))
 	}
 	return string(text), err
 }
@@ -305,7 +305,7 @@ func (p *opParser) parseFlag(name string, f table.Flags) error {
 	}
 	set, ok := value.AsBool(p.scratch)
 	if !ok {
-		return p.errorAt(p.reader.Last(), name, format.NewError(format.ErrSyntax, "want true or false"))
+		return p.errorAt(p.reader.Last(), name, format.NewError(format.ErrSyntax, "expected true or false"))
 	}
 	if set {
 		p.spec.Flags |= f
@@ -316,7 +316,7 @@ func (p *opParser) parseFlag(name string, f table.Flags) error {
 func (p *opParser) parseUnset() error {
 	at := p.reader.At()
 	if p.reader.Kind() != '[' {
-		return p.errorAt(at, "unset", format.NewError(format.ErrSyntax, "want an array of field names"))
+		return p.errorAt(at, "unset", format.NewError(format.ErrSyntax, "expected an array of field names"))
 	}
 	p.spec.Unset = []string{}
 	return p.reader.Elements(func() error {
@@ -336,7 +336,7 @@ func (p *opParser) parseUnset() error {
 func (p *opParser) finish() error {
 	if c := p.spec.Call; c != nil {
 		if p.hasOp || p.hasTable || p.hasFields || p.keyAt >= 0 || c.Function == "" {
-			return p.errorAt(p.begins, "", format.NewError(format.ErrSyntax, "a call has the members call, args and steps alone"))
+			return p.errorAt(p.begins, "", format.NewError(format.ErrSyntax, "a call can only have the members call, args and steps"))
 		}
 		return nil
 	}
@@ -350,7 +350,7 @@ func (p *opParser) finish() error {
 		missing = "key"
 	}
 	if missing != "" {
-		return p.errorAt(p.begins, "", format.NewError(format.ErrSyntax, "operation has no member %q", missing))
+		return p.errorAt(p.begins, "", format.NewError(format.ErrSyntax, "operation is missing the member %q", missing))
 	}
 	var types []value.Type
 	var err error
@@ -378,15 +378,15 @@ func checkSpec(s *table.Spec, hasFields bool) error {
 	case delta && len(s.Fields) == 0:
 		return format.NewError(format.ErrSyntax, "%v needs fields", s.Code)
 	case s.Code != table.Put && len(s.Unset) > 0:
-		return format.NewError(format.ErrSyntax, "unset goes with put only")
+		return format.NewError(format.ErrSyntax, "unset is only allowed with put")
 	case s.Code != table.Put && s.Code != table.Replace && len(s.Saw) > 0:
-		return format.NewError(format.ErrSyntax, "saw goes with put and replace only")
+		return format.NewError(format.ErrSyntax, "saw is only allowed with put and replace")
 	case !delta && s.Flags&table.Create != 0:
-		return format.NewError(format.ErrSyntax, "create goes with incr, append and remove only")
+		return format.NewError(format.ErrSyntax, "create is only allowed with incr, append and remove")
 	case delta && s.Flags&table.Force != 0:
-		return format.NewError(format.ErrSyntax, "force does not go with %v, which has no preconditions", s.Code)
+		return format.NewError(format.ErrSyntax, "force is not allowed with %v, which has no preconditions", s.Code)
 	case s.Flags&table.Exact != 0 && s.Flags&table.Force != 0:
-		return format.NewError(format.ErrSyntax, "exact and force do not go together")
+		return format.NewError(format.ErrSyntax, "exact and force cannot be combined")
 	}
 	for _, f := range s.Fields {
 		if s.Code == table.Incr && !value.IsNumber(f.Enc) {
@@ -409,7 +409,7 @@ func checkUnset(s *table.Spec) error {
 	slices.SortFunc(names, strings.Compare)
 	for i := 1; i < len(names); i++ {
 		if names[i-1] == names[i] {
-			return format.NewError(format.ErrSyntax, "field %q stands twice", names[i])
+			return format.NewError(format.ErrSyntax, "field %q appears twice", names[i])
 		}
 	}
 	return nil
@@ -427,7 +427,7 @@ func (p *opParser) parseCall(name string) error {
 		dot := strings.LastIndexByte(word, '.') // built-in contracts have one in their names
 		contract, function := word[:max(dot, 0)], word[dot+1:]
 		if err == nil && (contract == "" || function == "") {
-			err = p.errorAt(p.reader.Last(), name, format.NewError(format.ErrSyntax, "want CONTRACT.FUNCTION"))
+			err = p.errorAt(p.reader.Last(), name, format.NewError(format.ErrSyntax, "expected CONTRACT.FUNCTION"))
 		}
 		c.Contract, c.Function = contract, function
 		return err
@@ -437,7 +437,7 @@ func (p *opParser) parseCall(name string) error {
 		return err
 	case "args":
 		if p.reader.Kind() != '[' {
-			return p.errorAt(p.reader.At(), name, format.NewError(format.ErrSyntax, "want an array of arguments"))
+			return p.errorAt(p.reader.At(), name, format.NewError(format.ErrSyntax, "expected an array of arguments"))
 		}
 		return p.reader.Elements(func() error {
 			enc, err := p.reader.Value(nil)
@@ -448,7 +448,7 @@ func (p *opParser) parseCall(name string) error {
 	enc, err := p.reader.Value(nil)
 	steps, ok := value.AsUint(enc)
 	if err == nil && (!ok || steps == 0) {
-		err = p.errorAt(p.reader.Last(), name, format.NewError(format.ErrSyntax, "want a number of steps"))
+		err = p.errorAt(p.reader.Last(), name, format.NewError(format.ErrSyntax, "expected a number of steps"))
 	}
 	c.Steps = steps
 	return err

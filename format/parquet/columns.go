@@ -131,7 +131,7 @@ func (w *schemaWalk) add(leaf *parquet.Column, in *repetition) error {
 // unsupportedColumnError is the error about a column that has no place in a table.
 func unsupportedColumnError(name, what string) error {
 	return &format.Error{
-		Err: format.NewError(format.ErrType, "column %q has %s, which are not read: leave it out, or write it as JSON or text", name, what),
+		Err: format.NewError(format.ErrType, "column %q has %s, which are not supported; omit it, or convert it to JSON or text", name, what),
 	}
 }
 

@@ -78,7 +78,7 @@ func plainOf(t parquet.Type, v parquet.Value) (string, value.Type, error) {
 		}
 		return text, value.TypeText, nil
 	case *layout.Float16Type, *layout.VariantType:
-		return "", 0, format.NewError(format.ErrType, "values of type %v are not read", t)
+		return "", 0, format.NewError(format.ErrType, "values of type %v are not supported", t)
 	}
 	return physicalValue(t, v)
 }
@@ -118,7 +118,7 @@ func physicalValue(t parquet.Type, v parquet.Value) (string, value.Type, error) 
 	case parquet.ByteArray, parquet.FixedLenByteArray:
 		return "", value.TypeBytes, nil
 	}
-	return "", 0, format.NewError(format.ErrType, "values of type %v are not read", t)
+	return "", 0, format.NewError(format.ErrType, "values of type %v are not supported", t)
 }
 
 // formatInfinity returns what databases mean by the largest date and its negative; empty for all others.

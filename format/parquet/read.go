@@ -205,7 +205,7 @@ func (r *reader) sort() error {
 	slices.SortFunc(r.fields, func(a, b value.Field) int { return strings.Compare(a.Name, b.Name) })
 	for i := 1; i < len(r.fields); i++ {
 		if name := r.fields[i].Name; name == r.fields[i-1].Name {
-			return &format.Error{Line: r.number, Name: name, Err: format.NewError(format.ErrType, "a map has this name twice")}
+			return &format.Error{Line: r.number, Name: name, Err: format.NewError(format.ErrType, "this name appears twice in a map")}
 		}
 	}
 	return nil

@@ -33,7 +33,7 @@ type columnStats struct {
 	isFar    bool // some timestamp is too far from 1970 for them
 }
 
-var errMixed = errors.New("a column has values of one type, and this one has others")
+var errMixed = errors.New("a Parquet column needs values of one type, but this column has several types")
 
 func isNull(kind value.Kind) bool {
 	return kind == value.KindInvalid || kind == value.KindAbsent || kind == value.KindNull
@@ -77,7 +77,7 @@ func (s *columnStats) observeDate(enc []byte) error {
 	s.hasNanos = s.hasNanos || at.Nanosecond()%int(time.Microsecond) != 0
 	s.isFar = s.isFar || at.Before(time.Unix(0, math.MinInt64)) || at.After(time.Unix(0, math.MaxInt64))
 	if s.hasNanos && s.isFar {
-		return errors.New("a column has timestamps with nanoseconds only from the year 1678 to 2261")
+		return errors.New("Parquet supports timestamps with nanoseconds only for the years 1678 to 2261")
 	}
 	return nil
 }

@@ -128,7 +128,7 @@ func (w *writer) flush() {
 // Notes returns what people should know of the rows that were written.
 func (w *writer) Notes() []string {
 	return append(w.exceptions.Notes("exception", "written as null"),
-		w.moved.Notes("timestamp", "moved to UTC, since Parquet keeps no offsets")...)
+		w.moved.Notes("timestamp", "converted to UTC, since Parquet does not store offsets")...)
 }
 
 // Close implements format.RowWriter.

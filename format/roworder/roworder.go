@@ -70,7 +70,7 @@ func (p Patch) Encode() []byte {
 }
 
 // ErrDamaged is returned for bytes that are no patch.
-var ErrDamaged = errors.New("order of rows is damaged")
+var ErrDamaged = errors.New("the stored row order is damaged")
 
 // Decode is the inverse of Encode.
 func Decode(data []byte) (Patch, error) {

@@ -170,7 +170,7 @@ func (s *Spelling) Change() (out []byte) {
 }
 
 // ErrDamaged is returned for bytes that are no change.
-var ErrDamaged = errors.New("spelling is damaged")
+var ErrDamaged = errors.New("the stored text formatting is damaged")
 
 // Apply loads a result of Change.
 func (s *Spelling) Apply(change []byte) error {

@@ -131,7 +131,7 @@ func checkKind(path string) error {
 
 var errNoDatabase = hintError{
 	format.NewError(format.ErrFormat, "the existing file is not a database"),
-	"name another file: aergo export TABLE -o NEW.sqlite",
+	"choose another file: aergo export TABLE -o NEW.sqlite",
 }
 
 // hintError is an error with advice of its own.
@@ -146,10 +146,10 @@ func (e hintError) Unwrap() error { return e.error }
 func (e hintError) Hint() string { return e.hint }
 
 // besideHint is for rows that do not fit into the table that is there.
-const besideHint = "nothing was changed; aergo export TABLE -o FILE --sheet NAME writes the rows into a table of another name"
+const besideHint = "nothing was changed; to write the rows into a different table, run aergo export TABLE -o FILE --sheet NAME"
 
 // roomHint is for a disk that does not take what is written.
-const diskFullHint = "the rows need room beside the database and in the folder for temporary files: df FILE ${TMPDIR:-/tmp} shows what is free"
+const diskFullHint = "free some disk space, both next to the database and in the temporary folder; df FILE ${TMPDIR:-/tmp} shows how much is left"
 
 // refusalError says why the table that is there cannot have the rows.
 func refusalError(table, why string, args ...any) error {
@@ -182,7 +182,7 @@ func explainError(ctx context.Context, path string, err error) error {
 	case code == sqlite3.NOTADB:
 		return errNoDatabase
 	case code == sqlite3.CORRUPT:
-		return hintError{damagedError(err), "sqlite3 FILE 'PRAGMA integrity_check' says what is damaged"}
+		return hintError{damagedError(err), "run sqlite3 FILE 'PRAGMA integrity_check' to see the damage"}
 	case errors.Is(err, sqlite3.READONLY_DIRECTORY):
 		return &fs.PathError{Op: "write", Path: path + "-journal", Err: syscall.EACCES}
 	case code == sqlite3.FULL:
@@ -207,5 +207,5 @@ func recoverOutOfMemory(err *error) {
 	if !strings.Contains(fmt.Sprint(cause), "sqlite3: out of memory") {
 		panic(cause)
 	}
-	*err = hintError{format.NewError(format.ErrLimit, "a row is too large for the memory that SQLite has"), besideHint}
+	*err = hintError{format.NewError(format.ErrLimit, "a row is too large for SQLite's memory limit"), besideHint}
 }

@@ -65,7 +65,7 @@ func (tx *transaction) checkReferences() error {
 			what = "a row"
 		}
 		return hintError{
-			format.NewError(format.ErrRefused, "%s of table %s would refer to no row of table %s: nothing was changed", what, table, parent),
+			format.NewError(format.ErrRefused, "%s of table %s would refer to a missing row of table %s; nothing was changed", what, table, parent),
 			"change those rows first, or write both tables at once: aergo export TABLE TABLE -o FILE",
 		}
 	}

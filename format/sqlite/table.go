@@ -168,10 +168,10 @@ func (t *table) checkNames(columns []format.Column) error {
 	seen := map[string]string{}
 	for _, c := range columns {
 		if strings.ContainsRune(t.name+c.Name, 0) {
-			return format.NewError(format.ErrRefused, "table %q, column %q: a name has a zero byte", t.name, c.Name)
+			return format.NewError(format.ErrRefused, "table %q, column %q: a name contains a zero byte", t.name, c.Name)
 		}
 		if other, ok := seen[foldName(c.Name)]; ok {
-			return format.NewError(format.ErrRefused, "table %s: SQLite takes the columns %s and %s for one", t.name, other, c.Name)
+			return format.NewError(format.ErrRefused, "table %s: SQLite treats %s and %s as the same column", t.name, other, c.Name)
 		}
 		seen[foldName(c.Name)] = c.Name
 	}
@@ -188,9 +188,9 @@ func (t *table) loadSchema() error {
 	case err != nil || kind == "":
 		return err
 	case kind != "table":
-		return refusalError(t.name, "the database's %s of this name cannot be written", kind)
+		return refusalError(t.name, "the name belongs to an existing %s, which cannot be written", kind)
 	case strings.HasPrefix(foldName(t.name), "sqlite_"):
-		return refusalError(t.name, "it is SQLite's own")
+		return refusalError(t.name, "the name is reserved by SQLite")
 	}
 	err = eachRow(t.db, "SELECT name, type, pk, hidden FROM pragma_table_xinfo("+name+", 'main')", func(st *sqlite3.Stmt) {
 		t.stored = append(t.stored, storedColumn{st.ColumnText(0), st.ColumnText(1), st.ColumnBool(2), st.ColumnBool(3)})
@@ -261,13 +261,13 @@ func (t *table) addColumn(c format.Column, declared string) error {
 		if rows, err := queryInt(t.db, "SELECT EXISTS (SELECT 1 FROM "+t.qualifiedName()+")"); err != nil {
 			return err
 		} else if rows > 0 {
-			return refusalError(t.name, "its rows in the database have no column %s, which is part of the key", c.Name)
+			return refusalError(t.name, "the database's table has rows, but no column %s, which is part of the key", c.Name)
 		}
 	}
 	if t.alias < 0 && t.rowid != "" { // the new column may hide the name
 		t.rowid = t.rowIDName()
 	}
-	t.addNote("column %s is new in the database", c.Name)
+	t.addNote("added column %s to the database", c.Name)
 	return t.db.Exec("ALTER TABLE " + t.qualifiedName() + " ADD COLUMN " + sqlite3.QuoteIdentifier(c.Name) + " " + declared)
 }
 
@@ -301,7 +301,7 @@ func (t *table) add(tuple, row []byte) error {
 	case !ok:
 		return err
 	case errors.Is(err, sqlite3.CONSTRAINT):
-		return format.UnsupportedValueError(tuple, t.fields[0].Name, "the database takes it for the key of another row")
+		return format.UnsupportedValueError(tuple, t.fields[0].Name, "the database treats it as a duplicate of another row's key")
 	}
 	return format.UnsupportedValueError(tuple, t.fields[0].Name, "%s", said)
 }

@@ -119,7 +119,7 @@ func TestRowsChangeByKeyAndNothingElse(t *testing.T) {
 		"without rowid, strict": {
 			sql:  "CREATE TABLE t (k TEXT, n INT, u ANY UNIQUE, PRIMARY KEY (k, n)) WITHOUT ROWID, STRICT; INSERT INTO t VALUES ('a', 1, '1'), ('a', 2, '2')",
 			rows: "{'k':'a','n':1,'u':'2','f':true} {'k':'a','n':2,'u':'1','f':false}", key: []string{"k", "n"}, counts: [3]uint64{0, 2, 0},
-			note: "f is new", query: "SELECT *, typeof(u) FROM t", want: "a,1,2,1,text a,2,1,0,text",
+			note: "added column f", query: "SELECT *, typeof(u) FROM t", want: "a,1,2,1,text a,2,1,0,text",
 		},
 		"the database gives numbers": {
 			sql:    "CREATE TABLE t (id INTEGER PRIMARY KEY, k TEXT); INSERT INTO t VALUES (1, 'a'), (8, 'z')",
@@ -165,18 +165,18 @@ func TestWhatDoesNotFitChangesNothing(t *testing.T) {
 		{"CREATE TABLE t (k, v CHECK (v < 5))" + two, "{'k':1,'v':3} {'k':2,'v':7}", "key 2: CHECK constraint failed"},
 		{"CREATE TABLE t (k, own NOT NULL ON CONFLICT IGNORE)" + two, "{'k':3}", "key 3: NOT NULL constraint failed: t.own"},
 		{"CREATE TABLE t (k INTEGER PRIMARY KEY, v)" + two, "{'k':'a'}", "key 'a': datatype mismatch"},
-		{"CREATE TABLE t (k INTEGER, v)" + two, "{'k':'07'} {'k':'7'}", "the key of another row"},
+		{"CREATE TABLE t (k INTEGER, v)" + two, "{'k':'07'} {'k':'7'}", "a duplicate of another row's key"},
 		{"CREATE TABLE t (k, v REAL)" + two, "{'k':1,'v':9007199254740993}", "would be rounded"},
 		{"CREATE TABLE t (k, v NUMERIC)" + two, "{'k':1,'v':'12345678901234567890123'}", "would be rounded"},
 		{"CREATE TABLE t (v, k); INSERT INTO t VALUES (1, 1), (2, 1)", "{'k':1}", "the same key"},
 		{"CREATE TABLE t (v, k); INSERT INTO t VALUES (1, NULL)", "{'k':1}", "null in the key"},
 		{"CREATE TABLE t (a, b)" + two, "{'k':1}", "no column k"},
 		{"CREATE TABLE t (a, k AS (a))", "{'k':1}", "computes column k"},
-		{"CREATE TABLE t (k)", "{'k':1,'v':1,'V':2}", "for one"},
-		{"CREATE VIEW t AS SELECT 1 AS k", "{'k':1}", "view of this name"},
+		{"CREATE TABLE t (k)", "{'k':1,'v':1,'V':2}", "as the same column"},
+		{"CREATE VIEW t AS SELECT 1 AS k", "{'k':1}", "an existing view"},
 		{
 			"CREATE TABLE t (k PRIMARY KEY, v); CREATE TABLE c (r REFERENCES T ON DELETE SET NULL); INSERT INTO c VALUES (2), (9)" + two,
-			"{'k':1,'v':1} {'k':9,'v':1}", "a row of table c would refer to no row",
+			"{'k':1,'v':1} {'k':9,'v':1}", "a row of table c would refer to a missing row",
 		},
 		{
 			"CREATE TABLE p (id PRIMARY KEY); CREATE TABLE t (k PRIMARY KEY, v REFERENCES p) WITHOUT ROWID" + two,

@@ -123,7 +123,7 @@ func (tx *transaction) begin(ctx context.Context, path string, wait time.Duratio
 func (tx *transaction) open(t format.Output) error {
 	name := cmp.Or(t.Sheet, t.Table)
 	if other, ok := tx.written[foldName(name)]; ok && other != name {
-		return refusalError(name, "SQLite takes it for table %s", other)
+		return refusalError(name, "SQLite treats it as the same table as %s", other)
 	}
 	tx.written[foldName(name)] = name
 	columns, err := t.Columns()

@@ -55,7 +55,7 @@ func (r *Floats) Value(column string, f float64, bits int) ([]byte, error) {
 		if r.Null != nil && *r.Null == text {
 			return value.AppendNull(nil), nil
 		}
-		return nil, format.NewError(format.ErrType, "%s is not a number; if it marks a missing value, state %s as the null word", text, text)
+		return nil, format.NewError(format.ErrType, "%s is not a number; if it marks a missing value, pass --null %s", text, text)
 	}
 	if _, decimals, _ := strings.Cut(text, "."); len(decimals) > value.MaxScale {
 		text = strings.TrimSuffix(strings.TrimRight(strconv.FormatFloat(f, 'f', value.MaxScale, 64), "0"), ".")
@@ -66,7 +66,7 @@ func (r *Floats) Value(column string, f float64, bits int) ([]byte, error) {
 	}
 	enc, err := value.ParsePlain(nil, value.TypeDecimal, []byte(text))
 	if err != nil {
-		return nil, format.NewError(format.ErrType, "%g is too large: a number has at most 77 digits", f)
+		return nil, format.NewError(format.ErrType, "%g is too large: a number can have at most 77 digits", f)
 	}
 	return enc, nil
 }

@@ -83,7 +83,7 @@ func Find(all []Sheet, rows *format.Table, opt format.Options) (*Edits, error) {
 }
 
 func noHeaderError(s Sheet) error {
-	return format.NewError(format.ErrSheet, "sheet %q has no row with the names of the key's columns", s.Name)
+	return format.NewError(format.ErrSheet, "sheet %q has no header row that names the key columns", s.Name)
 }
 
 // columnsByName returns the columns by their names. Those that Read has left out are among them.
@@ -114,7 +114,7 @@ func (e *Edits) addRowChanges(b Book, rows *format.Table, changes []format.Chang
 		cells := Values{}
 		for _, f := range c.Fields {
 			if places[f.Name] == 0 {
-				return format.NewError(format.ErrHeader, "no column is called %q", f.Name)
+				return format.NewError(format.ErrHeader, "there is no column %q", f.Name)
 			}
 			if err := b.Check(c.Tuple, f.Name, f.After); err != nil {
 				return err
@@ -241,7 +241,7 @@ func (k *FormulaNotes) Add(column string, place formula.Ref, c Cell, valid bool,
 	if !valid || c.NoResult || c.Holds(enc) {
 		return
 	}
-	note := fmt.Sprintf("%s keeps its formula, whose result is %q; the table has %q", place, c.Text, value.AppendPlain(nil, enc))
+	note := fmt.Sprintf("%s keeps its formula, whose result is %q, but the table has %q", place, c.Text, value.AppendPlain(nil, enc))
 
 	i := slices.Index(k.columns, column)
 	if i < 0 {

@@ -95,7 +95,7 @@ func (e *Edits) gap(sheet string, rows *format.Table) (*Gap, error) {
 }
 
 // ErrForm is returned for a form that does not say where its table stands.
-var ErrForm = errors.New("form of the workbook is damaged")
+var ErrForm = errors.New("the workbook's stored layout is damaged")
 
 // check reports whether the gap can be one, and returns its sheet.
 func (g *Gap) check(all []Sheet) (chosen int, err error) {

@@ -107,7 +107,7 @@ func columnsOf(t format.Output) ([]format.Column, *format.Values, error) {
 		return nil, nil, err
 	}
 	if len(columns) > MaxColumns {
-		return nil, nil, format.NewError(format.ErrRefused, "%d columns are more than the %d that a sheet has", len(columns), MaxColumns)
+		return nil, nil, format.NewError(format.ErrRefused, "%d columns exceed a sheet's limit of %d", len(columns), MaxColumns)
 	}
 	values, err := format.NewValues(columns)
 	return columns, values, err

@@ -111,7 +111,7 @@ func DescribeForm(form []byte) (string, error) {
 		return "", err
 	}
 	words := cmp.Or(strings.Join(index.Changes, ", "), "the workbook as it was added")
-	return fmt.Sprintf("%s (form %s)", words, Checksum(string(form))), nil
+	return fmt.Sprintf("%s (layout %s)", words, Checksum(string(form))), nil
 }
 
 // SkipGap returns a form whose first gap stays empty, so that Fill takes the next.

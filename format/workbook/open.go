@@ -33,26 +33,26 @@ func (f Format) Open(in *io.SectionReader) (Book, error) {
 // describeOtherFile says why a file that begins with head is no workbook of a format, and what to do about
 // it. It returns "" if the beginning does not tell. err is the error of opening the file.
 func describeOtherFile(head, name string, err error) (cause, advice string) {
-	const resave = "wait until it is saved or downloaded completely; aergo restore FILE writes a working file again"
+	const resave = "wait until it is completely saved or downloaded; for a working file, aergo restore FILE writes it again"
 	convert := "convert it: soffice --convert-to " + name + " --outdir converted FILE"
 	isArchive := strings.HasPrefix(head, "PK\x03\x04")
 	switch {
 	case head == "":
 		return "file is empty", resave
 	case strings.Trim(head, "\x00") == "":
-		return "file begins with zeros in place of a workbook", resave
+		return "file begins with zero bytes, and is not a workbook", resave
 	case strings.HasPrefix(head, "\xd0\xcf\x11\xe0"):
-		return "file is a workbook with a password, or in Excel's old format XLS", "save it without a password, or " + convert
+		return "workbook is password-protected, or in Excel's old XLS format", "save it without a password, or " + convert
 	case isArchive && strings.Contains(err.Error(), zip.ErrFormat.Error()):
-		return "workbook is cut off or damaged", resave
+		return "workbook is truncated or damaged", resave
 	case isArchive && name != "ods" && strings.Contains(head, "opendocument.spreadsheet"):
-		return "file is an ODS workbook under another name", "rename it: mv FILE NAME.ods"
+		return "file is an ODS workbook with the wrong extension", "rename it: mv FILE NAME.ods"
 	case isArchive && name == "ods" && (strings.Contains(head, "[Content_Types].xml") || strings.Contains(head, "_rels/")):
-		return "file is in a format of Microsoft Office, not ODS", "if it is a workbook, rename it: mv FILE NAME.xlsx"
+		return "file is in a Microsoft Office format, not ODS", "if it is a workbook, rename it: mv FILE NAME.xlsx"
 	case isArchive || strings.Contains(head, "\x00") && !strings.HasPrefix(head, "\xff\xfe"):
 		return "", ""
 	case strings.HasPrefix(head, "version https://git-lfs"):
-		return "file is a pointer of Git LFS, not the workbook", "fetch the workbook: git lfs pull"
+		return "file is a Git LFS pointer, not the workbook", "fetch the workbook: git lfs pull"
 	case strings.HasPrefix(strings.TrimLeft(head, "\ufeff \t\r\n"), "<"):
 		return "file is HTML or XML, not a workbook", convert
 	}

@@ -45,7 +45,7 @@ func (p *Patch) Within(column int) bool { return column >= p.Left && column <= p
 // CheckLength refuses a move that would push the last used row off the sheet.
 func (p *Patch) CheckLength(lastUsed int) error {
 	if p.Move.Row(max(lastUsed, p.Last)+1) > MaxRows+1 {
-		return format.NewError(format.ErrRefused, "table has more rows than a sheet holds")
+		return format.NewError(format.ErrRefused, "table has too many rows for a sheet")
 	}
 	return nil
 }
@@ -56,7 +56,7 @@ func (p *Patch) RetainRow(row int, why string) {
 	p.Move.Gone = slices.DeleteFunc(p.Move.Gone, func(n int) bool { return n == row })
 	p.emptied = append(p.emptied, row)
 	if why != "" {
-		p.Notes = append(p.Notes, fmt.Sprintf("row %d is emptied and stays, since %s", row, why))
+		p.Notes = append(p.Notes, fmt.Sprintf("row %d was cleared instead of deleted, because %s", row, why))
 	}
 }
 

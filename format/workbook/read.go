@@ -223,7 +223,7 @@ func (r *reader) read() (*format.Table, error) {
 	}
 
 	if outside != "" {
-		table.Note(fmt.Sprintf("cells outside the workbook's table %s are left out, such as %s", r.Own.Name, outside))
+		table.Note(fmt.Sprintf("skipped the cells outside the workbook's table %s, such as %s", r.Own.Name, outside))
 	}
 	if r.sheet.Notes != nil {
 		notes, err := r.sheet.Notes()
@@ -268,7 +268,7 @@ func (r *reader) findUnknown() error {
 			return &format.Error{Line: c.first, Column: i + 1, Name: name, Err: why}
 		}
 		r.unknown = append(r.unknown, i+1)
-		r.notes = append(r.notes, fmt.Sprintf("%s: the formula in %s has no result, so the column is left out "+
+		r.notes = append(r.notes, fmt.Sprintf("%s: the formula in %s has no result, so the column is skipped "+
 			"until a spreadsheet has calculated and saved the workbook", name, cell))
 	}
 	return err

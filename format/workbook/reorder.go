@@ -55,7 +55,7 @@ func (p *Patch) FollowRow(r formula.Ref, on string, to map[int]int) formula.Ref 
 func CheckMovable(area formula.Ref, to map[int]int) error {
 	for row := range to {
 		if area.Top.N < area.Bottom.N && area.HasRow(row) {
-			return format.NewError(format.ErrRefused, "its rows keep their order, since the cells %s belong together", area)
+			return format.NewError(format.ErrRefused, "its rows cannot be reordered, because the cells %s span several rows", area)
 		}
 	}
 	return nil

@@ -68,7 +68,7 @@ func (f Format) Update(file []byte, tables []Source, u Update) (out UpdateResult
 	// Nothing is lost by a default, nor by the details of a deleted row.
 	skipped = slices.DeleteFunc(skipped, func(a Address) bool { return u.Details[a] == "" || a.IsInTable() })
 	if len(skipped) > 0 {
-		out.Notes = append(out.Notes, fmt.Sprintf("it has no place for %d of the shared cells and formats, such as %s = %.80q",
+		out.Notes = append(out.Notes, fmt.Sprintf("could not apply %d of the shared cells and formats, such as %s = %.80q",
 			len(skipped), skipped[0], skipped[0].Describe(u.Details[skipped[0]])))
 	}
 
@@ -91,10 +91,10 @@ func (f Format) rearrange(file []byte, tables []Source, r *Rearrangement) ([]byt
 	names := sheetNames(b.Sheets())
 	for _, s := range r.Sheets {
 		if s.Name != s.Old && (s.Name != f.SheetName(s.Name) || !IsSheetName(s.Name)) {
-			return nil, nil, format.NewError(format.ErrSheet, "no sheet can be called %q", s.Name)
+			return nil, nil, format.NewError(format.ErrSheet, "%q is not a valid sheet name", s.Name)
 		}
 		if s.Old != "" && !slices.Contains(names, s.Old) {
-			return nil, nil, format.NewError(format.ErrSheet, "no sheet is called %q", s.Old)
+			return nil, nil, format.NewError(format.ErrSheet, "there is no sheet %q", s.Old)
 		}
 	}
 
@@ -106,7 +106,7 @@ func (f Format) rearrange(file []byte, tables []Source, r *Rearrangement) ([]byt
 		}
 		s := r.Of(names[chosen])
 		if s == nil || s.Moves() {
-			return nil, nil, format.NewError(format.ErrSheet, "sheet %q has a table, which would lose its place", names[chosen])
+			return nil, nil, format.NewError(format.ErrSheet, "sheet %q holds a table, which this change would move or remove", names[chosen])
 		}
 		tables[i].Options.Sheet = s.Name
 	}

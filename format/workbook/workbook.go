@@ -76,7 +76,7 @@ func Choose(all []Sheet, opt format.Options) (int, error) {
 	if opt.Sheet != "" {
 		i := slices.Index(names, opt.Sheet)
 		if i < 0 {
-			return 0, format.NewError(format.ErrSheet, "no sheet is called %q: there are %q", opt.Sheet, names)
+			return 0, format.NewError(format.ErrSheet, "there is no sheet %q; the sheets are %q", opt.Sheet, names)
 		}
 		return i, nil
 	}
@@ -104,7 +104,7 @@ func Choose(all []Sheet, opt format.Options) (int, error) {
 	case 1:
 		return found[0], nil
 	}
-	return 0, format.NewError(format.ErrSheet, "the table may be on sheet %q or on %q", names[found[0]], names[found[1]])
+	return 0, format.NewError(format.ErrSheet, "the table could be on sheet %q or on %q", names[found[0]], names[found[1]])
 }
 
 // Heading is what the first rows of a sheet have, its columns' names among them.

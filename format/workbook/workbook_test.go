@@ -114,7 +114,7 @@ func TestFormulasThatDifferFromTheTableAreNamedOnceAColumn(t *testing.T) {
 	for i, result := range []string{"9", "=", "10", "11"} {
 		kept.Add("sum", formula.Cell(3, i+2), cell(result), true, encoded(t, "9"))
 	}
-	want := []string{`sum: C4 keeps its formula, whose result is "10"; the table has "9" (2 cells of the column differ)`}
+	want := []string{`sum: C4 keeps its formula, whose result is "10", but the table has "9" (2 cells of the column differ)`}
 	if got := kept.Notes(); !slices.Equal(got, want) {
 		t.Errorf("the notes are %q, want %q", got, want)
 	}

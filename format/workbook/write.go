@@ -60,7 +60,7 @@ func (w *Writer) WriteRow(tuple, row []byte) error {
 		return w.err
 	}
 	if w.rows == MaxRows {
-		w.err = format.NewError(format.ErrRefused, "table has more than the %d rows that a sheet holds", MaxRows-1)
+		w.err = format.NewError(format.ErrRefused, "table exceeds a sheet's limit of %d rows", MaxRows-1)
 		return w.err
 	}
 	var values [][]byte

@@ -56,7 +56,7 @@ func rowNumber(open []byte, above int) (int, error) {
 		n = above + 1
 	}
 	if n < 1 || n > sheets.MaxRows {
-		return 0, damagedError(fmt.Errorf("it has a row %d", n))
+		return 0, damagedError(fmt.Errorf("invalid row number %d", n))
 	}
 	return n, nil
 }
@@ -239,7 +239,7 @@ func (b *document) readCell(c *cell) (out sheets.Cell, err error) {
 	case v.kind == "s":
 		i, err := strconv.Atoi(strings.TrimSpace(v.raw))
 		if err != nil || i < 0 || i >= len(b.texts) {
-			return out, fmt.Errorf("text %q is missing", v.raw)
+			return out, fmt.Errorf("shared string %q is missing", v.raw)
 		}
 		out.Text, out.IsText = b.texts[i], true
 	case v.kind == "inlineStr":

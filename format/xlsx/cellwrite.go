@@ -19,7 +19,7 @@ const maxCellUnits = 32767 // of UTF-16
 // Check implements workbook.Book.
 func (*document) Check(tuple []byte, column string, enc []byte) error {
 	if len(enc) > maxCellUnits && len(utf16.Encode([]rune(string(value.AppendPlain(nil, enc))))) > maxCellUnits {
-		return format.UnsupportedValueError(tuple, column, "text is longer than the %d characters of a cell", maxCellUnits)
+		return format.UnsupportedValueError(tuple, column, "text exceeds a cell's limit of %d characters", maxCellUnits)
 	}
 	return nil
 }

@@ -44,7 +44,7 @@ func openDocument(in *io.SectionReader) (*document, error) {
 	if b.File(bookPart) == nil {
 		what := "an archive without a workbook"
 		if b.File("xl/workbook.bin") != nil {
-			what = "a binary workbook (XLSB), which is not read"
+			what = "a binary workbook (XLSB), which aergo cannot read"
 		}
 		return nil, &format.Error{Err: format.NewError(format.ErrForeign, "file is %s", what)}
 	}
@@ -63,7 +63,7 @@ func openDocument(in *io.SectionReader) (*document, error) {
 		}
 	}
 	if len(b.sheets) == 0 {
-		b.Fail(damagedError(errors.New("it has no sheet")))
+		b.Fail(damagedError(errors.New("it has no sheets")))
 	}
 
 	b.readStyles()
@@ -83,7 +83,7 @@ func (b *document) readTexts() {
 		return
 	}
 	if b.File(textsPart).UncompressedSize64 > zipedit.MaxBytes {
-		b.Fail(format.NewError(format.ErrLimit, "texts of the workbook are above the limit of %d bytes", zipedit.MaxBytes))
+		b.Fail(format.NewError(format.ErrLimit, "the workbook's text exceeds the limit of %d bytes", zipedit.MaxBytes))
 		return
 	}
 	b.Fail(b.Elements(textsPart, "si", func(_, inner []byte) (bool, error) {

@@ -47,7 +47,7 @@ func (b *document) notesOnZeros(s sheet) (notes []string, err error) {
 		shown := b.padded[i]
 		read := strings.TrimLeft(shown[:len(shown)-1], "0") + shown[len(shown)-1:]
 		notes = append(notes, fmt.Sprintf("%s: %s is read as %s, the number in the cell; "+
-			"format the column as text, and write it again, to keep the zeros", names[i], shown, read))
+			"to keep the zeros, format the column as text and type the value again", names[i], shown, read))
 	}
 	return notes, err
 }

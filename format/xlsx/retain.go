@@ -53,7 +53,7 @@ func (p *patch) ownFormula(number int) (why string) {
 		}
 		formula.Rewrite(c.f.text, func(r formula.Ref) string {
 			if r.Sheet == "" && (r.Top.N == 0 || r.Top.N < r.Bottom.N) {
-				why = fmt.Sprintf("%s has a formula of its own", formula.Cell(c.column, number))
+				why = fmt.Sprintf("%s has its own formula", formula.Cell(c.column, number))
 			}
 			return ""
 		})

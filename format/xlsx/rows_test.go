@@ -288,7 +288,7 @@ func TestNoFormulaIsOverwritten(t *testing.T) {
 		expect(t, file, 0, `id|n|plain|shared|array
 			1|5|=B2*2>10|=B2+1>6|=B2:B3*3>15
 			2|6|=B3*2>12|=B3+1>7|=>18`)
-		want := `plain: C2 keeps its formula, whose result is "10"; the table has "99" (2 cells of the column differ)`
+		want := `plain: C2 keeps its formula, whose result is "10", but the table has "99" (2 cells of the column differ)`
 		if !strings.HasPrefix(notes, want) || strings.Count(notes, "2 cells") != 3 {
 			t.Error(notes)
 		}
@@ -343,7 +343,7 @@ func TestRowsThatStayEmpty(t *testing.T) {
 		expect(t, file, 0, "id|n|m\n|\n|\n||=SUM(B2:B6)~\n5|5\n6|6|7")
 		expect(t, file, 1, "=sales!B3~2")
 		for _, want := range []string{
-			"row 2 is emptied and stays, since it has a picture", `A1 of sheet "sums" refers to it`, "C4 has a formula of its own",
+			"row 2 was cleared instead of deleted, because it has a picture", `A1 of sheet "sums" refers to it`, "C4 has its own formula",
 		} {
 			if !strings.Contains(notes, want) {
 				t.Errorf("%s is not among\n%s", want, notes)

@@ -135,7 +135,7 @@ func (b *document) styleWith(like int, code string) int {
 	xfs := sheet.Find("cellXfs")
 	all := xfs.Elements()
 	if len(all) == 0 {
-		b.Fail(damagedError(fmt.Errorf("%s has no styles of cells", stylesPart)))
+		b.Fail(damagedError(fmt.Errorf("%s has no cell styles", stylesPart)))
 		return 0
 	}
 

@@ -46,7 +46,7 @@ func (Kind) New() sheets.Book {
 // registerSheet adds a sheet to the workbook's lists, and returns the name of its file.
 func (b *document) registerSheet(name string) (file string, err error) {
 	if !sheets.IsSheetName(name) {
-		return "", format.NewError(format.ErrSheet, "no sheet can be called %q: name another with --sheet", name)
+		return "", format.NewError(format.ErrSheet, "%q is not a valid sheet name; choose another with --sheet", name)
 	}
 	for n := len(b.sheets) + 1; file == "" || b.Has(file); n++ {
 		file = fmt.Sprintf("xl/worksheets/sheet%d.xml", n)

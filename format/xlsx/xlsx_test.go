@@ -73,9 +73,9 @@ func TestSheetIsFoundAndRead(t *testing.T) {
 		t.Errorf("%s", got)
 	}
 	for name, want := range map[string]string{
-		"":       `line 6, column 2 (id): "Total" is below numbers, and seems to be their total`,
-		"Sheet1": `line 1: no column is called "id", the key: the columns are ["Notes"]`,
-		"Sheet2": `no sheet is called "Sheet2": there are ["Sheet1" "people"]`,
+		"":       `line 6, column 2 (id): "Total" follows a column of numbers, and looks like a totals row`,
+		"Sheet1": `line 1: there is no key column "id"; the columns are ["Notes"]`,
+		"Sheet2": `there is no sheet "Sheet2"; the sheets are ["Sheet1" "people"]`,
 	} {
 		if _, err := workbooks.Read(strings.NewReader(in), format.Options{Key: []string{"id"}, Sheet: name}); err == nil || err.Error() != want {
 			t.Errorf("%q: %v\nwant %s", name, err, want)
@@ -236,7 +236,7 @@ func TestZerosThatOnlyTheSheetShows(t *testing.T) {
 	must.Do(t, errors.Join(f.Write(&b), f.Close()))
 	tab, err := workbooks.Read(&b, format.Options{Key: []string{"id"}})
 	must.Do(t, err)
-	want := []string{"zip: 02134 is read as 2134, the number in the cell; format the column as text, and write it again, to keep the zeros"}
+	want := []string{"zip: 02134 is read as 2134, the number in the cell; to keep the zeros, format the column as text and type the value again"}
 	if got := tab.Notes(); !slices.Equal(got, want) {
 		t.Errorf("%q", got)
 	}

@@ -84,7 +84,7 @@ func (a *Archive) Part(name string) []byte {
 		return text
 	}
 	if f.UncompressedSize64 > MaxBytes {
-		a.Fail(format.NewError(format.ErrLimit, "%s of the workbook is above the limit of %d bytes", name, MaxBytes))
+		a.Fail(format.NewError(format.ErrLimit, "%s in the workbook exceeds the limit of %d bytes", name, MaxBytes))
 		return nil
 	}
 	r, err := f.Open()
@@ -185,7 +185,7 @@ func (a *Archive) Elements(file, name string, fn func(open, inner []byte) (more 
 	text, depth := make([]byte, 0, min(readBytes, a.files[file].UncompressedSize64+1)), 0
 	for seen, ended := false, false; !ended; {
 		if len(text) > MaxBytes {
-			return format.NewError(format.ErrLimit, "%s of the workbook is above the limit of %d bytes", file, MaxBytes)
+			return format.NewError(format.ErrLimit, "%s in the workbook exceeds the limit of %d bytes", file, MaxBytes)
 		}
 		text = slices.Grow(text, len(text)+1)
 		n, err := io.ReadFull(r, text[len(text):cap(text)])

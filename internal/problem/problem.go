@@ -47,7 +47,7 @@ var (
 	ErrUsage = New("usage", "usage")
 	// ErrLost is wrapped when the process that serves a repository goes away before it has
 	// answered. What was asked may have happened.
-	ErrLost = New("rpc.lost", "the daemon went away before it answered")
+	ErrLost = New("rpc.lost", "lost the connection to the daemon before it answered")
 	// ErrStopping is wrapped when that process is about to stop. What was asked has not
 	// happened.
 	ErrStopping = New("rpc.stopping", "the daemon is stopping")

@@ -67,7 +67,7 @@ func TestOf(t *testing.T) {
 		},
 		{
 			"refused", t.Context(), fmt.Errorf("%w: %w", repo.ErrRefused, &table.RefusedError{Reason: object.ReasonType, Table: "people"}),
-			"table.refused", problem.ExitUsage, 400, "aergo schema people shows what the table takes",
+			"table.refused", problem.ExitUsage, 400, "aergo schema people shows the table's columns and types",
 		},
 		{
 			"another key", t.Context(), &peer.ChangedKeyError{HostPort: "h:1", File: "known", Line: 3}, "peer.changed-key", problem.ExitNetwork, 502,

@@ -88,7 +88,7 @@ func (p *planner) findIncoming() []branch.Span {
 			}
 		}
 		if len(needed) > 0 && b.Parent.IsZero() {
-			p.fail(fmt.Errorf("block %s: %w: its account decides a batch which none of its blocks took",
+			p.fail(fmt.Errorf("block %s: %w: its verdict tree lists a batch that is in none of its blocks",
 				p.theirs.ID.Short(), branch.FaultAccountRoot))
 		}
 		if len(needed) == 0 {

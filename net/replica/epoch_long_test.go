@@ -129,8 +129,8 @@ func TestLongGovernorWithoutAnswer(t *testing.T) {
 			{
 				sits + "LET l = [0, 1, 2, 3, 4, 5, 6, 7, 8, 9]; FOR a IN l LOOP FOR b IN l LOOP FOR c IN l LOOP FOR d IN l LOOP FOR e IN l LOOP LET n = e; " + strings.Repeat("END LOOP; ", 5) + "RETURN true; END;", "steps",
 			},
-			{sits + "RETURN who = 'a stranger'; END;", "may_sit names nobody who can"},
-			{produces + "RETURN false; END;", "may_produce names nobody who can"},
+			{sits + "RETURN who = 'a stranger'; END;", "may_sit allows no delegate to"},
+			{produces + "RETURN false; END;", "may_produce allows no delegate to"},
 			{produces + "RETURN NULL; END;", "neither true nor false"},
 			{"CREATE FUNCTION priority() RETURNS INTEGER AS RETURN 1; END;", "priority: "},
 		} {
@@ -139,7 +139,7 @@ func TestLongGovernorWithoutAnswer(t *testing.T) {
 			}
 			w.member("d1").submit(fmt.Sprint("row ", i))
 			w.agree(2 + i)
-			if got := w.member("d2").notices(); !strings.Contains(got, "council gives no answer") || !strings.Contains(got, test.want) {
+			if got := w.member("d2").notices(); !strings.Contains(got, "council failed, so the network continues") || !strings.Contains(got, test.want) {
 				t.Errorf("%s\nnotices: %s", test.source, got)
 			}
 		}

@@ -263,7 +263,7 @@ func TestTreesThatNobodyTakes(t *testing.T) {
 		"a tag that is gone": {want: "cannot be deleted", next: func() *directorytree.Tree {
 			return x.edit(func(t *editableTree) { t.Tags = nil })
 		}},
-		"a tag whose record is another's": {want: "its record is about", next: func() *directorytree.Tree {
+		"a tag whose record is another's": {want: "its signed record is for", next: func() *directorytree.Tree {
 			return x.edit(func(t *editableTree) {
 				t.Tags = append(t.Tags, ref.Tag{Name: "v2", Object: t.Tags[0].Object, Block: t.Tags[0].Block})
 			})

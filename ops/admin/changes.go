@@ -30,7 +30,7 @@ type Governor interface {
 // next block. It changes nothing here. The errors are those of ChangeDirectory.
 func SignDirectory(ctx context.Context, r *plumbing.Repository, req DirectoryChange) (mempool.Submission, error) {
 	if len(req.Message) > object.MaxMessageBytes {
-		return mempool.Submission{}, fmt.Errorf("message of %d bytes: %w: at most %d",
+		return mempool.Submission{}, fmt.Errorf("message of %d bytes: %w: the limit is %d",
 			len(req.Message), plumbing.ErrTooLarge, object.MaxMessageBytes)
 	}
 	l, head, err := directoryHead(ctx, r)
@@ -39,7 +39,7 @@ func SignDirectory(ctx context.Context, r *plumbing.Repository, req DirectoryCha
 	}
 	// A daemon signs its automatic announcement again after each other change, which may be its owner's vote.
 	if slices.ContainsFunc(req.Changes, l.Directory.LowersEdition) {
-		return mempool.Submission{}, fmt.Errorf("directory: %w: it has a later edition already", plumbing.ErrNothing)
+		return mempool.Submission{}, fmt.Errorf("directory: %w: it already has a later edition", plumbing.ErrNothing)
 	}
 	author, err := r.Signer(ctx, cmp.Or(req.As, r.Opts.Identity))
 	if err != nil {
@@ -79,7 +79,7 @@ func permissionError(err error, author object.Identity) error {
 }
 
 func notAdminError(who object.Identity) error {
-	return plumbing.WithGrantHint("admin", fmt.Errorf("directory: %w: %s may not administer it", plumbing.ErrNotPermitted, who.Name))
+	return plumbing.WithGrantHint("admin", fmt.Errorf("directory: %w: %s is not an administrator", plumbing.ErrNotPermitted, who.Name))
 }
 
 // CheckSigned returns nil if the next block of the Directory could hold a signed change, and else why it
@@ -244,7 +244,7 @@ func Govern(ctx context.Context, r *plumbing.Repository, s mempool.Submission) (
 			return nil
 		}
 		if at, names, shared := after.SharedAddress(); shared {
-			return fmt.Errorf("address %s: %w: %s and %s have it", at, directory.ErrBadChange, names[0], names[1])
+			return fmt.Errorf("address %s: %w: both %s and %s use it", at, directory.ErrBadChange, names[0], names[1])
 		}
 		return nil
 	})

@@ -161,7 +161,7 @@ func directoryHead(ctx context.Context, r *plumbing.Repository) (*branch.Ledger,
 func ChangeDirectory(ctx context.Context, r *plumbing.Repository, req DirectoryChange) (DirectoryChangeResult, error) {
 	var out DirectoryChangeResult
 	if len(req.Message) > object.MaxMessageBytes {
-		return out, fmt.Errorf("message of %d bytes: %w: at most %d", len(req.Message), plumbing.ErrTooLarge, object.MaxMessageBytes)
+		return out, fmt.Errorf("message of %d bytes: %w: the limit is %d", len(req.Message), plumbing.ErrTooLarge, object.MaxMessageBytes)
 	}
 	err := r.Update(ctx, "directory", func(c *plumbing.Change) error {
 		l, w, err := c.Begin(ctx)
@@ -244,7 +244,7 @@ func pendingDirectoryChanges(
 		}
 	}
 	if p.Count() == 0 {
-		return nil, fmt.Errorf("directory: %w: the Directory says so already", plumbing.ErrNothing)
+		return nil, fmt.Errorf("directory: %w: the Directory already has these settings", plumbing.ErrNothing)
 	}
 	return p, nil
 }
@@ -284,11 +284,11 @@ func CheckCanPush(ctx context.Context, r *plumbing.Repository, k directory.Key, 
 	case d.KeyState(k) == directory.Rotated:
 		return fmt.Errorf("branch %s: %w: key %x has been replaced by another key", branchName, plumbing.ErrNotPermitted, k[:4])
 	case who == nil:
-		return fmt.Errorf("branch %s: %w: key %x may not write here", branchName, plumbing.ErrNotPermitted, k[:4])
+		return fmt.Errorf("branch %s: %w: key %x has no write access", branchName, plumbing.ErrNotPermitted, k[:4])
 	}
 	has := d.Permission(k, branchName, now)
 	if has == directory.Propose {
-		return fmt.Errorf("branch %s: %w: %s has the permission propose, which is for a branch %s and those that begin with %s+, and needs write", branchName, plumbing.ErrNotPermitted, who.Name, who.Name, who.Name)
+		return fmt.Errorf("branch %s: %w: %s needs write access; the propose permission covers only branch %s and branches that begin with %s+", branchName, plumbing.ErrNotPermitted, who.Name, who.Name, who.Name)
 	}
-	return fmt.Errorf("branch %s: %w: %s has the permission %s, and needs write", branchName, plumbing.ErrNotPermitted, who.Name, has)
+	return fmt.Errorf("branch %s: %w: %s has %s access, but needs write access", branchName, plumbing.ErrNotPermitted, who.Name, has)
 }

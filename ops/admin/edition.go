@@ -41,14 +41,14 @@ func editionChange(r *plumbing.Repository, name string, edition uint64) Director
 func localCandidate(ctx context.Context, r *plumbing.Repository, d *directory.Directory) (string, error) {
 	s, err := r.Signer(ctx, r.Config().Owner)
 	if errors.Is(err, key.ErrNoKey) {
-		return "", fmt.Errorf("%w: it takes the key of %s, whose node this is", plumbing.ErrNotPermitted, r.Config().Owner)
+		return "", fmt.Errorf("%w: this needs the key of %s, who owns this node", plumbing.ErrNotPermitted, r.Config().Owner)
 	}
 	if err != nil {
 		return "", err
 	}
 	who := d.Holder(s.Identity.Key, r.Now())
 	if who == nil || !slices.ContainsFunc(d.Candidates(), func(c directory.Candidate) bool { return c.Name == who.Name && !c.Resigned }) {
-		return "", fmt.Errorf("%w: %s is no candidate of the network", plumbing.ErrNotPermitted, s.Identity.Name)
+		return "", fmt.Errorf("%w: %s is not a candidate in the network", plumbing.ErrNotPermitted, s.Identity.Name)
 	}
 	return who.Name, nil
 }
@@ -72,7 +72,7 @@ func VoteForEdition(
 	if out.Voter, err = localCandidate(ctx, r, d); err != nil {
 		return UpgradeResult{}, upgradeDeniedError{
 			fmt.Errorf("upgrade: %w", err),
-			"each delegate types aergo upgrade in the folder of its own node; aergo status says whose votes are missing",
+			"each delegate must run aergo upgrade in its own node's folder; aergo status lists the missing votes",
 		}
 	}
 	if err := checkReservedTables(ctx, r, l); err != nil {

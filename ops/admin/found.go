@@ -16,7 +16,7 @@ import (
 )
 
 // ErrBadTicket says that a ticket cannot be read.
-var ErrBadTicket = problem.New("repo.bad-ticket", "not a delegate's ticket")
+var ErrBadTicket = problem.New("repo.bad-ticket", "invalid delegate ticket")
 
 // Ticket is the application of a future delegate to the founder of a network. Nothing in it is secret.
 type Ticket struct {
@@ -39,7 +39,7 @@ func (t Ticket) String() string {
 func ParseTicket(s string) (Ticket, error) {
 	parts := strings.Split(strings.TrimSpace(s), ",")
 	if len(parts) < 4 {
-		return Ticket{}, fmt.Errorf("%w: want NAME,KEY,ANCHOR,ADDRESS", ErrBadTicket)
+		return Ticket{}, fmt.Errorf("%w: expected NAME,KEY,ANCHOR,ADDRESS", ErrBadTicket)
 	}
 	t := Ticket{Name: parts[0], Address: parts[3]}
 	t.More = append(t.More, parts[4:]...)
@@ -49,7 +49,7 @@ func ParseTicket(s string) (Ticket, error) {
 	}
 	anchor, err := hex.DecodeString(parts[2])
 	if err != nil || len(anchor) != object.HashSize {
-		return Ticket{}, fmt.Errorf("%w: its anchor is no hash", ErrBadTicket)
+		return Ticket{}, fmt.Errorf("%w: its anchor is not a hash", ErrBadTicket)
 	}
 	t.Anchor = object.Hash(anchor)
 	return t, nil

@@ -30,7 +30,7 @@ func HandOver(ctx context.Context, r *plumbing.Repository, req edit.CommitReques
 	}
 	p := plumbing.PendingIn(contents)
 	if p == nil {
-		return mempool.SubmitResult{}, 0, fmt.Errorf("commit: %w: no transactions are pending", plumbing.ErrNothing)
+		return mempool.SubmitResult{}, 0, fmt.Errorf("commit: %w: there are no uncommitted changes", plumbing.ErrNothing)
 	}
 	s, err := signPending(ctx, r, b, p, req)
 	if err != nil {

@@ -57,7 +57,7 @@ func Upgrade(ctx context.Context, r *plumbing.Repository, req UpgradeRequest) (U
 	if IsDelegated(r) {
 		return VoteForEdition(ctx, r, req, func(context.Context, DirectoryChange) (DirectoryChangeResult, error) {
 			return DirectoryChangeResult{}, upgradeDeniedError{
-				fmt.Errorf("upgrade: %w", plumbing.ErrDelegated), "a vote needs the daemon of this node: start aergo daemon, then aergo upgrade again",
+				fmt.Errorf("upgrade: %w", plumbing.ErrDelegated), "voting needs this node's daemon: start aergo daemon, then run aergo upgrade again",
 			}
 		})
 	}
@@ -87,8 +87,8 @@ func upgrade(ctx context.Context, c *plumbing.Change, req UpgradeRequest) (Upgra
 	if errors.Is(err, key.ErrNoKey) || err == nil && owner.Identity.Key != l.Directory.Owner.Key {
 		name := l.Directory.Owner.Name
 		err = upgradeDeniedError{
-			fmt.Errorf("upgrade: %w: it takes the key of %s, who owns the repository", plumbing.ErrNotPermitted, name),
-			"ask " + name + " to type aergo upgrade here",
+			fmt.Errorf("upgrade: %w: this needs the key of %s, who owns the repository", plumbing.ErrNotPermitted, name),
+			"ask " + name + " to run aergo upgrade here",
 		}
 	}
 	if err != nil {
@@ -137,9 +137,9 @@ func checkReservedTables(ctx context.Context, r *plumbing.Repository, l *branch.
 			return err
 		}
 		if len(claimed) > 0 {
-			err = fmt.Errorf("upgrade: %w: table %s on branch %s passes for one of a built-in contract",
+			err = fmt.Errorf("upgrade: %w: table %s on branch %s has a name that is reserved for a built-in contract",
 				plumbing.ErrNotPermitted, claimed[0], b.Name)
-			return upgradeDeniedError{err, "somebody has made it by hand: remove it, and type aergo upgrade again"}
+			return upgradeDeniedError{err, "the table was created by hand; remove it, and run aergo upgrade again"}
 		}
 	}
 	return nil

@@ -33,11 +33,11 @@ import (
 
 var (
 	// ErrIncomplete says that a file is not an archive, or only the beginning of one.
-	ErrIncomplete = problem.New("archive.incomplete", "not a whole archive")
+	ErrIncomplete = problem.New("archive.incomplete", "not a complete backup or bundle")
 	// ErrDamaged says that a file of an archive is not what the manifest says.
 	ErrDamaged = problem.New("archive.damaged", "damaged archive")
 	// ErrTaken says that writing an archive would overwrite something else.
-	ErrTaken = problem.New("archive.taken", "something else is there")
+	ErrTaken = problem.New("archive.taken", "a different file already exists there")
 )
 
 const (
@@ -208,7 +208,7 @@ func Open(fs billy.Filesystem, name string) (*Folder, error) {
 		return nil, fmt.Errorf("%s: %w: %w", name, ErrDamaged, err)
 	}
 	if out.Manifest.Version > version {
-		return nil, fmt.Errorf("%s: %w: archive of version %d, this program reads version %d",
+		return nil, fmt.Errorf("%s: %w: the archive has version %d, but this aergo reads version %d",
 			name, object.ErrLater, out.Manifest.Version, version)
 	}
 	for _, e := range out.Manifest.Files {
@@ -217,7 +217,7 @@ func Open(fs billy.Filesystem, name string) (*Folder, error) {
 			at, ok = fileLocation{file: path.Join(path.Dir(name), e.Beside), bytes: e.Bytes}, true
 		}
 		if !ok || at.bytes != e.Bytes || path.Clean("/"+e.Name) != "/"+e.Name || strings.Contains(e.Beside, "..") {
-			return nil, fmt.Errorf("%s: %w: %q is not what the manifest says", name, ErrDamaged, e.Name)
+			return nil, fmt.Errorf("%s: %w: %q does not match the manifest", name, ErrDamaged, e.Name)
 		}
 		out.files[e.Name] = at
 	}

@@ -71,7 +71,7 @@ func (f *file) Lock() error               { return nil }
 func (f *file) Unlock() error             { return nil }
 
 func readOnlyError(op, name string) error {
-	return &fs.PathError{Op: op, Path: name, Err: fmt.Errorf("an archive cannot be changed: %w", fs.ErrPermission)}
+	return &fs.PathError{Op: op, Path: name, Err: fmt.Errorf("backups and bundles are read-only: %w", fs.ErrPermission)}
 }
 
 // Stat implements billy.Filesystem.

@@ -42,7 +42,7 @@ func OpenNewest(fs billy.Filesystem) (*Folder, error) {
 		return nil, err
 	}
 	if len(all) == 0 {
-		return nil, fmt.Errorf("%w: no archive is in the folder", ErrIncomplete)
+		return nil, fmt.Errorf("%w: the folder contains no backups", ErrIncomplete)
 	}
 	return Open(fs, SeriesName(all[len(all)-1]))
 }

@@ -149,7 +149,7 @@ func (j *backupJob) snapshot(ctx context.Context) (packs []openPack, err error) 
 	}
 	if errors.Is(err, os.ErrPermission) { // so others cannot be kept from changing it meanwhile
 		return nil, hint.With(err,
-			"a backup needs the right to write in the repository's folder; without that, make a clone: aergo clone REPOSITORY")
+			"a backup needs write access to the repository's folder; without it, make a copy with aergo clone REPOSITORY")
 	}
 	// On a disk that became read-only nobody changes them anyway, and its repositories should leave it.
 	if err = plumbing.Ignore(err, syscall.EROFS); err != nil {
@@ -233,7 +233,7 @@ func (j *backupJob) listSources(ctx context.Context) ([]sourceFile, error) {
 			return nil, err
 		}
 		if lacking > 0 {
-			r.Opts.Note(fmt.Sprintf("volume %s lacks %d objects of files, and so does the backup: aergo store repair brings them there",
+			r.Opts.Note(fmt.Sprintf("%[2]d file objects are missing from volume %[1]s, and so from the backup; run aergo store repair to restore them",
 				place, lacking))
 		}
 		if err := checkLargeValues(ctx, r, held, place); err != nil {
@@ -381,7 +381,7 @@ func (j *backupJob) verify(ctx context.Context) error {
 		}
 		// A volume of contents can end with a write in progress, which the repository does not refer to yet.
 		if tornBytes > 0 && folder == plumbing.PacksFolder {
-			return &store.CorruptError{File: path.Base(j.last), Reason: fmt.Sprintf("%d bytes at the end are not a complete commit", tornBytes)}
+			return &store.CorruptError{File: path.Base(j.last), Reason: fmt.Sprintf("the last %d bytes are an incomplete write", tornBytes)}
 		}
 	}
 	return nil

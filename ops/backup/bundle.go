@@ -145,7 +145,7 @@ func (b *bundleJob) selectBranches(ctx context.Context, names []ref.Name) ([]ref
 	if len(names) == 0 {
 		all, err := b.repo.Refs.Branches(ctx)
 		if err == nil && len(all) == 0 {
-			err = fmt.Errorf("bundle: %w: there is no branch", plumbing.ErrNothing)
+			err = fmt.Errorf("bundle: %w: the repository has no branches", plumbing.ErrNothing)
 		}
 		return all, err
 	}

@@ -24,7 +24,7 @@ import (
 )
 
 // ErrNotHere says that a repository has the name of a file, but not its content.
-var ErrNotHere = problem.New("contents.not-here", "file content not here")
+var ErrNotHere = problem.New("contents.not-here", "file contents are not in this repository")
 
 const (
 	cacheBytes = 16 << 20

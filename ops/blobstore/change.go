@@ -106,7 +106,7 @@ func (v *volume) create(ctx context.Context, owner *fileIdentity) error {
 	} else if err != nil || !info.IsDir() {
 		// It is not made here: the disk that belongs there may be absent.
 		return hint.With(fmt.Errorf("%w: %s is not a folder", ErrVolume, v.location),
-			"mount the disk that belongs there, or make the folder: mkdir DIR")
+			"mount the volume's disk, or create the folder: mkdir DIR")
 	}
 	return durable.Replace(v.fs, volumeFile, text, 0o644)
 }
@@ -115,7 +115,7 @@ func (v *volume) create(ctx context.Context, owner *fileIdentity) error {
 // It fails if no other volume has everything.
 func Remove(ctx context.Context, r *plumbing.Repository, location string) error {
 	if !slices.Contains(volumeLocations(r), location) {
-		return fmt.Errorf("%w: %s is not one of %s", ErrVolume, location, strings.Join(volumeLocations(r), ", "))
+		return fmt.Errorf("%w: %s is not among the volumes (%s)", ErrVolume, location, strings.Join(volumeLocations(r), ", "))
 	}
 	if _, err := fillAll(ctx, r); err != nil {
 		return err
@@ -125,7 +125,7 @@ func Remove(ctx context.Context, r *plumbing.Repository, location string) error 
 		return err
 	}
 	if !slices.ContainsFunc(all, func(v Volume) bool { return v.Place != location && v.There && v.Lacking == 0 }) {
-		return fmt.Errorf("%w: no other volume has all that %s has", ErrVolume, location)
+		return fmt.Errorf("%w: no other volume has a complete copy of %s", ErrVolume, location)
 	}
 	return setVolumeLocations(ctx, r, func(all []string) []string {
 		return slices.DeleteFunc(all, func(p string) bool { return p == location })
@@ -150,7 +150,7 @@ func setVolumeLocations(ctx context.Context, r *plumbing.Repository, change func
 func Repair(ctx context.Context, r *plumbing.Repository, location string) (uint64, error) {
 	if location != "" {
 		if !slices.Contains(volumeLocations(r), location) {
-			return 0, fmt.Errorf("%w: %s is not one of %s", ErrVolume, location, strings.Join(volumeLocations(r), ", "))
+			return 0, fmt.Errorf("%w: %s is not among the volumes (%s)", ErrVolume, location, strings.Join(volumeLocations(r), ", "))
 		}
 		if err := claimFolder(ctx, r, location); err != nil {
 			return 0, err

@@ -33,7 +33,7 @@ func (s Set) Add(ref object.FileRef) error {
 }
 
 // ErrCollected says that a garbage collection has removed what was being stored, since nothing names it yet.
-var ErrCollected = problem.New("contents.collected", "garbage collection has removed parts of the files meanwhile")
+var ErrCollected = problem.New("contents.collected", "garbage collection removed parts of the files while they were being stored")
 
 // collectedFile changes when a collection removes something. A Writer checks it before each of its steps.
 const collectedFile = plumbing.ContentsFolder + "/collected"
@@ -113,7 +113,7 @@ func Collect(ctx context.Context, r *plumbing.Repository, live Set, others func(
 func (s *Volumes) findGarbage(ctx context.Context, kept func(object.Hash) bool) (own []*volume, found bool, err error) {
 	for _, location := range volumeLocations(s.repo) {
 		if !slices.ContainsFunc(s.all, func(v *volume) bool { return v.location == location }) {
-			s.repo.Opts.Note(fmt.Sprintf("volume %s is not there: removed or erased data stays in it until you reconnect it and run aergo gc",
+			s.repo.Opts.Note(fmt.Sprintf("volume %s is offline: removed or erased data stays on it until you reconnect it and run aergo gc",
 				location))
 		}
 	}
@@ -134,8 +134,8 @@ func (s *Volumes) findGarbage(ctx context.Context, kept func(object.Hash) bool) 
 		if may == mayFree {
 			own, found = append(own, v), found || n > 0
 		} else if n > 0 {
-			s.repo.Opts.Note(fmt.Sprintf("volume %s: %d unneeded objects are kept, since a copy of this repository may need them: "+
-				"aergo store repair %s gives this one its own folder there", v.location, n, v.location))
+			s.repo.Opts.Note(fmt.Sprintf("volume %s: kept unused objects (%d), since a copy of this repository may need them; "+
+				"run aergo store repair %s to give this repository its own folder there", v.location, n, v.location))
 		}
 	}
 	return own, found, nil

@@ -138,7 +138,7 @@ func (f *fetchJob) fetchPart(ref object.BlobRef) error {
 		return err
 	}
 	if actual := object.Sum(data); actual != ref.Hash {
-		return fmt.Errorf("piece %s: %w: the bytes received have the hash %s", ref.Hash.Short(), store.ErrCorrupt, actual.Short())
+		return fmt.Errorf("chunk %s: %w: the received data has the hash %s", ref.Hash.Short(), store.ErrCorrupt, actual.Short())
 	}
 	children, err := object.FilePartsOf(ref, data)
 	if err != nil {

@@ -48,12 +48,12 @@ func OpenObjects(r *plumbing.Repository, packs billy.Filesystem, opts store.Opti
 type offlineError struct{ locations []string }
 
 func (e *offlineError) Error() string {
-	return fmt.Sprintf("%v: long values of tables are kept in %s, which is not there", ErrVolume, strings.Join(e.locations, ", "))
+	return fmt.Sprintf("%v: long values are stored in %s, which is offline", ErrVolume, strings.Join(e.locations, ", "))
 }
 
 // Hint says what to type.
 func (e *offlineError) Hint() string {
-	return fmt.Sprintf("reconnect it, or start it afresh with aergo store repair %s; aergo fsck --repair then takes what it had from the remotes", e.locations[0])
+	return fmt.Sprintf("reconnect it; or recreate it with aergo store repair %s, then run aergo fsck --repair to fetch its data from the remotes", e.locations[0])
 }
 
 // Is makes errors.Is true for ErrVolume, and for store.ErrNotFound: a caller that can do without the object

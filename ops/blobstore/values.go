@@ -13,7 +13,7 @@ import (
 
 // ErrNoVolume says that no volume takes long values: each belongs to another copy of the repository, or is
 // not there.
-var ErrNoVolume = fmt.Errorf("%w: none takes long values of tables", ErrVolume)
+var ErrNoVolume = fmt.Errorf("%w: no volume is available for long values", ErrVolume)
 
 // CopyValues copies objects of long values from the packs to the volumes, if they are to be kept there. It
 // returns those that are now durable in a volume and may leave the packs, and whether long values belong in
@@ -32,7 +32,7 @@ func CopyValues(ctx context.Context, r *plumbing.Repository, values []object.Has
 			continue
 		}
 		if err := t.copyObject(h); errors.Is(err, ErrNoVolume) {
-			r.Opts.Note(fmt.Sprintf("%v; they stay beside the rows", err))
+			r.Opts.Note(fmt.Sprintf("%v; they remain in the repository's folder", err))
 			return nil, true, nil
 		} else if err != nil {
 			return nil, true, err
@@ -131,7 +131,7 @@ func (s *Volumes) CheckValues(r *plumbing.Repository, location string, values []
 		missing = slices.DeleteFunc(missing, has)
 	}
 	if len(missing) > 0 {
-		return fmt.Errorf("%w: %s lacks %d objects of long values", ErrVolume, location, len(missing))
+		return fmt.Errorf("%w: %s is missing %d objects of long values", ErrVolume, location, len(missing))
 	}
 	return nil
 }

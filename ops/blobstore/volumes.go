@@ -27,7 +27,7 @@ import (
 const OwnLocation = "own"
 
 // ErrVolume says that a volume is absent, or cannot be used as requested.
-var ErrVolume = problem.New("contents.volume", "volume not usable")
+var ErrVolume = problem.New("contents.volume", "cannot use the volume")
 
 // Volumes are the locations that keep a repository's contents. Each has all of them, except what was stored
 // while it was away.
@@ -104,7 +104,7 @@ func Open(r *plumbing.Repository) (*Volumes, error) {
 			return out, nil
 		}
 	}
-	return nil, fmt.Errorf("%w: none of %s is there", ErrVolume, strings.Join(volumeLocations(r), ", "))
+	return nil, fmt.Errorf("%w: all volumes are offline (%s)", ErrVolume, strings.Join(volumeLocations(r), ", "))
 }
 
 // bucketFolder is a folder in an object store.
@@ -250,7 +250,7 @@ func readFirst[T any](s *Volumes, read func(disk *store.Disk) (T, error)) (T, er
 	for _, v := range s.all {
 		if v.isBackingOff() && len(s.all) > 1 {
 			if first == nil {
-				first = fmt.Errorf("%w: %s does not answer", ErrVolume, v.location)
+				first = fmt.Errorf("%w: %s is not responding", ErrVolume, v.location)
 			}
 			continue
 		}
@@ -350,7 +350,7 @@ func (s *Volumes) put(ctx context.Context, objects iter.Seq[piece]) error {
 		return failed
 	}
 	if failed != nil {
-		s.repo.Opts.Note(fmt.Sprintf("%v; the other volumes have it: aergo store repair PLACE brings this one up to date", failed))
+		s.repo.Opts.Note(fmt.Sprintf("%v; the other volumes have the data; run aergo store repair PLACE to update this one", failed))
 	}
 	return nil
 }

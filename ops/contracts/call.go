@@ -83,7 +83,7 @@ type upgradedError struct {
 }
 
 func (e upgradedError) Error() string {
-	return fmt.Sprintf("%v: %s.%s is an upgrade function, and has run already", edit.ErrRefused, e.contract, e.function)
+	return fmt.Sprintf("%v: %s.%s is an upgrade function, and has already run", edit.ErrRefused, e.contract, e.function)
 }
 
 func (upgradedError) Unwrap() error { return edit.ErrContractRefuses }
@@ -94,9 +94,9 @@ func (upgradedError) Is(target error) bool { return target == edit.ErrRefused }
 // Hint says what to type.
 func (e upgradedError) Hint() string {
 	if e.isModule {
-		return "aergo contract set NAME FILE MESSAGE runs instantiate for a new name, and migrate for another module"
+		return "aergo contract set NAME FILE MESSAGE runs instantiate for a new contract, and migrate when it replaces a module"
 	}
-	return "give it another name, and aergo contract set runs it"
+	return "to run it again, rename the function and run aergo contract set NAME FILE"
 }
 
 // MayBeReadOnly reports whether a function, which may be nil, writes and emits nothing itself. The contracts
@@ -110,7 +110,7 @@ func parseArguments(ctx context.Context, r *plumbing.Repository, c *vm.Contract,
 		if _, err := readContract(ctx, r, req.Contract, req.At); err != nil {
 			return nil, err
 		}
-		return nil, fmt.Errorf("%w: contract %s has none", edit.ErrNoFunction, req.Contract)
+		return nil, fmt.Errorf("%w: contract %s has no functions", edit.ErrNoFunction, req.Contract)
 	}
 	f := c.Function(req.Function)
 	if f == nil {
@@ -121,14 +121,14 @@ func parseArguments(ctx context.Context, r *plumbing.Repository, c *vm.Contract,
 		for _, param := range f.Parameters {
 			names = append(names, param.Name+" "+param.Type)
 		}
-		return nil, fmt.Errorf("%w: it is called as %s.%s(%s)", ErrArguments, req.Contract, f.Name, strings.Join(names, ", "))
+		return nil, fmt.Errorf("%w: expected %s.%s(%s)", ErrArguments, req.Contract, f.Name, strings.Join(names, ", "))
 	}
 	args := make([][]byte, len(req.Words))
 	for i, word := range req.Words {
 		var err error
 		args[i], err = value.ParseArgument(f.Parameters[i].Type, word)
 		if err != nil && f.Parameters[i].Type == value.TypeFile.String() {
-			return nil, fmt.Errorf("%w: %s is a file, written as @PATH or as HASH/SIZE", ErrArguments, f.Parameters[i].Name)
+			return nil, fmt.Errorf("%w: %s must be a file, written as @PATH or HASH/SIZE", ErrArguments, f.Parameters[i].Name)
 		}
 		if err != nil {
 			return nil, fmt.Errorf("%s: %w", f.Parameters[i].Name, err)

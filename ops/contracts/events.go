@@ -163,8 +163,8 @@ func (s *eventStream) blocksSince(ctx context.Context, b branch.Block, from even
 			break
 		}
 		if boundary[b.ID] {
-			err := fmt.Errorf("the events up to block %s at height %d: %w", b.ID.Short(), b.Height, plumbing.ErrBeyond)
-			return nil, hint.With(err, "aergo fetch --unshallow brings them; for the later ones: aergo events --after "+b.ID.String())
+			err := fmt.Errorf("cannot read the events up to commit %s at height %d: %w", b.ID.Short(), b.Height, plumbing.ErrBeyond)
+			return nil, hint.With(err, "run aergo fetch --unshallow to get them, or list only later events with aergo events --after "+b.ID.String())
 		}
 		receipts, err := s.ledger.Receipts(ctx, b)
 		if err != nil {

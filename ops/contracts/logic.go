@@ -78,7 +78,7 @@ func (c *Contract) Describe() (*lang.Interface, error) {
 			return p.Describe(), nil
 		}
 	}
-	return nil, fmt.Errorf("%w: contract %s has none", edit.ErrNoFunction, c.Name)
+	return nil, fmt.Errorf("%w: contract %s has no functions", edit.ErrNoFunction, c.Name)
 }
 
 // MergeLogic is the resolver that decides the conflicts of merges into a branch.
@@ -125,7 +125,7 @@ func (v Service) SetContractWith(ctx context.Context, name string, source []byte
 	}
 	language, isProgram := detectLanguage(source, l.Edition)
 	if isProgram && strings.Contains(name, ".") {
-		return edit.PendingSummary{}, fmt.Errorf("contract %q: %w: functions are called as CONTRACT.FUNCTION, so its name cannot have a dot",
+		return edit.PendingSummary{}, fmt.Errorf("contract %q: %w: it cannot contain a dot, since functions are called as CONTRACT.FUNCTION",
 			name, ref.ErrBadName)
 	}
 
@@ -138,10 +138,10 @@ func (v Service) SetContractWith(ctx context.Context, name string, source []byte
 		case tried.Holds:
 		case isProgram:
 			return edit.PendingSummary{}, &ProgramError{
-				&lang.Error{Line: t.Line, Column: 1, Message: t.Case + " comes to " + t.Got + ", not to " + cmp.Or(t.Want, "an answer")},
+				&lang.Error{Line: t.Line, Column: 1, Message: t.Case + " gives " + t.Got + ", but the test expects " + cmp.Or(t.Want, "a result")},
 			}
 		default:
-			return edit.PendingSummary{}, fmt.Errorf("%w: line %d: %s answers %s, not %s", resolver.ErrProgram, t.Line, t.Case, t.Got, t.Want)
+			return edit.PendingSummary{}, fmt.Errorf("%w: line %d: %s returns %s, but the test expects %s", resolver.ErrProgram, t.Line, t.Case, t.Got, t.Want)
 		}
 	}
 	if isProgram {
@@ -230,7 +230,7 @@ func contractOf(name string, row query.Row) (Contract, error) {
 
 	text, ok := vm.SourceIn(row.Data, in)
 	if !ok {
-		return Contract{}, fmt.Errorf("contract %q: %w: its row has no source", name, ErrNoContract)
+		return Contract{}, fmt.Errorf("contract %q: %w: its source code is missing", name, ErrNoContract)
 	}
 	source := []byte(text)
 	return Contract{Name: name, Kind: string(word), Source: source, Hash: object.Sum(source), Language: language}, nil

@@ -45,7 +45,7 @@ func checkModule(source string, edition uint64) error {
 	if !ok {
 		return &ProgramError{&lang.Error{
 			Message: fmt.Sprintf("edition %d does not support WebAssembly", edition),
-			Help:    "aergo upgrade brings the repository to the newest edition",
+			Help:    "run aergo upgrade to move the repository to the newest edition",
 		}}
 	}
 	_, err := language.Compile(source)
@@ -63,7 +63,7 @@ func (s *deployment) initModule(function string) error {
 		Contract: s.name, Function: function, Args: [][]byte{value.AppendText(nil, cmp.Or(message, "{}"))}, Steps: lang.MaxSteps,
 	})
 	if errors.Is(err, edit.ErrContractRefuses) {
-		return hint.With(err, fmt.Sprintf("nothing is set; write the message for %s last: aergo contract set %s FILE '{...}'", function, s.name))
+		return hint.With(err, fmt.Sprintf("the contract was not stored; pass the message for %s as the last argument: aergo contract set %s FILE '{...}'", function, s.name))
 	}
 	return err
 }
@@ -80,16 +80,16 @@ func addModuleHint(err error, c *vm.Contract, function string) error {
 
 	switch {
 	case errors.Is(err, edit.ErrNoFunction) && c.Function(function) == nil:
-		return hint.With(err, fmt.Sprintf(`a module takes messages, by execute or query: aergo call %s.execute '{%q:{}}'`, c.Name, function))
+		return hint.With(err, fmt.Sprintf(`send the module a message with execute or query: aergo call %s.execute '{%q:{}}'`, c.Name, function))
 	case errors.Is(err, edit.ErrContractRefuses):
-		return hint.With(err, "the JSON schema that comes with the module has its messages; aergo ls "+
-			c.Tables[0].Name+" shows what it has stored")
+		return hint.With(err, "the module's JSON schema lists its messages; aergo ls "+
+			c.Tables[0].Name+" shows its stored data")
 	}
 	return err
 }
 
 // unusedMessageError is the error for a contract that is set with a message which nothing takes.
 func unusedMessageError(contract string) error {
-	err := fmt.Errorf("%w: only the instantiate of a new module, and the migrate of one that replaces another, take a message", ErrArguments)
-	return hint.With(err, "leave it out: aergo contract set "+contract+" FILE")
+	err := fmt.Errorf("%w: a message is only used to instantiate a new module, or to migrate to a different one", ErrArguments)
+	return hint.With(err, "omit the message: aergo contract set "+contract+" FILE")
 }

@@ -11,7 +11,7 @@ import (
 )
 
 // ErrPosition says that a position is not one of an event of the branch.
-var ErrPosition = problem.New("repo.place", "no such place among the events")
+var ErrPosition = problem.New("repo.place", "no event has this position")
 
 // eventPosition is a point among the events of a chain: BLOCK.N is behind the N-th event of a block, and
 // BLOCK behind all of them.

@@ -152,11 +152,11 @@ func (s *deployment) closeCallee(caller string, out lang.ExternalFunction) error
 	case err != nil || closed:
 		return err
 	case called == nil:
-		refusal.Message += "there is no contract " + out.Contract + " yet, and anybody could make one"
-		refusal.Help = "aergo contract set " + out.Contract + " FILE stores it first"
+		refusal.Message += "there is no contract " + out.Contract + " yet, and anyone could create it"
+		refusal.Help = "create it first: aergo contract set " + out.Contract + " FILE"
 	case len(called.Tables) > 0:
-		refusal.Message += out.Contract + " is open"
-		refusal.Help = "write CLOSED after its tables; aergo contract close " + out.Contract + " closes its functions alone"
+		refusal.Message += out.Contract + " is not closed"
+		refusal.Help = "write CLOSED after its tables; aergo contract close " + out.Contract + " closes only its functions"
 	default:
 		return s.script.Write([]table.Spec{closeSpec(out.Contract, true)})
 	}

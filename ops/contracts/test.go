@@ -80,7 +80,7 @@ func testAtEdition(ctx context.Context, in Surroundings, req TestRequest, editio
 		return TestResult{}, checkModule(string(req.Source), edition)
 	}
 	if len(req.Source) > MaxBytes {
-		return TestResult{}, fmt.Errorf("contract: %w: %d bytes of at most %d", plumbing.ErrTooLarge, len(req.Source), MaxBytes)
+		return TestResult{}, fmt.Errorf("contract: %w: it has %d bytes, and the limit is %d", plumbing.ErrTooLarge, len(req.Source), MaxBytes)
 	}
 	language, isProgram := detectLanguage(req.Source, edition)
 	if !isProgram {

@@ -113,7 +113,7 @@ func decode(data []byte) (*Draft, error) {
 	in, most := object.NewReader(data), len(data)
 	in.Array(most)
 	if v := in.Uint(); v > version {
-		return nil, fmt.Errorf("%w: version %d, this program reads version %d", object.ErrLater, v, version)
+		return nil, fmt.Errorf("%w: it has version %d, but this aergo reads version %d", object.ErrLater, v, version)
 	}
 
 	d := &Draft{}

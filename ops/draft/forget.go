@@ -38,7 +38,7 @@ func (f Folder) Erase(ctx context.Context, u ErasedValues) (whose []string, err 
 			continue
 		}
 		if err := f.eraseIn(ctx, name, u); err != nil {
-			return whose, fmt.Errorf("the draft of %s has a value that is to be erased: %w", d.Who.Name, err)
+			return whose, fmt.Errorf("cannot erase the value from the draft of %s: %w", d.Who.Name, err)
 		}
 		whose = append(whose, d.Who.Name)
 	}

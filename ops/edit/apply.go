@@ -144,7 +144,7 @@ func checkMixedRules(ctx context.Context, l *branch.Ledger, p *branch.PendingBat
 
 	// Ignore other errors: the pool may refer to objects that this change has not stored yet.
 	if _, err := l.PendingState(ctx, p, head); errors.Is(err, execution.ErrUndeclared) {
-		return fmt.Errorf("a transaction changes tables with and without rules, which edition 1 cannot execute: %w", branch.ErrUpgrade)
+		return fmt.Errorf("edition 1 cannot run a transaction that changes both tables with rules and tables without: %w", branch.ErrUpgrade)
 	}
 	return nil
 }

@@ -148,18 +148,18 @@ func DeleteBranch(ctx context.Context, r *plumbing.Repository, name ref.Name, fo
 		}
 		if !force {
 			if p := plumbing.PendingIn(contents); p != nil {
-				return fmt.Errorf("branch %s: %w: transactions are pending on it (%d)", name, ErrUnmerged, p.Count())
+				return fmt.Errorf("branch %s: %w: it has uncommitted changes (%d)", name, ErrUnmerged, p.Count())
 			}
 			inbox, err := r.Inbox(name).Load()
 			if err != nil {
 				return err
 			}
 			if n := len(inbox.Open); n > 0 {
-				return fmt.Errorf("branch %s: %w: submissions wait for a block of it (%d)", name, ErrUnmerged, n)
+				return fmt.Errorf("branch %s: %w: it has submissions that are not committed yet (%d)", name, ErrUnmerged, n)
 			}
 			if merged, err := isMergedElsewhere(ctx, r, b); err != nil || !merged {
 				if err == nil {
-					err = fmt.Errorf("branch %s: %w: its head %s is on no other branch", name, ErrUnmerged, b.Head.Short())
+					err = fmt.Errorf("branch %s: %w: no other branch contains its last commit, %s", name, ErrUnmerged, b.Head.Short())
 				}
 				return err
 			}

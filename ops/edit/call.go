@@ -154,7 +154,7 @@ func (w *CallWriter) caller() (k [object.PublicSize]byte, err error) {
 
 	k = *w.signerKey
 	if w.Pending != nil && w.Pending.Calls != nil && w.Pending.Calls.Key != k {
-		return k, fmt.Errorf("%w, and one commit has one author", branch.ErrCaller)
+		return k, fmt.Errorf("%w, and a commit can have only one author", branch.ErrCaller)
 	}
 	return k, nil
 }
@@ -173,7 +173,7 @@ func (w *CallWriter) try(c *table.Call, names table.Namer) (object.Transaction, 
 	var out CallResult
 	runtime, ok := w.Ledger.Runtime.(*vm.Runtime)
 	if !ok {
-		return object.Transaction{}, out, fmt.Errorf("%w: a delegate of the network runs a version of aergo that does not know contracts",
+		return object.Transaction{}, out, fmt.Errorf("%w: a delegate runs a version of aergo that does not support contracts",
 			ErrRefused)
 	}
 	caller, err := w.caller()
@@ -230,7 +230,7 @@ func (w *CallWriter) try(c *table.Call, names table.Namer) (object.Transaction, 
 func refusedCallError(outcome *execution.Outcome, stated, allowed uint64) error {
 	refusal := refusedError{outcome.Exclusion, outcome.Place}
 	if allowed != 0 && (stated == 0 || stated >= allowed) && refusal.Is(ErrSteps) {
-		return hint.With(refusal, "the Directory allows no more: an administrator types aergo directory limit --call-steps N")
+		return hint.With(refusal, "the call has reached the repository's limit; an administrator can raise it: aergo directory limit --call-steps N")
 	}
 	return refusal
 }

@@ -53,7 +53,7 @@ func CommittedAs(name ref.Name, block branch.Block, batch branch.Batch) CommitRe
 // value.ErrSyntax if the message is not UTF-8.
 func CheckMessage(message string) error {
 	if len(message) > object.MaxMessageBytes {
-		return fmt.Errorf("message of %d bytes: %w: at most %d", len(message), plumbing.ErrTooLarge, object.MaxMessageBytes)
+		return fmt.Errorf("message of %d bytes: %w: the limit is %d", len(message), plumbing.ErrTooLarge, object.MaxMessageBytes)
 	}
 	return branch.CheckText("message", message, object.MaxMessageBytes)
 }
@@ -88,7 +88,7 @@ func Commit(ctx context.Context, r *plumbing.Repository, req CommitRequest) (Com
 		}
 		if on.Pending == nil {
 			if !req.AllowEmpty {
-				return cmp.Or(r.CheckVanishedLocked(ctx), fmt.Errorf("commit: %w: no transactions are pending", plumbing.ErrNothing))
+				return cmp.Or(r.CheckVanishedLocked(ctx), fmt.Errorf("commit: %w: there are no uncommitted changes", plumbing.ErrNothing))
 			}
 			on.Pending = branch.NewPendingBatch(on.Head)
 		}
@@ -164,7 +164,7 @@ func loadAuthor(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, n
 	}
 
 	if l.Directory.KeyState(author.Identity.Key) == directory.Revoked {
-		err = fmt.Errorf("key of %s: %w: it is revoked", name, plumbing.ErrNotPermitted)
+		err = fmt.Errorf("key of %s: %w: it has been revoked", name, plumbing.ErrNotPermitted)
 	} else if bad := l.Directory.MayAct(author.Identity.Key, name, r.Now); bad != nil {
 		err = fmt.Errorf("%w: %w", plumbing.ErrNotPermitted, bad)
 	}

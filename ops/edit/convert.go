@@ -102,7 +102,7 @@ func (ch *schemaChanger) convertValues() ([][]table.Spec, error) {
 	for _, name := range ch.retyped {
 		if m := bad[name]; m != nil {
 			c, _ := ch.next.Column(name)
-			return nil, fmt.Errorf("table %s: %w: values of %s that are not of type %s: %s", ch.req.Table, ErrColumns, name, c.Type, m)
+			return nil, fmt.Errorf("table %s: %w: some values of %s are not of type %s: %s", ch.req.Table, ErrColumns, name, c.Type, m)
 		}
 	}
 	if ch.before.IsOpen() && editions.Of(ch.edition).ColumnMetadata {

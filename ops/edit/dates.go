@@ -67,9 +67,9 @@ func (ch *schemaChanger) chooseDateLayout(name string, order locale.Order) error
 		var agreed bool
 		order, agreed = d.seen.Order()
 		if !agreed {
-			why := fmt.Sprintf("%q may have either first", only[locale.NoOrder].First.Text)
+			why := fmt.Sprintf("in %q, either the day or the month could come first", only[locale.NoOrder].First.Text)
 			if day, month := only[locale.DayFirst], only[locale.MonthFirst]; day.N > 0 {
-				why = fmt.Sprintf("%q has the day first, and %q the month", day.First.Text, month.First.Text)
+				why = fmt.Sprintf("%q has the day first, but %q has the month first", day.First.Text, month.First.Text)
 			}
 			return fmt.Errorf("table %s, column %s: %w: %s", ch.req.Table, name, format.ErrDateOrder, why)
 		}
@@ -81,7 +81,7 @@ func (ch *schemaChanger) chooseDateLayout(name string, order locale.Order) error
 		d.example = []byte(only[locale.NoOrder].First.Text)
 	}
 	if iso, ok := d.reading.AppendISO(nil, d.example); ok {
-		ch.out.Read = append(ch.out.Read, fmt.Sprintf("column %s: %q is %s now", name, d.example, iso))
+		ch.out.Read = append(ch.out.Read, fmt.Sprintf("column %s: converted %q to %s", name, d.example, iso))
 	}
 	return nil
 }

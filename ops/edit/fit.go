@@ -20,7 +20,7 @@ import (
 var ErrComma = problem.New("repo.comma", "has a comma")
 
 // ErrLayout means that a date for a date column is not in ISO 8601.
-var ErrLayout = problem.New("repo.date-layout", "is not in ISO 8601")
+var ErrLayout = problem.New("repo.date-layout", "is not in ISO 8601 format")
 
 // WidenedColumn describes a column whose inferred type was widened to fit a value.
 type WidenedColumn struct {
@@ -159,7 +159,7 @@ func (s *Normalizer) fitKey(spec *table.Spec, schema *table.Schema) error {
 			spec.Key[i] = rowkey.Text(string(text))
 		case spec.Code == table.Del: // a merge may have added such a row
 		case !column.Found:
-			return fmt.Errorf("table %s: %w: the key %.40q is not a %v", spec.Table, ErrColumns, spec.Key[i].String(), column.Type)
+			return fmt.Errorf("table %s: %w: the key %.40q is not a valid %v", spec.Table, ErrColumns, spec.Key[i].String(), column.Type)
 		default:
 			if err := s.widen(spec.Table, column, value.TypeText); err != nil {
 				return err

@@ -42,11 +42,11 @@ func (ch *schemaChanger) addIndex(want table.Index) error {
 	}
 	switch {
 	case !editions.Of(ch.edition).Indexes:
-		return fmt.Errorf("this repository is of edition %d, which declares no indexes: %w", ch.edition, branch.ErrUpgrade)
+		return fmt.Errorf("this repository uses edition %d, which does not support indexes: %w", ch.edition, branch.ErrUpgrade)
 	case ch.next.IsOpen() || len(ch.next.Key) == 0:
 		return refuse("only a table with declared columns and a key can have an index")
 	case slices.ContainsFunc(ch.next.Indexes, func(x table.Index) bool { return x.Name == want.Name }):
-		return refuse("it has an index %q already", want.Name)
+		return refuse("it already has an index %q", want.Name)
 	}
 
 	x := table.Index{Name: want.Name}
@@ -58,7 +58,7 @@ func (ch *schemaChanger) addIndex(want table.Index) error {
 		x.Columns = append(x.Columns, c.Field())
 	}
 	if !x.IsSound() {
-		return refuse("an index needs a name that is valid for a column, and 1 to %d columns, none twice", table.MaxIndexColumns)
+		return refuse("an index needs a valid name and 1 to %d different columns", table.MaxIndexColumns)
 	}
 	ch.next.Indexes = append(ch.next.Indexes, x)
 	return nil

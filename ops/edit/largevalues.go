@@ -127,7 +127,7 @@ func (s *LargeValueWriter) checkRowSize(sizeBytes int) error {
 	if editions.Of(s.edition).LongValues || sizeBytes <= table.ShortRowBytes {
 		return nil
 	}
-	return fmt.Errorf("row of %d bytes: %w: at most %d, until all delegates know long values",
+	return fmt.Errorf("row of %d bytes: %w: the limit is %d until all delegates support long values",
 		sizeBytes, table.ErrRowTooLarge, table.ShortRowBytes)
 }
 

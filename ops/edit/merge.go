@@ -23,7 +23,7 @@ import (
 )
 
 // ErrConflict means that transactions conflict, in an operation that fails instead of excluding them.
-var ErrConflict = problem.New("repo.conflict", "transactions conflict")
+var ErrConflict = problem.New("repo.conflict", "conflicting changes")
 
 // MergeRequest holds the options of a merge.
 type MergeRequest struct {
@@ -55,7 +55,7 @@ func strictMergeError(left explain.UndecidedCounts, bringsNothing bool) error {
 		n    uint64
 		text string
 	}{
-		{left.Fresh, "would be excluded"}, {left.Inherited, "excluded on the source"}, {left.Before, "excluded here before"},
+		{left.Fresh, "in this merge"}, {left.Inherited, "unresolved on the source"}, {left.Before, "unresolved from an earlier merge"},
 	} {
 		if part.n > 0 {
 			parts = append(parts, fmt.Sprintf("%d %s", part.n, part.text))

@@ -30,7 +30,7 @@ import (
 
 // ErrKeyChanged means that both sides changed the rows of a table, at least one changed its key, and they
 // cannot be merged.
-var ErrKeyChanged = problem.New("edit.key-changed", "its key has changed")
+var ErrKeyChanged = problem.New("edit.key-changed", "its key was changed")
 
 // keyChange describes a table whose rows both sides have changed, and whose key at least one side has
 // changed. The keys are lists of stored field names.
@@ -148,7 +148,7 @@ func findKeyChange(ctx context.Context, name string, base, ours, theirs state.Tr
 		return nil, hint.With(
 			fmt.Errorf("table %s: %w on both sides, to %s and to %s",
 				out.name(), ErrKeyChanged, strings.Join(out.ours.Key, ", "), strings.Join(out.theirs.Key, ", ")),
-			"merge with --ours or --theirs; or take their key first: "+out.command(out.ours, keys[2])+", commit, and merge again",
+			"merge with --ours or --theirs; or switch to their key first: "+out.command(out.ours, keys[2])+", commit, and merge again",
 		)
 	}
 	return out, nil
@@ -227,7 +227,7 @@ func rowsDiffer(ctx context.Context, name string, a, b state.Tree) (bool, error)
 // its plan and ledger are replaced.
 func (m mergeJob) mergeByBaseKeys(ctx context.Context, tables []keyChange) error {
 	if m.repo.Config().Network {
-		return hint.With(fmt.Errorf("table %s: %w on one side, and rows on both", tables[0].name(), ErrKeyChanged),
+		return hint.With(fmt.Errorf("table %s: %w on one side, and both sides changed rows", tables[0].name(), ErrKeyChanged),
 			tables[0].adviseOldKey(m.plan))
 	}
 
@@ -315,12 +315,12 @@ func (k *keySetter) setKeys(onBranch object.Hash, head branch.Block, isMerged bo
 // asked for no change of columns, so it does not wrap ErrColumns.
 func (k *keySetter) explainMisfits(t *keyChange, key []string, cause error) error {
 	if !errors.Is(cause, ErrColumns) {
-		return fmt.Errorf("table %s: %w on one side, and rows on both: %w", t.name(), ErrKeyChanged, cause)
+		return fmt.Errorf("table %s: %w on one side, and both sides changed rows: %w", t.name(), ErrKeyChanged, cause)
 	}
 	_, rows, _ := strings.Cut(cause.Error(), ErrColumns.Error()+": ")
 	return hint.With(
-		fmt.Errorf("table %s: %w on one side, and the merged rows do not fit: %s", t.name(), ErrKeyChanged, rows),
-		"edit these rows so that each has its own "+strings.Join(key, ", ")+", commit, and merge again",
+		fmt.Errorf("table %s: %w on one side, and the merged rows do not fit the new key: %s", t.name(), ErrKeyChanged, rows),
+		"edit these rows so that each has a unique "+strings.Join(key, ", ")+", commit, and merge again",
 	)
 }
 
@@ -335,20 +335,20 @@ func (k *keySetter) checkNoConflicts(head branch.Block, t *keyChange) error {
 		block         branch.Block
 		place, advice string
 	}{
-		{k.plan.Target, "here", "decide them first, and merge again; aergo conflicts lists them"},
-		{k.plan.Source, "on the source", "decide them there first, and merge again; aergo conflicts --at " + k.plan.Source.ID.Short() + " lists them"},
+		{k.plan.Target, "here", "resolve them first, then merge again; aergo conflicts lists them"},
+		{k.plan.Source, "on the source", "resolve them there first, then merge again; aergo conflicts --at " + k.plan.Source.ID.Short() + " lists them"},
 	} {
 		old, err := describeConflicts(k.ctx, k.ledger.State(side.block), t.table, t.ours, nil)
 		if err != nil {
 			return err
 		}
 		if old != "" {
-			return hint.With(fmt.Errorf("table %s: %w on one side, and these rows have open conflicts %s: %s",
+			return hint.With(fmt.Errorf("table %s: %w on one side, and these rows have unresolved conflicts %s: %s",
 				t.name(), ErrKeyChanged, side.place, old), side.advice)
 		}
 	}
-	return hint.With(fmt.Errorf("table %s: %w on one side, and these rows differ on both: %s", t.name(), ErrKeyChanged, rows),
-		"merge with --ours or --theirs; or, to decide one by one: "+t.adviseOldKey(k.plan))
+	return hint.With(fmt.Errorf("table %s: %w on one side, and these rows conflict: %s", t.name(), ErrKeyChanged, rows),
+		"merge with --ours or --theirs; or, to resolve each conflict separately: "+t.adviseOldKey(k.plan))
 }
 
 // seal makes a block of p. Its batch is marked as made by a merge, so that later merges treat it cell by

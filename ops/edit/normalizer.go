@@ -244,7 +244,7 @@ func (s *Normalizer) columnOf(tableName, name string) (table.Column, bool, error
 	case !ok || column.Name == name && !column.Dropped:
 		return column, ok, nil
 	case !column.Dropped:
-		return column, false, fmt.Errorf("table %s: %w: column %s is called %s now", tableName, ErrColumns, name, column.Name)
+		return column, false, fmt.Errorf("table %s: %w: column %s was renamed to %s", tableName, ErrColumns, name, column.Name)
 	case !schema.IsOpen():
 		return column, false, nil // refused when the transaction runs
 	}

@@ -24,7 +24,7 @@ func (ch *schemaChanger) matchReferencedKeys() error {
 	ch.schemas.Invalidate(ch.req.Table)
 	ch.before, ch.next = first.next, first.next.Copy()
 	for _, c := range columns {
-		ch.out.Read = append(ch.out.Read, c.Name+" is of type text now, as the key that it refers to")
+		ch.out.Read = append(ch.out.Read, c.Name+" now has type text, to match the key that it refers to")
 	}
 	return nil
 }

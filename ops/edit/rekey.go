@@ -131,7 +131,7 @@ func (ch *schemaChanger) moveRows(old []string) ([][]table.Spec, error) {
 		return nil, err
 	}
 	if bad.count > 0 {
-		return nil, fmt.Errorf("table %s: %w: rows without a value in %s, which cannot be the key: %s",
+		return nil, fmt.Errorf("table %s: %w: %s cannot be the key, since some rows have no value for it: %s",
 			ch.req.Table, ErrColumns, strings.Join(ch.req.Key, ", "), &bad)
 	}
 
@@ -274,7 +274,7 @@ func (ch *schemaChanger) mergeRows(tuples [][]byte) ([]table.Spec, error) {
 				kept[at] = f
 				put.Fields = append(put.Fields, f)
 			case !normalize.SamePlain(kept[at].Enc, f.Enc):
-				ch.out.Lost = append(ch.out.Lost, fmt.Sprintf("%s/%s: %s stays %s, and %s is gone",
+				ch.out.Lost = append(ch.out.Lost, fmt.Sprintf("%s/%s: %s keeps the value %s, and %s is discarded",
 					ch.req.Table, keytext.Format(put.Key), f.Name, value.AppendJSON(nil, kept[at].Enc), value.AppendJSON(nil, f.Enc)))
 			}
 		}

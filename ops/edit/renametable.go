@@ -25,13 +25,13 @@ func (ch *schemaChanger) renameTable() error {
 		return nil
 	}
 	if !editions.Of(ch.edition).SchemaCells {
-		return fmt.Errorf("this repository is of edition %d, which renames no tables: %w", ch.edition, branch.ErrUpgrade)
+		return fmt.Errorf("this repository uses edition %d, which cannot rename tables: %w", ch.edition, branch.ErrUpgrade)
 	}
 	if err := rowkey.CheckTable(name); err != nil {
 		return err
 	}
 	if strings.HasPrefix(id, systemPrefix) || strings.HasPrefix(name, systemPrefix) {
-		return fmt.Errorf("table %s: %w: names that begin with %s are aergo's own", ch.schemas.TableName(id), ErrRefused, systemPrefix)
+		return fmt.Errorf("table %s: %w: names that begin with %s are reserved", ch.schemas.TableName(id), ErrRefused, systemPrefix)
 	}
 	if err := query.CheckTable(ch.ctx, ch.tree, id); err != nil {
 		return err
@@ -62,7 +62,7 @@ func (ch *schemaChanger) checkNameIsFree(name string) error {
 
 	problem := "there is a table " + name + " already"
 	if now := ch.schemas.TableName(other); now != name {
-		problem = name + " is the first name of table " + now + ", and stays reserved"
+		problem = name + " is the original name of table " + now + ", and stays reserved"
 	}
 	return hint.With(fmt.Errorf("table %s: %w: %s", ch.schemas.TableName(ch.req.Table), ErrRefused, problem), "aergo ls lists the tables")
 }

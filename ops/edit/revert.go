@@ -99,7 +99,7 @@ func revert(ctx context.Context, r *plumbing.Repository, name, message string, s
 		}
 		switch {
 		case p.Count() == 0 && len(out.Kept) > 0:
-			return fmt.Errorf("revert: %w: all of it has been changed since", plumbing.ErrNothing)
+			return fmt.Errorf("revert: %w: later commits have overwritten all of its changes", plumbing.ErrNothing)
 		case p.Count() == 0:
 			return fmt.Errorf("revert: %w: its changes have already been undone", plumbing.ErrNothing)
 		}
@@ -340,7 +340,7 @@ type ChangedError struct {
 }
 
 func (e *ChangedError) Error() string {
-	text := fmt.Sprintf("%v: row %s of table %s has been changed since", ErrConflict, keytext.Format(e.Key), e.Table)
+	text := fmt.Sprintf("%v: row %s of table %s was changed by a later commit", ErrConflict, keytext.Format(e.Key), e.Table)
 	if e.Field != "" {
 		text = "field " + e.Field + ": " + text
 	}

@@ -34,7 +34,7 @@ type Rule struct {
 }
 
 // ErrRule means that a rule is not valid for a table.
-var ErrRule = problem.New("repo.rule", "not a rule")
+var ErrRule = problem.New("repo.rule", "invalid rule")
 
 // RuleOf converts a rule that is defined in AERGOSQL.
 func RuleOf(d lang.Rule) (Rule, error) {
@@ -45,7 +45,7 @@ func RuleOf(d lang.Rule) (Rule, error) {
 // changeRules drops and adds the requested rules.
 func (ch *schemaChanger) changeRules() error {
 	if len(ch.req.Rules)+len(ch.req.DropRules) > 0 {
-		if err := ch.requireEdition1("tables keep to rules"); err != nil {
+		if err := ch.requireEdition1("rules on tables"); err != nil {
 			return err
 		}
 	}
@@ -70,7 +70,7 @@ func (ch *schemaChanger) changeRules() error {
 func (ch *schemaChanger) addRule(want Rule) error {
 	t := relation.Of(ch.req.Table, ch.next)
 	if t == nil {
-		return fmt.Errorf("table %s: %w: it states no key", ch.req.Table, ErrRule)
+		return fmt.Errorf("table %s: %w: the table has no declared key", ch.req.Table, ErrRule)
 	}
 	if want.Kind == string(rule.Closed) {
 		ch.setRule(&rule.Rule{ID: string(rule.Closed), Kind: rule.Closed, By: want.Table})
@@ -116,7 +116,7 @@ func (ch *schemaChanger) setRule(r *rule.Rule) {
 // checkReferencedKey refuses a reference to columns other than the key of the referenced table.
 func (ch *schemaChanger) checkReferencedKey(want Rule, key []string) error {
 	if len(want.Key) > 0 && !slices.EqualFunc(want.Key, key, strings.EqualFold) {
-		return fmt.Errorf("table %s: %w: rows of %s are referred to by their key, %s, and not by %s",
+		return fmt.Errorf("table %s: %w: a reference to %s must use its key, %s, not %s",
 			ch.req.Table, ErrRule, want.Table, strings.Join(key, ", "), strings.Join(want.Key, ", "))
 	}
 	return nil
@@ -130,7 +130,7 @@ func (ch *schemaChanger) markReferenced(want Rule) error {
 		return err
 	}
 	if other == nil || len(other.Key) == 0 {
-		return fmt.Errorf("table %s: %w: it would refer to %s, which is no table with a key", ch.req.Table, ErrRule, name)
+		return fmt.Errorf("table %s: %w: it refers to %s, which does not exist or has no key", ch.req.Table, ErrRule, name)
 	}
 	if err := ch.checkReferencedKey(want, other.Key); err != nil {
 		return err
@@ -148,12 +148,12 @@ func (ch *schemaChanger) markReferenced(want Rule) error {
 var (
 	// ErrBreaksRule means that a transaction would break a rule of a table. Such errors also match
 	// ErrRefused.
-	ErrBreaksRule = problem.New("repo.breaks-rule", "a rule of the table does not hold")
+	ErrBreaksRule = problem.New("repo.breaks-rule", "a rule of the table is violated")
 	// ErrContractRefuses means that a contract refuses a call. Such errors also match ErrRefused.
-	ErrContractRefuses = problem.New("repo.contract-refuses", "the contract refuses")
+	ErrContractRefuses = problem.New("repo.contract-refuses", "the contract refused the call")
 	// ErrClosed means that only a contract's functions may change the rows. Such errors also match
 	// ErrBreaksRule.
-	ErrClosed = problem.New("edit.closed", "a contract has closed the table")
+	ErrClosed = problem.New("edit.closed", "only its contract can change the table")
 	// ErrSteps means that a call takes too many steps. Such errors also match ErrContractRefuses.
 	ErrSteps = problem.New("repo.steps", "the call takes too many steps")
 )
@@ -182,7 +182,7 @@ func (e refusedError) Hint() string {
 	}
 	if _, by, closed := strings.Cut(text, ": "+rule.OnlyFunctions+" "); closed {
 		by, _, _ = strings.Cut(by, " ")
-		return commandHint("aergo contract show", by, "shows the functions; a call is undone by another one")
+		return commandHint("aergo contract show", by, "lists the functions that can change the table")
 	}
 	if _, first, waits := strings.Cut(text, ": "+vm.Upgrading+": "); waits {
 		first, _, _ = strings.Cut(first, " ")
@@ -190,9 +190,9 @@ func (e refusedError) Hint() string {
 	}
 	switch {
 	case e.at.Line == 0 && strings.Contains(text, vm.OnlyAdministrators):
-		return "aergo directory shows who administers the repository"
+		return "ask an administrator; aergo directory lists them"
 	case e.Reason == object.ReasonContract && e.at.Line > 0 && !e.Is(ErrSteps):
-		return commandHint("aergo contract show", e.at.Contract, fmt.Sprintf("shows why: line %d refuses the call", e.at.Line))
+		return commandHint("aergo contract show", e.at.Contract, fmt.Sprintf("shows the source; line %d refused the call", e.at.Line))
 	case e.Reason == object.ReasonRule:
 		name, _, _ := strings.Cut(text, ": ")
 		return commandHint("aergo schema", name, "shows the rules of the table")
@@ -259,7 +259,7 @@ func RefusedRows(err error) error {
 	}
 	text := reasonOf(x)
 	if n := len(excluded.Exclusions) - 1; n > 0 {
-		text += fmt.Sprintf("; %d more rows are refused", n)
+		text += fmt.Sprintf("; %d more rows were refused", n)
 	}
 	annotated := *x
 	annotated.Found = []byte(where + text)

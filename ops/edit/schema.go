@@ -21,7 +21,7 @@ import (
 )
 
 // ErrColumns means that columns or values do not fit a table.
-var ErrColumns = problem.New("repo.columns", "columns do not fit the table")
+var ErrColumns = problem.New("repo.columns", "schema error")
 
 // SchemaChange requests changes to a table's schema. They are applied roughly in the order of the fields.
 type SchemaChange struct {
@@ -210,7 +210,7 @@ func (ch *schemaChanger) writeDifference(from, to *table.Schema) error {
 }
 
 func (ch *schemaChanger) unknownColumnError(name string) error {
-	return fmt.Errorf("column %q: %w", name, ErrColumns)
+	return fmt.Errorf("table %s: %w: it has no column %q", ch.req.Table, ErrColumns, name)
 }
 
 // findColumn returns the named column. If the table accepts any field, a field that occurs only in rows
@@ -244,7 +244,7 @@ func (ch *schemaChanger) requireEdition1(what string) error {
 	if editions.Of(ch.edition).ColumnMetadata {
 		return nil
 	}
-	return fmt.Errorf("table %s: %w: a delegate of the network runs a version of aergo that does not know how %s",
+	return fmt.Errorf("table %s: %w: a delegate runs a version of aergo that does not support %s",
 		ch.req.Table, ErrColumns, what)
 }
 
@@ -253,7 +253,7 @@ func (ch *schemaChanger) requireTypes(what string) error {
 	if editions.Of(ch.edition).ExtendedTypes {
 		return nil
 	}
-	return fmt.Errorf("this repository is of edition %d, which has no %s: %w", ch.edition, what, branch.ErrUpgrade)
+	return fmt.Errorf("this repository uses edition %d, which does not support %s: %w", ch.edition, what, branch.ErrUpgrade)
 }
 
 // protectHiddenKey refuses to rename or drop the generated key of a keyless table. Its files do not show that
@@ -263,8 +263,8 @@ func (ch *schemaChanger) protectHiddenKey(name string) error {
 		return nil
 	}
 	return hint.With(
-		fmt.Errorf("table %s: %w: the rows of its files are identified by %s", ch.req.Table, ErrColumns, name),
-		"if a column has unique values, aergo schema TABLE --key COLUMN --drop "+name+" makes that the key",
+		fmt.Errorf("table %s: %w: its working files need %s to identify rows", ch.req.Table, ErrColumns, name),
+		"if another column has unique values, run aergo schema TABLE --key COLUMN --drop "+name+" to make it the key",
 	)
 }
 
@@ -277,9 +277,9 @@ func (ch *schemaChanger) renameColumns() error {
 			return err
 		}
 		if _, taken := ch.next.Column(to.To); taken || slices.Contains(ch.next.Key, to.To) {
-			return fmt.Errorf("table %s: %w: it has a column %q already", ch.req.Table, ErrColumns, to.To)
+			return fmt.Errorf("table %s: %w: it already has a column %q", ch.req.Table, ErrColumns, to.To)
 		}
-		if err := ch.requireEdition1("columns are renamed"); err != nil {
+		if err := ch.requireEdition1("renaming columns"); err != nil {
 			return err
 		}
 		at := slices.Index(ch.next.Key, to.From)
@@ -380,7 +380,7 @@ func (ch *schemaChanger) setCounters() error {
 			key = ch.req.Key
 		}
 		if counts && slices.Contains(key, name) {
-			return fmt.Errorf("table %s: %w: column %q is part of its key, and cannot count", ch.req.Table, ErrColumns, name)
+			return fmt.Errorf("table %s: %w: column %q is part of the key, so it cannot be a counter", ch.req.Table, ErrColumns, name)
 		}
 		c, err := ch.findColumn(name)
 		switch {
@@ -388,7 +388,7 @@ func (ch *schemaChanger) setCounters() error {
 		case counts && slices.Contains(ch.req.NoCounters, name):
 			err = fmt.Errorf("table %s: %w: column %q cannot both become a counter and stop being one", ch.req.Table, ErrColumns, name)
 		case counts && !c.CanCount():
-			err = fmt.Errorf("table %s: %w: column %q is of type %s, and a counter holds numbers", ch.req.Table, ErrColumns, name, c.Type)
+			err = fmt.Errorf("table %s: %w: column %q has type %s, but a counter must be numeric", ch.req.Table, ErrColumns, name, c.Type)
 		case counts:
 			err = ch.requireTypes("counters")
 		}

@@ -34,8 +34,8 @@ func (ch *schemaChanger) checkDecidesNothing(conversions [][]table.Spec, movesRo
 		return err
 	}
 	return hint.With(
-		fmt.Errorf("table %s: %w: it would rewrite rows that have open conflicts: %s", ch.schemas.TableName(ch.req.Table), ErrRefused, rows),
-		"decide them first; aergo conflicts lists them",
+		fmt.Errorf("table %s: %w: this would rewrite rows with unresolved conflicts: %s", ch.schemas.TableName(ch.req.Table), ErrRefused, rows),
+		"resolve them first; aergo conflicts lists them",
 	)
 }
 

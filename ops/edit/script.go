@@ -235,7 +235,7 @@ func (s *Script) Row(tableName string, key []rowkey.Component) ([]value.Field, b
 }
 
 // ErrRowsFirst means that a schema cannot change in a transaction that has already changed rows.
-var ErrRowsFirst = errors.New("the transaction has changed rows already")
+var ErrRowsFirst = errors.New("the transaction has already changed rows")
 
 // ChangeSchema changes the schema of a table, and describes the values that were discarded.
 func (s *Script) ChangeSchema(req SchemaChange) (lost []string, err error) {

@@ -18,7 +18,7 @@ import (
 // finds out by itself what the erasure has to say, and refuses it if it says anything else.
 
 // ErrOther says that an erasure does not say what erasing its values gives.
-var ErrOther = errors.New("it replaces something other than the values that it names")
+var ErrOther = errors.New("the erasure changes more than the values that it lists")
 
 // Check fails if delegates may not agree on an erasure, which another one proposes: its signer may not erase
 // the values, or its record is not the one that they lead to. r is the repository as it is without the
@@ -29,7 +29,7 @@ func Check(ctx context.Context, r *plumbing.Repository, w store.Writer, e erasur
 		return err
 	}
 	if e.Block != l.Directory.ID {
-		return fmt.Errorf("%w: it cites a block of the Directory that is not in force", ErrNotYours)
+		return fmt.Errorf("%w: it cites an outdated block of the Directory", ErrNotYours)
 	}
 	dated := *e.Tag
 	dated.TimeMillis = max(dated.TimeMillis, nowMillis) // an expired key cannot backdate the tag
@@ -58,7 +58,7 @@ func recomputeErasure(
 ) (Findings, error) {
 	rows := rowTargets(e)
 	if len(rows) != 1 {
-		return Findings{}, fmt.Errorf("%w: it is about %d rows", ErrOther, len(rows))
+		return Findings{}, fmt.Errorf("%w: it covers %d rows", ErrOther, len(rows))
 	}
 	rows[0].Heads = heads
 	return RewriteRow(ctx, r, l, w, r.Erasures(), rows[0])

@@ -82,7 +82,7 @@ func authorize(
 			known[b.Directory] = may
 		}
 		if !may {
-			return fmt.Errorf("block %s: %w: key %x may not", id.Short(), ErrNotYours, e.Tagger.Key[:4])
+			return fmt.Errorf("commit %s: %w: key %x is not an administrator's", id.Short(), ErrNotYours, e.Tagger.Key[:4])
 		}
 		err = addObjects(ctx, l.Chain, b, holds)
 		if plumbing.IsLacking(err) {
@@ -109,7 +109,7 @@ func authorize(
 				return err
 			}
 			if others[p.Object] {
-				return fmt.Errorf("object %s: %w: it is in another block", p.Object.Short(), ErrNotYours)
+				return fmt.Errorf("object %s: %w: it belongs to another commit", p.Object.Short(), ErrNotYours)
 			}
 		}
 	}

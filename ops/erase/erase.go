@@ -33,13 +33,13 @@ import (
 
 var (
 	// ErrReason says that a reason is missing, or is no line of text.
-	ErrReason = problem.New("repo.erase-reason", "a reason is one line of 1 to 200 bytes")
+	ErrReason = problem.New("repo.erase-reason", "the reason must be one line of 1 to 200 bytes")
 	// ErrFinal says that the tag of an erasure cannot be deleted.
 	ErrFinal = plumbing.ErrErasure
 	// ErrErased says that blocks were made on a state of which a value has been erased here since.
-	ErrErased = problem.New("repo.erased-since", "made with a value that has been erased here since")
+	ErrErased = problem.New("repo.erased-since", "based on a value that has since been erased here")
 	// ErrWaiting says that transactions wait for a block, and could hold what is to be erased.
-	ErrWaiting = problem.New("repo.erase-pending", "transactions are pending")
+	ErrWaiting = problem.New("repo.erase-pending", "there are uncommitted changes")
 )
 
 // Request says what is to be erased.
@@ -83,7 +83,7 @@ func Erase(ctx context.Context, r *plumbing.Repository, req Request) (Result, er
 	})
 	if errors.Is(err, errNoValues) {
 		err = hint.With(fmt.Errorf("erase: %w: row %s of table %s has no earlier value", plumbing.ErrNothing, req.Key, req.Table),
-			"current values are never erased: change the row with aergo put, or delete it, run aergo commit, and then erase")
+			"only earlier values can be erased: change or delete the row, run aergo commit, and then erase")
 	}
 	if err == nil && r.Lower == nil {
 		err = out.eraseFromForms(ctx, r, req.Reason, found)
@@ -152,7 +152,7 @@ func eraseTypedValues(ctx context.Context, r *plumbing.Repository, found Finding
 	for _, want := range rowsWith(found.Record.Values, "") {
 		whose, err := draft.Of(r).Erase(ctx, draft.ErasedValues{Table: want.Table, Tuple: want.Tuple, Is: want.Is})
 		for _, name := range whose {
-			r.Opts.Note(fmt.Sprintf("the draft of %q had an erased value, and has lost that cell", name))
+			r.Opts.Note(fmt.Sprintf("removed an erased value from the draft of %q", name))
 		}
 		if err != nil {
 			return err
@@ -292,7 +292,7 @@ func CheckNonePending(r *plumbing.Repository) error {
 	}
 	return eachInbox(r, func(box *inbox.Inbox, contents *inbox.Contents, name string) error {
 		if len(contents.Open) > 0 {
-			return fmt.Errorf("erase: %w: submissions to %s wait for their block", ErrWaiting, name)
+			return fmt.Errorf("erase: %w: submissions to %s are waiting to be committed", ErrWaiting, name)
 		}
 		return nil
 	})

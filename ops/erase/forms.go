@@ -23,7 +23,7 @@ func (e *Result) eraseFromForms(ctx context.Context, r *plumbing.Repository, rea
 	for _, want := range targets {
 		done, _, err := eraseRow(ctx, r, reason, func(context.Context, *plumbing.Repository) (Target, error) { return want, nil })
 		if err != nil && !errors.Is(err, errNoValues) {
-			return fmt.Errorf("the row is erased, but not the form of its file: %w", err)
+			return fmt.Errorf("erased the row, but not its copy in the file's layout: %w", err)
 		}
 		e.Tags, e.Values, e.Blocks = append(e.Tags, done.Tags...), e.Values+done.Values, max(e.Blocks, done.Blocks)
 	}
@@ -51,7 +51,7 @@ func formTargets(ctx context.Context, r *plumbing.Repository, reason string, fou
 			return nil
 		}
 		if search.RemainsElsewhere() {
-			r.Opts.Note(fmt.Sprintf("%[1]s has an erased value outside its table too; remove it there, "+
+			r.Opts.Note(fmt.Sprintf("%[1]s also has an erased value outside its table; remove it there, "+
 				"run aergo add %[1]s --form mine, commit, and erase %[2]s %[1]s", path[0], query.TrackedFilesTable))
 		}
 

@@ -63,7 +63,7 @@ func frameTarget(r *plumbing.Repository, path string, row query.Row, words *rege
 	data := bytes.Clone(row.Data)
 	for field, enc := range table.Fields(data) {
 		if hasWord(string(field), enc) {
-			r.Opts.Note(fmt.Sprintf("%[1]s has an erased value outside its rows too (%[3]s); remove it there, "+
+			r.Opts.Note(fmt.Sprintf("%[1]s also has an erased value outside its rows (%[3]s); remove it there, "+
 				"run aergo commit -a, and erase %[2]s %[1]s", path, query.TrackedFilesTable, field))
 		}
 	}

@@ -27,7 +27,7 @@ import (
 )
 
 // ErrNotYours says that a block is of a repository which the signer of an erasure may not administer.
-var ErrNotYours = problem.New("repo.not-yours", "only an administrator of the repository that made a block can erase from it")
+var ErrNotYours = problem.New("repo.not-yours", "only an administrator of the repository where a commit was made can erase from it")
 
 // Target says which values of a row are to be erased.
 type Target struct {

@@ -28,7 +28,7 @@ type Remote interface {
 }
 
 // ErrTakesNoFiles says that a FileTaker is of an earlier version, which cannot receive files in advance.
-var ErrTakesNoFiles = errors.New("the other side takes no files ahead")
+var ErrTakesNoFiles = errors.New("the remote does not accept files in advance")
 
 // FileTaker is a Remote that accepts the contents of files before the transactions that name them.
 type FileTaker interface {

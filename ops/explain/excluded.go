@@ -177,7 +177,7 @@ func findExclusions(
 func takeFromRecords(
 	ctx context.Context, l *branch.Ledger, head, missing branch.Block, open map[exchange.TxID]bool,
 ) ([]exchange.Exclusion, error) {
-	beyond := fmt.Errorf("%d transactions were excluded in earlier blocks: %w", len(open), plumbing.BeyondError(missing))
+	beyond := fmt.Errorf("cannot show %d transactions that earlier commits excluded: %w", len(open), plumbing.BeyondError(missing))
 	if edition, err := branch.EditionOf(missing); err != nil || !editions.Of(edition).RecordsConflicts {
 		return nil, beyond
 	}

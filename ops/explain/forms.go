@@ -17,7 +17,7 @@ func (d *describer) setWords(ctx context.Context, o *OpenRecord, c *exchange.Ope
 	whole := func(enc []byte) ([]byte, error) { return value.Whole(ctx, d.ledger.Objects, enc) }
 	if f, err := form.FromRow(o.Fields, whole); err == nil {
 		if at := f.Locate(c.Key[0].String(), o.Field); at != "" {
-			c.Summary = "in the file, that is " + at
+			c.Summary = "location in the file: " + at
 		}
 	}
 	for _, v := range versionsOf(c) {

@@ -68,14 +68,14 @@ func TestSelectRefusesANameWithoutTransactions(t *testing.T) {
 		words string
 	}{
 		{second.Batch.String() + ".1", nil, ""},
-		{second.Batch.String() + ".2", plumbing.ErrNoRevision, "the batch has 2 transactions"},
+		{second.Batch.String() + ".2", plumbing.ErrNoRevision, "the batch has only 2 transactions"},
 		{second.Batch.String(), nil, ""},
 		{empty.Batch.String(), plumbing.ErrNothing, "it is empty"},
 		{second.Block.String(), nil, ""},
-		{empty.Block.String(), plumbing.ErrNothing, "it applied no transactions"},
+		{empty.Block.String(), plumbing.ErrNothing, "it applied no changes"},
 		{between(first, second), nil, ""},
 		{between(second, first), plumbing.ErrNoRevision, "does not descend"},
-		{between(second, empty), plumbing.ErrNothing, "these blocks applied no transactions"},
+		{between(second, empty), plumbing.ErrNothing, "these commits applied no changes"},
 	} {
 		items, err := explain.Select(t.Context(), r, ledgerOf(t, r), test.name)
 		if !hasError(err, test.want, test.words) || (len(items) > 0) != (err == nil) {

@@ -182,7 +182,7 @@ func (w schemaPhraser) describeTransaction(field string, v []byte, ops []table.O
 		subject = w.columnName(id)
 	}
 	if len(words) == 1 && words[0].Call != nil {
-		return phrase{action: "changed " + subject + " by a call of " + words[0].Call.Contract + "." + words[0].Call.Function}
+		return phrase{action: "changed " + subject + " by calling " + words[0].Call.Contract + "." + words[0].Call.Function}
 	}
 
 	var phrases []phrase
@@ -207,7 +207,7 @@ func (w schemaPhraser) describeTransaction(field string, v []byte, ops []table.O
 // describeNameClaim describes a transaction that stands for a value of the table's name. It has renamed this
 // table, or has claimed the same name for another.
 func (w schemaPhraser) describeNameClaim(ops []table.Op) phrase {
-	did := phrase{action: "made a table " + ops[0].Table}
+	did := phrase{action: "created table " + ops[0].Table}
 	if ops[0].Code != table.Define {
 		did = describeEdit(&ops[0], "table "+ops[0].Table, "")
 	}
@@ -317,7 +317,7 @@ func (w schemaPhraser) describePart(part table.Part, id string, v []byte) phrase
 	c, name := part.Apply(base, v), w.columnName(id)
 	switch {
 	case part == table.NamePart && c.Name == name:
-		return phrase{action: "gave a column the name " + name}
+		return phrase{action: "named a column " + name}
 	case part == table.NamePart:
 		return phrase{action: "renamed " + name, outcome: "to " + c.Name}
 	case part == table.TypePart:
@@ -329,7 +329,7 @@ func (w schemaPhraser) describePart(part table.Part, id string, v []byte) phrase
 	case part == table.CounterPart && c.Counter:
 		return phrase{action: "made " + name + " a counter"}
 	case part == table.CounterPart:
-		return phrase{action: "stopped " + name + " from counting"}
+		return phrase{action: "made " + name + " an ordinary column"}
 	}
 	return phrase{action: "changed " + table.DescribeSchemaField(part.Field(name))}
 }

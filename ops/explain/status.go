@@ -14,7 +14,7 @@ import (
 )
 
 // ErrNewest says that the newest block of a branch is missing.
-var ErrNewest = problem.New("repo.newest", "the newest of")
+var ErrNewest = problem.New("repo.newest", "the head of")
 
 // Status returns the state of the checked out branch or tag: its head, pending transactions and open
 // disputes. It reads refs, pools and a few objects, so that its cost hardly depends on the size of the
@@ -53,7 +53,7 @@ func tryStatus(ctx context.Context, r *plumbing.Repository) (query.Status, error
 	b, err := chain.Block(ctx, st.Head)
 	if errors.Is(err, store.ErrNotFound) && !plumbing.IsLacking(err) {
 		// A folder that was copied while somebody committed is like that.
-		return st, fmt.Errorf("block %s, %w %s, is missing: %w", st.Head.Short(), ErrNewest, h.Branch+h.Tag, err)
+		return st, fmt.Errorf("commit %s, %w %s, is missing: %w", st.Head.Short(), ErrNewest, h.Branch+h.Tag, err)
 	}
 	if err != nil {
 		return st, err

@@ -69,7 +69,7 @@ func Select(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, name 
 			return nil, err
 		}
 		if n >= batch.Count {
-			return nil, fmt.Errorf("%q: %w: the batch has %d transactions, counted from 0", name, plumbing.ErrNoRevision, batch.Count)
+			return nil, fmt.Errorf("%q: %w: the batch has only %d transactions, numbered from 0", name, plumbing.ErrNoRevision, batch.Count)
 		}
 		return []object.Selection{{Batch: batch.ID, First: n, Count: 1}}, nil
 	}
@@ -110,7 +110,7 @@ func selectBlock(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, 
 	}
 	out, err := selectApplied(ctx, l, b)
 	if err == nil && len(out) == 0 {
-		err = fmt.Errorf("block %s: %w: it applied no transactions", b.ID.Short(), plumbing.ErrNothing)
+		err = fmt.Errorf("commit %s: %w: it applied no changes", b.ID.Short(), plumbing.ErrNothing)
 	}
 	return out, err
 }
@@ -130,7 +130,7 @@ func selectRange(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, 
 	var blocks [][]object.Selection
 	for b.ID != base.ID {
 		if b.Height <= base.Height {
-			return nil, fmt.Errorf("%s..%s: %w: the second block does not descend from the first", from, to, plumbing.ErrNoRevision)
+			return nil, fmt.Errorf("%s..%s: %w: the second commit does not descend from the first", from, to, plumbing.ErrNoRevision)
 		}
 		applied, err := selectApplied(ctx, l, b)
 		if err != nil {
@@ -144,7 +144,7 @@ func selectRange(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, 
 	slices.Reverse(blocks)
 	out := slices.Concat(blocks...)
 	if len(out) == 0 {
-		return nil, fmt.Errorf("%s..%s: %w: these blocks applied no transactions", from, to, plumbing.ErrNothing)
+		return nil, fmt.Errorf("%s..%s: %w: these commits applied no changes", from, to, plumbing.ErrNothing)
 	}
 	return out, nil
 }

@@ -12,7 +12,7 @@ import (
 )
 
 // ErrPathConflict says that a path would name both a file and a folder, which no disk can hold.
-var ErrPathConflict = problem.New("filetable.clash", "a file and a folder cannot have one path")
+var ErrPathConflict = problem.New("filetable.clash", "a file and a folder cannot have the same path")
 
 // PathConflictDetector finds paths that would name both a file and a folder. Merges can bring them, since
 // each side may have chosen its own.

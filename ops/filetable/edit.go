@@ -53,7 +53,7 @@ func (v Verbs) PutFiles(ctx context.Context, in io.Reader, req PutRequest) (Chan
 			return err
 		}
 		if came[h.Path] {
-			return fmt.Errorf("%w: %s comes twice", ErrPath, h.Path)
+			return fmt.Errorf("%w: %s is given twice", ErrPath, h.Path)
 		}
 		came[h.Path] = true
 		ref, err := w.Store(&progressReader{from: from, report: func(n uint64) {

@@ -30,7 +30,7 @@ import (
 
 var (
 	// ErrPath says that a path cannot name a file.
-	ErrPath = problem.New("filetable.path", "bad path of a file")
+	ErrPath = problem.New("filetable.path", "invalid file path")
 	// ErrNoFile says that a table has no file of a path.
 	ErrNoFile = problem.New("filetable.no-file", "file not found")
 )
@@ -99,7 +99,7 @@ func findColumns(name string, s *table.Schema) (fileColumns, error) {
 		isText = false
 	}
 	if out.content == "" || !isText {
-		return out, fmt.Errorf("table %s: %w: files want one key column of texts, and a column of type file", name, edit.ErrColumns)
+		return out, fmt.Errorf("table %s: %w: to store files, it needs a single text key and a column of type file", name, edit.ErrColumns)
 	}
 	return out, nil
 }

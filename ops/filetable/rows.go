@@ -43,7 +43,7 @@ func (e unsupportedError) Unwrap() error { return e.error }
 
 // Hint says what to do.
 func (unsupportedError) Hint() string {
-	return "try again when all delegates run aergo 0.2 or later, which they say by themselves; a clone hears of it by aergo pull, with the next block"
+	return "try again once all delegates run a newer version of aergo; in a clone, run aergo pull after the network's next block"
 }
 
 // fewRows is up to how many rows are edited as if each had been typed. More are executed as those of an
@@ -100,7 +100,7 @@ func editRows(ctx context.Context, r *plumbing.Repository, operation string, req
 func (req *rowEdits) checkIn(ctx context.Context, s query.Snapshot) (*table.Schema, error) {
 	if !editions.Of(s.Ledger.Edition).FileColumns {
 		return nil, unsupportedError{
-			fmt.Errorf("table %s: %w: files need blocks of edition 1, which not all delegates know yet", req.table, edit.ErrColumns),
+			fmt.Errorf("table %s: %w: files need edition 1, which some delegates do not support yet", req.table, edit.ErrColumns),
 		}
 	}
 	id, err := s.TableID(ctx, req.table)

@@ -45,7 +45,7 @@ func ProveConsistency(ctx context.Context, r *plumbing.Repository, then, now uin
 		return lightclient.Consistency{}, err
 	}
 	if uint64(len(ids)) < now {
-		return lightclient.Consistency{}, fmt.Errorf("log of %d blocks: %w: only nodes of the network know all of them", now, ErrNoFinality)
+		return lightclient.Consistency{}, fmt.Errorf("log of %d blocks: %w: only the network's nodes have the complete log", now, ErrNoFinality)
 	}
 	return lightclient.ProveConsistency(ids[:now], then)
 }

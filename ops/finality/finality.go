@@ -46,7 +46,7 @@ func Set(ctx context.Context, r *plumbing.Repository, f *lightclient.Finality, n
 		return err
 	}
 	if known != nil && known.Height() > f.Height() {
-		return fmt.Errorf("finality of height %d after %d: %w", f.Height(), known.Height(), lightclient.ErrRolledBack)
+		return fmt.Errorf("the final height went back to %d from %d: %w", f.Height(), known.Height(), lightclient.ErrRolledBack)
 	}
 	if len(f.Genesis) == 0 {
 		with := *f
@@ -57,11 +57,11 @@ func Set(ctx context.Context, r *plumbing.Repository, f *lightclient.Finality, n
 	}
 	data := f.Encode()
 	if len(data) > r.Opts.Limits.FinalityBytes {
-		return fmt.Errorf("finality of %d bytes: %w", len(data), plumbing.ErrTooLarge)
+		return fmt.Errorf("finality certificate of %d bytes: %w", len(data), plumbing.ErrTooLarge)
 	}
 	n := uint64(len(newBlocks))
 	if n == 0 || n > f.Height() || newBlocks[n-1] != f.ID() {
-		return fmt.Errorf("finality of height %d: %d blocks do not end with it", f.Height(), n)
+		return fmt.Errorf("the certificate for height %d does not match the last of the %d new blocks", f.Height(), n)
 	}
 	if err := r.FS.MkdirAll(plumbing.NetworkFolder, 0o777); err != nil {
 		return err

@@ -68,7 +68,7 @@ func cutPiece(text string) (piece, rest string, err error) {
 	if inner, ok := strings.CutPrefix(text, `"`); ok {
 		_, rest, ok = strings.Cut(inner, `"`)
 		if !ok {
-			return "", "", errors.New("a phrase of the pattern has no closing quote")
+			return "", "", errors.New("a phrase in the pattern has no closing quote")
 		}
 		rest = strings.TrimPrefix(rest, "*")
 	} else if at := strings.IndexFunc(text, func(r rune) bool { return r == '"' || unicode.IsSpace(r) }); at >= 0 {
@@ -77,7 +77,7 @@ func cutPiece(text string) (piece, rest string, err error) {
 
 	// Other programs give these a meaning, and taking them for words would find the wrong rows.
 	if piece = text[:len(text)-len(rest)]; piece == "AND" || piece == "NOT" || len(piece) > 1 && piece[0] == '-' {
-		return "", "", fmt.Errorf("%.40s has no meaning in a pattern: all its words must match", piece)
+		return "", "", fmt.Errorf("%.40s is not supported in a pattern: all words must match", piece)
 	}
 	return piece, rest, nil
 }

@@ -108,7 +108,7 @@ func (c *Charter) recordNoAnswer(err error) error {
 	if !errors.Is(err, errNoAnswer) {
 		return err
 	}
-	notice := fmt.Sprintf("the contract %s gives no answer, and the network goes on without one: %v", c.Directory.Network().Governor, err)
+	notice := fmt.Sprintf("the governing contract %s failed, so the network continues without it: %v", c.Directory.Network().Governor, err)
 	if !slices.Contains(c.Notices, notice) {
 		c.Notices = append(c.Notices, notice)
 	}
@@ -159,13 +159,13 @@ func (c *Charter) findDue(ctx context.Context, height uint64) error {
 		unknown := errors.Is(err, directory.ErrUnknownSetting)
 		switch {
 		case held != "":
-			c.Notices = append(c.Notices, fmt.Sprintf("change %d is adopted, and waits: %s", a.Number, held))
+			c.Notices = append(c.Notices, fmt.Sprintf("change %d is adopted, but cannot take effect yet: %s", a.Number, held))
 			continue
 		case unknown:
 			err = fmt.Errorf("the delegates have adopted change %d: %w", a.Number, err)
-			c.Notices = append(c.Notices, err.Error()+", and cannot follow once the change is due")
+			c.Notices = append(c.Notices, err.Error()+", and cannot follow the network once the change takes effect")
 		case err != nil:
-			c.Notices = append(c.Notices, fmt.Sprintf("change %d is adopted, and waits: %v", a.Number, err))
+			c.Notices = append(c.Notices, fmt.Sprintf("change %d is adopted, but cannot take effect yet: %v", a.Number, err))
 			continue
 		}
 		if c.Due == nil && a.At <= height {
@@ -179,7 +179,7 @@ func (c *Charter) findDue(ctx context.Context, height uint64) error {
 // has no say about who governs: so the delegates can always get rid of it.
 func (c *Charter) delayReason(ctx context.Context, a *directory.Amendment) (string, error) {
 	if len(c.Directory.Ranking()) == 0 {
-		return "nobody can be elected", nil
+		return "no candidate could be elected", nil
 	}
 	if c.governor == nil {
 		return "", nil
@@ -236,7 +236,7 @@ func namesOf(all []*directory.Identity) []string {
 func (c *Charter) producers(ctx context.Context, height uint64) ([]*directory.Identity, error) {
 	if n := c.Directory.Network(); n.HasLeader() && c.governor.hasFunction(mayProduce) {
 		return nil, noAnswerError{
-			fmt.Sprintf("with the engine %s nobody but the leader can make a block, so only %s counts, and not %s", n.Engine, maySit, mayProduce),
+			fmt.Sprintf("with the engine %s only the leader makes blocks, so %s is used and %s is ignored", n.Engine, maySit, mayProduce),
 		}
 	}
 	return c.governor.filterAllowed(ctx, mayProduce, c.seated, encodeUint(height))

@@ -33,7 +33,7 @@ func governorFunctions() []string { return []string{maySit, mayProduce, priority
 const QuestionSteps = 20_000
 
 // ErrDenied says that the governor does not let a delegate make a block.
-var ErrDenied = problem.New("charter.denied", "the governing contract gives the block to another delegate")
+var ErrDenied = problem.New("charter.denied", "the governing contract assigns the block to another delegate")
 
 type deniedError struct {
 	governor, who string
@@ -42,7 +42,7 @@ type deniedError struct {
 }
 
 func (e deniedError) Error() string {
-	return fmt.Sprintf("the contract %s gives the block at height %d to %s, not to %s",
+	return fmt.Sprintf("the contract %s assigns the block at height %d to %s, not to %s",
 		e.governor, e.height, strings.Join(e.allowed, " or "), e.who)
 }
 
@@ -113,7 +113,7 @@ func (g *governor) callBool(ctx context.Context, function string, args ...[]byte
 	if yes, ok := value.AsBool(answer); ok {
 		return yes, nil
 	}
-	return true, noAnswerError{function + " answers neither true nor false"}
+	return true, noAnswerError{function + " returned neither true nor false"}
 }
 
 // filterAllowed returns those for whose names a function says yes. All are allowed unless it answers about
@@ -133,7 +133,7 @@ func (g *governor) filterAllowed(
 	}
 
 	if len(allowed) == 0 {
-		return all, noAnswerError{function + " names nobody who can make blocks"}
+		return all, noAnswerError{function + " allows no delegate to make blocks"}
 	}
 	return allowed, nil
 }
@@ -150,7 +150,7 @@ func (g *governor) priority(ctx context.Context, name string) (int64, error) {
 	if n, scale, ok := value.AsSmall(answer); ok && scale == 0 {
 		return n, nil
 	}
-	return 0, noAnswerError{priority + " answers with no integer"}
+	return 0, noAnswerError{priority + " did not return an integer"}
 }
 
 func encodeText(s string) []byte { return value.AppendText(nil, s) }

@@ -69,7 +69,7 @@ func (in input) describeOpen() string {
 	case in.IsTable:
 		return fmt.Sprintf("contract %s reads table %s, which is not closed", in.governor, in.Name)
 	case in.Name == "":
-		return fmt.Sprintf("contract %s calls a contract through a variable, which can name any", in.governor)
+		return fmt.Sprintf("contract %s calls a contract through a variable, so it could call an open one", in.governor)
 	case in.Name == in.governor:
 		return fmt.Sprintf("contract %s is open or missing on the default branch", in.governor)
 	}
@@ -124,7 +124,7 @@ func (c *Charter) readInputs(ctx context.Context, l *branch.Ledger, head branch.
 	}
 	for _, in := range c.inputs {
 		if in.IsOpen && c.governor != nil { // a governor that gives no answer has a notice already
-			c.Notices = append(c.Notices, "the governing "+in.describeOpen()+": writers can change it through delegates that run aergo 0.3")
+			c.Notices = append(c.Notices, "the governing "+in.describeOpen()+": writers can change it through delegates that run an older aergo")
 		}
 	}
 

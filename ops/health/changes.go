@@ -25,7 +25,7 @@ func Changes(n admin.NetworkInfo) []string {
 			missing := slices.DeleteFunc(slices.Clone(a.Voters), func(name string) bool {
 				return slices.Contains(a.Yes, name) || slices.Contains(a.No, name)
 			})
-			status = fmt.Sprintf("has %d of the %d votes that it needs; %s can type: aergo network approve %d",
+			status = fmt.Sprintf("has %d of the %d votes that it needs; %s can run aergo network approve %d",
 				len(a.Yes), a.Needs(), strings.Join(missing, ", "), a.Number)
 		case a.At > 0:
 			status += " for height " + formatNumber(a.At) + " of the default branch"

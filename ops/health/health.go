@@ -102,32 +102,32 @@ func stateOf(n admin.NetworkInfo) Verdict {
 	case n.Failure != "":
 		return Verdict{
 			State: Stopped, Summary: "Stopped: the node has failed: " + words.Clean(n.Failure),
-			Hint: "read the daemon's log; it restarts the node every second",
+			Hint: "check the daemon's log; the daemon restarts the node every second",
 		}
 	case n.Joining:
 		return Verdict{
-			State: Joining, Summary: "This node has asked other nodes for the state of the network, and none has answered yet",
-			Hint: "the Directory has to know it: aergo directory add --help",
+			State: Joining, Summary: "This node is waiting for other nodes to send the state of the network",
+			Hint: "check that the node is in the Directory; see aergo directory add --help",
 		}
 	case !n.Running:
-		return Verdict{State: NoDaemon, Summary: "No daemon runs here, and this is what the files say", Hint: "start one: aergo daemon"}
+		return Verdict{State: NoDaemon, Summary: "The daemon is not running; this is the last saved state", Hint: "start it with aergo daemon"}
 	case !n.Ready():
 		return withoutQuorum(n)
 	case n.Behind >= behindBlocks || n.Behind > 0 && n.BehindFor >= behindTime:
 		return Verdict{
-			State: Behind, Summary: "Behind: this node lacks " + words.Count(int64(n.Behind),
-				"block that is", "blocks that are") + " final at the others",
-			Hint: "use another node until this one has caught up; if it does not, read its log",
+			State: Behind, Summary: "Behind: this node is missing " + words.Count(int64(n.Behind),
+				"block that is", "blocks that are") + " final on other nodes",
+			Hint: "use another node until this one has caught up; if it does not, check its log",
 		}
 	case n.Waits:
 		return Verdict{
-			State: NoQuorum, Summary: "Waiting: too few delegates are there to make anything final: enough are connected, but too few of them vote",
-			Hint: "compare their clocks with date -u, and read their logs",
+			State: NoQuorum, Summary: "Waiting: too few delegates are voting to make blocks final, although enough are connected",
+			Hint: "compare their clocks with date -u, and check their logs",
 		}
 	case hasStalled(n) && (n.Queue.Unsettled || n.Queue.Changes > 0):
 		return Verdict{
-			State: Stalled, Summary: fmt.Sprintf("Stalled: work waits, and nothing has become final for %s", n.Queue.Stalled.Truncate(time.Second)),
-			Hint: "compare the delegates' clocks with date -u, and read their logs",
+			State: Stalled, Summary: fmt.Sprintf("Stalled: changes are waiting, but no block has become final for %s", n.Queue.Stalled.Truncate(time.Second)),
+			Hint: "compare the delegates' clocks with date -u, and check their logs",
 		}
 	case n.Handover:
 		return Verdict{State: Handover, Summary: "Other delegates are taking over"}
@@ -136,21 +136,21 @@ func stateOf(n admin.NetworkInfo) Verdict {
 	if work := describeBacklog(n); len(work) > 0 {
 		return Verdict{State: AtWork, Summary: "At work: " + strings.Join(work, ", ")}
 	}
-	return Verdict{State: AtRest, Summary: "At rest: all is final, and there is nothing to do"}
+	return Verdict{State: AtRest, Summary: "At rest: all blocks are final, and no changes are waiting"}
 }
 
 func withoutQuorum(n admin.NetworkInfo) Verdict {
 	there, seats, needed := n.Presence()
 	if seats == 1 {
 		return Verdict{
-			State: NoQuorum, Summary: "Waiting: the only delegate who makes blocks is not there",
+			State: NoQuorum, Summary: "Waiting: the only delegate that makes blocks is offline",
 			Hint: "start its daemon, or restore the connection to it; final blocks are safe",
 		}
 	}
 	return Verdict{
-		State: NoQuorum, Summary: fmt.Sprintf("Waiting: too few delegates are there to make anything final: %d of %d, and it takes %d",
+		State: NoQuorum, Summary: fmt.Sprintf("Waiting: too few delegates are online to make blocks final: %d of %d, and %d are needed",
 			there, seats, needed),
-		Hint: "start the daemons of the others, or restore the connections to them; final blocks are safe",
+		Hint: "start the other delegates' daemons, or restore the connections to them; final blocks are safe",
 	}
 }
 
@@ -159,13 +159,13 @@ func withoutQuorum(n admin.NetworkInfo) Verdict {
 func describeBacklog(n admin.NetworkInfo) []string {
 	var work []string
 	if n.Height > n.Final && (!n.Rests || n.Queue.Unsettled) {
-		work = append(work, words.Count(int64(n.Height-n.Final), "block", "")+" accepted and not final yet")
+		work = append(work, words.Count(int64(n.Height-n.Final), "block", "")+" accepted but not final yet")
 	}
 	if count := n.Queue.Transactions + n.Queue.Relayed; count > 0 {
-		work = append(work, words.Count(int64(count), "transaction waits", "transactions wait"))
+		work = append(work, words.Count(int64(count), "transaction waiting", "transactions waiting"))
 	}
 	if n.Queue.Changes > 0 {
-		work = append(work, words.Count(int64(n.Queue.Changes), "push or other change waits", "pushes or other changes wait"))
+		work = append(work, words.Count(int64(n.Queue.Changes), "push or other change waiting", "pushes or other changes waiting"))
 	}
 	return work
 }
@@ -177,12 +177,12 @@ func delegateWarnings(n admin.NetworkInfo) []Warning {
 		switch {
 		case !d.Sits:
 		case d.Jailed:
-			all = append(all, Warning{Code: "convicted", Delegate: name, Text: name + " has contradicted itself, and loses its seat"})
+			all = append(all, Warning{Code: "convicted", Delegate: name, Text: name + " signed contradictory statements, and loses its seat"})
 		case n.Reaches(d):
 		case d.Awaited && !d.Replaced:
-			all = append(all, Warning{Code: "awaited", Delegate: name, Text: name + " has not been in touch with this node yet"})
+			all = append(all, Warning{Code: "awaited", Delegate: name, Text: name + " has not contacted this node yet"})
 		default:
-			all = append(all, Warning{Code: "absent", Delegate: name, Text: name + " is not there"})
+			all = append(all, Warning{Code: "absent", Delegate: name, Text: name + " is offline"})
 		}
 	}
 	return all
@@ -192,7 +192,7 @@ func peerWarnings(n admin.NetworkInfo) []Warning {
 	var all []Warning
 	for _, p := range n.Peers {
 		if name := words.Clean(p.Name); p.Lags {
-			text := "the node of " + name + " is connected, but lacks final blocks: its log says why, and it may need a later version of aergo"
+			text := "the node of " + name + " is connected, but is missing final blocks; check its log, as it may need a newer version of aergo"
 			all = append(all, Warning{Code: "lagging", Delegate: name, Text: text})
 		}
 	}
@@ -209,7 +209,7 @@ func producerWarnings(n admin.NetworkInfo) []Warning {
 		return nil
 	}
 
-	text := fmt.Sprintf(`the default branch waits for %s, to whom the governing contract gives its next block; to go on without the contract: aergo network change --governor ""`,
+	text := fmt.Sprintf(`the default branch is waiting for %s, whom the governing contract chose for its next block; to continue without the contract, run aergo network change --governor ""`,
 		words.Clean(strings.Join(n.Producers, " or ")))
 	return []Warning{{Code: Governance, Text: text}}
 }
@@ -223,7 +223,7 @@ func workWarnings(n admin.NetworkInfo, v Verdict) []Warning {
 	}
 	if v.Green() && hasStalled(n) {
 		all = append(all, Warning{
-			Code: "stuck", Text: fmt.Sprintf("no block has taken the submissions that wait here for %s", n.Queue.Stalled.Truncate(time.Second)),
+			Code: "stuck", Text: fmt.Sprintf("submissions have been waiting for a block for %s", n.Queue.Stalled.Truncate(time.Second)),
 		})
 	}
 	return all

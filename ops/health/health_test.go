@@ -28,7 +28,7 @@ func TestChanges(t *testing.T) {
 		{Number: 2, Settings: seats, Voters: voters, Yes: voters[:3], At: 1200},
 	}})
 
-	const want = `Change 1 (seats=5) has 1 of the 3 votes that it needs; ben, cyd can type: aergo network approve 1
+	const want = `Change 1 (seats=5) has 1 of the 3 votes that it needs; ben, cyd can run aergo network approve 1
 Change 2 (seats=5) is adopted for height 1,200 of the default branch`
 	if strings.Join(got, "\n") != want {
 		t.Errorf("got %q", got)
@@ -45,34 +45,34 @@ func TestVerdicts(t *testing.T) {
 		green  bool
 		ends   string // the details
 	}{
-		{func(*info) {}, AtRest, true, "there is nothing to do"},
-		{func(n *info) { n.Queue.Transactions, n.Queue.Relayed = 1000, 1 }, AtWork, true, "At work: 1,001 transactions wait"},
-		{func(n *info) { n.Queue.Changes = 1 }, AtWork, true, "1 push or other change waits"},
-		{func(n *info) { n.Queue.Unsettled = true }, AtWork, true, "2 blocks accepted and not final yet"},
+		{func(*info) {}, AtRest, true, "no changes are waiting"},
+		{func(n *info) { n.Queue.Transactions, n.Queue.Relayed = 1000, 1 }, AtWork, true, "At work: 1,001 transactions waiting"},
+		{func(n *info) { n.Queue.Changes = 1 }, AtWork, true, "1 push or other change waiting"},
+		{func(n *info) { n.Queue.Unsettled = true }, AtWork, true, "2 blocks accepted but not final yet"},
 		{func(n *info) { n.Queue = queue{Transactions: 5, Busy: true} }, AtWork, true, "some clients are told to wait"},
 		{func(n *info) { n.Handover = true }, Handover, true, "taking over"},
-		{func(n *info) { n.Peers = n.Peers[:2] }, AtRest, true, "nothing to do; dee is not there"},
-		{func(n *info) { n.Peers, n.Delegates[3].Awaited = n.Peers[:2], true }, AtRest, true, "dee has not been in touch with this node yet"},
-		{func(n *info) { n.Delegates[1].Jailed = true }, AtRest, true, "ben has contradicted itself, and loses its seat"},
-		{func(n *info) { n.Peers = n.Peers[:1] }, NoQuorum, false, "2 of 4, and it takes 3; cyd is not there; dee is not there"},
-		{func(n *info) { n.Peers, n.Delegates = n.Peers[:1], n.Delegates[:3] }, NoQuorum, false, "2 of 3, and it takes 3; cyd is not there"},
-		{func(n *info) { n.Peers, n.Delegates, n.Quorum = n.Peers[:1], n.Delegates[:3], 2 }, AtRest, true, "cyd is not there"},
-		{func(n *info) { n.Self, n.Delegates[0].Name = "", "" }, AtRest, true, "00000000 is not there"},
-		{func(n *info) { n.Peers, n.Delegates = nil, n.Delegates[1:2] }, NoQuorum, false, "who makes blocks is not there; ben is not there"},
-		{func(n *info) { n.Behind, n.BehindFor = behindBlocks-1, behindTime-1 }, AtRest, true, "nothing to do"},
-		{func(n *info) { n.Behind = behindBlocks }, Behind, false, "lacks 500 blocks that are final at the others"},
-		{func(n *info) { n.Behind, n.BehindFor = 1, behindTime }, Behind, false, "lacks 1 block that is final at the others"},
-		{func(n *info) { n.Peers, n.Producers = n.Peers[:2], []string{"cyd", "dee"} }, AtRest, true, "dee is not there"},
+		{func(n *info) { n.Peers = n.Peers[:2] }, AtRest, true, "no changes are waiting; dee is offline"},
+		{func(n *info) { n.Peers, n.Delegates[3].Awaited = n.Peers[:2], true }, AtRest, true, "dee has not contacted this node yet"},
+		{func(n *info) { n.Delegates[1].Jailed = true }, AtRest, true, "ben signed contradictory statements, and loses its seat"},
+		{func(n *info) { n.Peers = n.Peers[:1] }, NoQuorum, false, "2 of 4, and 3 are needed; cyd is offline; dee is offline"},
+		{func(n *info) { n.Peers, n.Delegates = n.Peers[:1], n.Delegates[:3] }, NoQuorum, false, "2 of 3, and 3 are needed; cyd is offline"},
+		{func(n *info) { n.Peers, n.Delegates, n.Quorum = n.Peers[:1], n.Delegates[:3], 2 }, AtRest, true, "cyd is offline"},
+		{func(n *info) { n.Self, n.Delegates[0].Name = "", "" }, AtRest, true, "00000000 is offline"},
+		{func(n *info) { n.Peers, n.Delegates = nil, n.Delegates[1:2] }, NoQuorum, false, "that makes blocks is offline; ben is offline"},
+		{func(n *info) { n.Behind, n.BehindFor = behindBlocks-1, behindTime-1 }, AtRest, true, "no changes are waiting"},
+		{func(n *info) { n.Behind = behindBlocks }, Behind, false, "missing 500 blocks that are final on other nodes"},
+		{func(n *info) { n.Behind, n.BehindFor = 1, behindTime }, Behind, false, "missing 1 block that is final on other nodes"},
+		{func(n *info) { n.Peers, n.Producers = n.Peers[:2], []string{"cyd", "dee"} }, AtRest, true, "dee is offline"},
 		{func(n *info) { n.Peers, n.Producers = n.Peers[:2], []string{"dee"} }, AtRest, true, `aergo network change --governor ""`},
-		{func(n *info) { n.Peers[0].Lags = true }, AtRest, true, "may need a later version of aergo"},
-		{func(n *info) { n.Peers, n.Delegates[0].Replaced = n.Peers[:2], true }, NoQuorum, false, "ada (old key) is not there; dee is not there"},
-		{func(n *info) { n.Waits = true }, NoQuorum, false, "too few of them vote"},
+		{func(n *info) { n.Peers[0].Lags = true }, AtRest, true, "may need a newer version of aergo"},
+		{func(n *info) { n.Peers, n.Delegates[0].Replaced = n.Peers[:2], true }, NoQuorum, false, "ada (old key) is offline; dee is offline"},
+		{func(n *info) { n.Waits = true }, NoQuorum, false, "although enough are connected"},
 		{func(n *info) { n.Queue = queue{Unsettled: true, Stalled: stallTime - 1} }, AtWork, true, "not final yet"},
-		{func(n *info) { n.Queue = queue{Unsettled: true, Stalled: stallTime} }, Stalled, false, "nothing has become final for 20s"},
-		{func(n *info) { n.Queue, n.Settings.SlotMillis = queue{Changes: 1, Stalled: time.Minute}, 1000 }, AtWork, true, "change waits"},
-		{func(n *info) { n.Queue = queue{Transactions: 1, Stalled: time.Minute} }, AtWork, true, "that wait here for 1m0s"},
-		{func(n *info) { *n = info{} }, NoDaemon, false, "what the files say"},
-		{func(n *info) { *n = info{Joining: true} }, Joining, false, "none has answered yet"},
+		{func(n *info) { n.Queue = queue{Unsettled: true, Stalled: stallTime} }, Stalled, false, "no block has become final for 20s"},
+		{func(n *info) { n.Queue, n.Settings.SlotMillis = queue{Changes: 1, Stalled: time.Minute}, 1000 }, AtWork, true, "change waiting"},
+		{func(n *info) { n.Queue = queue{Transactions: 1, Stalled: time.Minute} }, AtWork, true, "waiting for a block for 1m0s"},
+		{func(n *info) { *n = info{} }, NoDaemon, false, "the last saved state"},
+		{func(n *info) { *n = info{Joining: true} }, Joining, false, "waiting for other nodes to send the state of the network"},
 		{func(n *info) { *n = info{Joining: true, Failure: "the disk is full"} }, Stopped, false, "the disk is full"},
 	} {
 		n := four()

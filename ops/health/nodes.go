@@ -34,7 +34,7 @@ func Nodes(n admin.NetworkInfo) []Node {
 		if d.Replaced {
 			if d.Sits {
 				all = append(all, Node{
-					Name: words.Clean(d.Label()), Seat: "until the next election", Votes: "0", Missed: formatNumber(d.Lost), Reached: "not there",
+					Name: words.Clean(d.Label()), Seat: "until the next election", Votes: "0", Missed: formatNumber(d.Lost), Reached: "offline",
 				})
 			}
 			continue
@@ -46,7 +46,7 @@ func Nodes(n admin.NetworkInfo) []Node {
 		case d.Name == n.Self && n.Self != "":
 			one.There, one.Reached, one.At = true, "this node", ""
 		case d.Awaited:
-			one.Reached = "not there yet"
+			one.Reached = "not seen yet"
 		}
 
 		all = append(all, one)
@@ -72,9 +72,9 @@ func describeNode(p admin.NetworkPeer) Node {
 
 	switch {
 	case !p.Connected:
-		out.Reached = "not there"
+		out.Reached = "offline"
 	case p.RoundTrip == 0:
-		out.Reached = "there"
+		out.Reached = "online"
 	case p.RoundTrip < time.Millisecond:
 		out.Reached = "under 1 ms"
 	default:
@@ -87,11 +87,11 @@ func describeNode(p admin.NetworkPeer) Node {
 func describeSeat(d admin.NetworkDelegate) string {
 	switch {
 	case d.Jailed:
-		return "lost for good: it contradicted itself"
+		return "lost permanently for double signing"
 	case d.Sits && d.Excluded > 0:
-		return "excluded until round " + formatNumber(d.Excluded)
+		return "suspended until round " + formatNumber(d.Excluded)
 	case d.Sits && d.Resigned:
-		return "yes, and has resigned"
+		return "yes, but has resigned"
 	case d.Sits:
 		return "yes"
 	case d.Comes:

@@ -39,7 +39,7 @@ func ConvertDates(ctx context.Context, api API, req Request, out *Result) error 
 	if !req.DryRun {
 		done, err := api.ChangeSchema(ctx, edit.SchemaChange{Table: req.Table, Columns: columns, DateOrder: req.Dates})
 		if err != nil {
-			return fmt.Errorf("the file's rows are taken in, but its dates are still text: %w", err)
+			return fmt.Errorf("imported the file's rows, but could not convert its dates from text: %w", err)
 		}
 		changed = max(out.Changed, min(rows, done.Transactions-1)) // one is for the schema
 		out.Notes, out.Branch, out.Pending = append(out.Notes, done.Read...), done.Branch, done.Pending

@@ -174,14 +174,14 @@ func (e *Edits) CheckNeedsConfirmation() error {
 		return zerosError(lost)
 	}
 	if gone, had := len(removed), e.Copy.Rows.Len(); gone > max(had-gone, 1) || gone > 0 && isBlank(e.File.Data) {
-		return fmt.Errorf("%w: %d of %d are gone", ErrMostRows, gone, had)
+		return fmt.Errorf("%w: %d of %d are missing", ErrMostRows, gone, had)
 	}
 	return nil
 }
 
 // zerosError names one of the keys that have lost their zeros, and would come in once more.
 func zerosError(lost *normalize.LostZeros) error {
-	return fmt.Errorf("%w: %q is %q now", normalize.ErrZeros, keytext.Format(lost.Before), keytext.Format(lost.After))
+	return fmt.Errorf("%w: %q became %q", normalize.ErrZeros, keytext.Format(lost.Before), keytext.Format(lost.After))
 }
 
 // Merge merges the edits with what the table has changed since the copy.

@@ -36,7 +36,7 @@ func (im *importer) findKey(in io.Reader) (io.Reader, error) {
 
 	// Rows that were put there have keys already, and only its name says which column holds those.
 	if (im.before.texts || im.before.integers) && !found.Named {
-		return nil, fmt.Errorf("table %s: %w: no key column is given", req.Table, edit.ErrColumns)
+		return nil, fmt.Errorf("table %s: %w: no key column was given", req.Table, edit.ErrColumns)
 	}
 	req.Key, out.FoundKey, out.Sheet = []string{found.Key}, found.Key, found.Sheet
 	if len(req.Parts) == 0 {

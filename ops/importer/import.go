@@ -277,10 +277,10 @@ func isLostIn(formatName string, t value.Type, inTable, inFile []byte) bool {
 // notes names the columns in which several cells change as if a spreadsheet had only written them anew.
 // Without a base nobody knows, so an import takes them as they are.
 func (im *importer) notes() (notes []string) {
-	const advice = "if a spreadsheet has only reformatted them, import the file with --base HEAD"
+	const advice = "if a spreadsheet only reformatted them, import the file with --base HEAD"
 	for _, kind := range im.restyled.Kinds() {
 		if c := im.restyled[kind]; c.Same > 1 || kind.Conversion == autoconvert.LongNumber {
-			notes = append(notes, fmt.Sprintf("%s: %d cells change, as %s to %s; %s", kind.Column, c.Same, c.Before, c.After, advice))
+			notes = append(notes, fmt.Sprintf("%s: %d cells change, such as %s to %s; %s", kind.Column, c.Same, c.Before, c.After, advice))
 		}
 	}
 	return notes

@@ -66,9 +66,9 @@ func mostSimilarColumn(all []columnSimilarity) int {
 
 // noteOnColumns says which columns the table gets, and which it keeps though the file has left them out.
 func (e *Edits) noteOnColumns() string {
-	note := "new in the table: " + strings.Join(e.Fresh, ", ")
+	note := "new columns in the table: " + strings.Join(e.Fresh, ", ")
 	if gone := e.Copy.columnsMissingFrom(e.File); len(gone) > 0 {
-		note += "; not in the file, and kept in the table: " + strings.Join(gone, ", ")
+		note += "; missing from the file, but kept in the table: " + strings.Join(gone, ", ")
 	}
 	return note
 }

@@ -18,7 +18,7 @@ var (
 	// ErrMostRows says that a file has lost most of its rows.
 	ErrMostRows = problem.New("files.most-rows", "file has lost most of its rows")
 	// ErrKey says that no column is known to be a table's key.
-	ErrKey = problem.New("files.key", "no column is known to be the key")
+	ErrKey = problem.New("files.key", "cannot tell which column is the key")
 )
 
 // Request has the settings of an import.
@@ -87,7 +87,7 @@ type ColumnTypeError struct {
 }
 
 func (e *ColumnTypeError) Error() string {
-	return fmt.Sprintf("table %s: %v: column %q is of type %s", e.Table, edit.ErrColumns, e.Column, e.Has)
+	return fmt.Sprintf("table %s: %v: column %q has type %s", e.Table, edit.ErrColumns, e.Column, e.Has)
 }
 
 // Is makes errors.Is(err, edit.ErrColumns) true.
@@ -116,5 +116,5 @@ func (e *otherKeyError) Error() string {
 func (e *otherKeyError) Unwrap() error { return edit.ErrColumns }
 
 func (e *otherKeyError) Hint() string {
-	return "leave --key out, or recreate the table from the file: aergo sql 'DROP TABLE NAME', then aergo add FILE --key COLUMN"
+	return "omit --key, or recreate the table from the file: aergo sql 'DROP TABLE NAME', then aergo add FILE --key COLUMN"
 }

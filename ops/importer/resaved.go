@@ -37,11 +37,11 @@ func userEdits(a, b File, all change.List) (change.List, []string) {
 		default:
 			spoilt[kind.Column] = append(spoilt[kind.Column], kind.Conversion)
 			before, after := words.Clean(tally[kind].Before), words.Clean(tally[kind].After)
-			notes = append(notes, fmt.Sprintf("%s: %s is read as %s, which it was", kind.Column, after, before))
+			notes = append(notes, fmt.Sprintf("%s: %s is read as %s, its previous value", kind.Column, after, before))
 		}
 	}
 	if len(notes) > 0 {
-		notes = append(notes, "changes like these come from a spreadsheet, and are ignored; to make one on purpose, use aergo put")
+		notes = append(notes, "these changes look like a spreadsheet's reformatting, and are ignored; to make one on purpose, use aergo put")
 	}
 	if len(a.Reading.Dates)+len(b.Reading.Dates)+len(spoilt) == 0 {
 		return all, nil
@@ -176,7 +176,7 @@ func (e *Edits) notesOnDates() (notes []string) {
 				return false
 			})
 			if dates > others {
-				notes = append(notes, fmt.Sprintf("%s: %s stays as it is written, although the column has dates such as %s", f.Name, text, example))
+				notes = append(notes, fmt.Sprintf("%s: %s is kept as written, although the column has dates such as %s", f.Name, text, example))
 			}
 		}
 	}

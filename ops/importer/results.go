@@ -323,7 +323,7 @@ func (p *resultPlanner) mergeRow(saved derived.Row, line int, now derived.Row, r
 	for _, f := range differing {
 		old, result := now.Values[f.Field], saved.Values[f.Field]
 		if old != nil && !p.record.IsResult(now, f.Field) && p.record.HasOlderFacts() {
-			p.note(f, "%s: row %s gets the result of its formula, %q, in place of %q", saved.Tuple, result, old)
+			p.note(f, "%s: row %s now has its formula's result, %q, instead of %q", saved.Tuple, result, old)
 		}
 		c.Fields = append(c.Fields, format.FieldChange{Name: f.name, Before: old, After: result})
 		now.Values[f.Field] = result
@@ -347,7 +347,7 @@ func (p *resultPlanner) keepsTyped(f fileFormula, saved, now derived.Row) bool {
 	if err == nil && !p.Copy.hasFormula(before, saved.Tuple, p.Copy.Names.Reversed()[f.name]) && p.Copy.hasRow(saved.Tuple) {
 		return false
 	}
-	p.note(f, "%s: the formula in row %s gives %q, and the table keeps %q, which was typed over it in another workbook",
+	p.note(f, "%s: the formula in row %s gives %q, but the table keeps %q, which someone typed over it in another workbook",
 		saved.Tuple, saved.Values[f.Field], now.Values[f.Field])
 	return true
 }

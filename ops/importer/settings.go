@@ -93,7 +93,7 @@ func (req *Request) options(stated *table.Schema, edition uint64) (opt format.Op
 
 	var ok bool
 	if opt.DateOrder, ok = locale.ParseOrder(req.Dates); !ok {
-		return opt, format.NewError(format.ErrDateOrder, "%q is not an order of day and month", req.Dates)
+		return opt, format.NewError(format.ErrDateOrder, "%q is not a date order: expected dmy or mdy", req.Dates)
 	}
 	if opt.Delimiter, err = format.ParseCharacter("delimiter", req.Delimiter, ""); err == nil {
 		opt.Decimal, err = format.ParseCharacter("decimal mark", req.Decimal, ".,")

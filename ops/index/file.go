@@ -28,7 +28,7 @@ const (
 )
 
 // errDamaged says that a file is not what was written.
-var errDamaged = errors.New("the file of an index is damaged")
+var errDamaged = errors.New("an index file is damaged")
 
 // entry is an entry that is there, or one that is gone.
 type entry struct {

@@ -141,7 +141,7 @@ func (f folder) write(ctx context.Context, draft *os.File, n fileName, all entry
 	// An erasure removes all files after it is recorded. If it is not recorded yet, it finds this one.
 	if f.repo.RefreshErasures(ctx); f.repo.Erasures().Sum() != f.erased {
 		f.remove(n)
-		return unavailableError(errors.New("values were erased meanwhile"))
+		return unavailableError(errors.New("values were erased while it was being built"))
 	}
 
 	f.removeErased()

@@ -87,7 +87,7 @@ func (o opener) update(ctx context.Context, t *query.TableReader) (*index, error
 	}
 	if !x.advance(ctx, t, maxChangedRows) {
 		x.close()
-		return nil, unavailableError(errors.New("too much is pending"))
+		return nil, unavailableError(errors.New("there are too many uncommitted changes"))
 	}
 	return x, nil
 }

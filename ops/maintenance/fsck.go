@@ -119,7 +119,7 @@ func fsckOnce(ctx context.Context, r *plumbing.Repository) (FsckReport, error) {
 	}
 	f.checkFinality()
 	if erase.IsInterrupted(r) {
-		f.report("erasing", errors.New("an erasure was interrupted: aergo gc completes it"))
+		f.report("erasing", errors.New("an erasure was interrupted; run aergo gc to complete it"))
 	}
 	if err := f.checkOperations(ctx); err != nil {
 		return f.out, err
@@ -204,12 +204,12 @@ func (f *fsck) checkPacksIn(ctx context.Context, folder string, disk plumbing.St
 func (f *fsck) describeSharers(file string) string {
 	names, more := durable.OtherNames(f.repo.FS, file)
 	if more > 0 {
-		names = append(names, fmt.Sprintf("%d in folders that are not known here", more))
+		names = append(names, fmt.Sprintf("%d in unknown folders", more))
 	}
 	if len(names) == 0 {
 		return ""
 	}
-	return "; clones share the file, and have the same damage: " + strings.Join(names, ", ")
+	return "; these clones share the file, and have the same damage: " + strings.Join(names, ", ")
 }
 
 // checkOperations reads the operation log, and looks for the branches, tags and pools that it left.
@@ -353,7 +353,7 @@ func (f *fsck) checkFiles(ctx context.Context, files blobstore.Set) error {
 type missingFileError struct{ ref object.FileRef }
 
 func (e *missingFileError) Error() string {
-	return fmt.Sprintf("content of file %s, %d bytes, is missing", e.ref.Hash, e.ref.SizeBytes)
+	return fmt.Sprintf("the contents of file %s (%d bytes) are missing", e.ref.Hash, e.ref.SizeBytes)
 }
 
 // checkFinality reads the proofs of the repository's own network and of its remotes.
@@ -365,7 +365,7 @@ func (f *fsck) checkFinality() {
 	if own != nil {
 		ids, err := finality.Blocks(context.Background(), f.repo)
 		if err == nil && (uint64(len(ids)) < own.Height() || ids[own.Height()-1] != own.ID()) {
-			err = fmt.Errorf("%w: they do not lead to height %d", object.ErrMalformed, own.Height())
+			err = fmt.Errorf("%w: the final blocks do not reach height %d", object.ErrMalformed, own.Height())
 		}
 		if err != nil {
 			f.report(finality.BlocksFile, err)

@@ -55,7 +55,7 @@ func sweep(ctx context.Context, r *plumbing.Repository, at any) error {
 	}
 	_, err := store.Sweep(ctx, r.Opts.Clock())
 	if errors.Is(err, fs.ErrPermission) {
-		r.Opts.Note("the object store does not let you list and delete objects: those that are no longer needed are kept")
+		r.Opts.Note("unused objects were kept, because you may not list and delete objects in the object store")
 		return nil
 	}
 	return err

@@ -19,6 +19,7 @@ import (
 	"aergo/repo/oplog"
 	"aergo/repo/ref"
 	"aergo/repo/store"
+	"aergo/repo/words"
 )
 
 // RepairReport lists the repairs that Repair has made, and the damage that remains.
@@ -83,7 +84,7 @@ func (rj *repairJob) run(ctx context.Context) error {
 	}
 	fixed, lost, err := r.Refs.Repair(ctx)
 	for _, file := range fixed {
-		rj.reportf("%s: one bit corrected", path.Join(plumbing.RefsFolder, file))
+		rj.reportf("%s: corrected one flipped bit", path.Join(plumbing.RefsFolder, file))
 	}
 	if err != nil {
 		return err
@@ -119,7 +120,7 @@ func (rj *repairJob) run(ctx context.Context) error {
 		rj.reportf("erasing: %v", err) // something is still missing, and fsck says what
 		return ctx.Err()
 	}
-	rj.reportf("erasing: an interrupted erasure has been completed")
+	rj.reportf("erasing: completed an interrupted erasure")
 	return nil
 }
 
@@ -129,14 +130,14 @@ func (rj *repairJob) repairLog(ctx context.Context) error {
 		return err
 	}
 	if fixed.Lines > 0 {
-		rj.reportf("%s: one bit corrected", plumbing.OperationsFile)
+		rj.reportf("%s: corrected one flipped bit", plumbing.OperationsFile)
 	}
 	switch {
 	case fixed.Lost == 0:
 	case fixed.Kept == "":
-		rj.reportf("%s: the file is gone; operations that cannot be undone: %d", plumbing.OperationsFile, fixed.Lost)
+		rj.reportf("%s: the file is missing; operations that can no longer be undone: %d", plumbing.OperationsFile, fixed.Lost)
 	default:
-		rj.reportf("%s: part could not be read, and is kept as %s; operations that cannot be undone: %d",
+		rj.reportf("%s: partly unreadable, and saved as %s; operations that can no longer be undone: %d",
 			plumbing.OperationsFile, fixed.Kept, fixed.Lost)
 	}
 	return nil
@@ -169,11 +170,11 @@ func (rj *repairJob) repairPools() error {
 			return err
 		case fixed == nil:
 		case fixed.LostBytes == 0:
-			rj.reportf("%s: one bit corrected", fixed.File)
+			rj.reportf("%s: corrected one flipped bit", fixed.File)
 		case fixed.Kept == "":
-			rj.reportf("%s: the file is gone, and with it %d bytes", fixed.File, fixed.LostBytes)
+			rj.reportf("%s: the file is missing; %d bytes are lost", fixed.File, fixed.LostBytes)
 		default:
-			rj.reportf("%s: %d bytes could not be read; the file is kept as %s", fixed.File, fixed.LostBytes, fixed.Kept)
+			rj.reportf("%s: %d bytes could not be read; the damaged file is saved as %s", fixed.File, fixed.LostBytes, fixed.Kept)
 		}
 	}
 	return nil
@@ -186,10 +187,11 @@ func (rj *repairJob) repairPacks(ctx context.Context) error {
 	}
 	fixed, err := disk.Repair(ctx)
 	if fixed.Packs > 0 {
-		rj.reportf("%s: %d packs rewritten with %d objects; %d bits corrected", plumbing.PacksFolder, fixed.Packs, fixed.Objects, fixed.Bits)
+		rj.reportf("%s: rewrote %s with %s; corrected %s", plumbing.PacksFolder, words.Count(int64(fixed.Packs), "pack", ""),
+			words.Count(int64(fixed.Objects), "object", ""), words.Count(int64(fixed.Bits), "flipped bit", ""))
 	}
 	for _, name := range fixed.Kept {
-		rj.reportf("%s: part of it could not be read; the file is kept", path.Join(plumbing.PacksFolder, name))
+		rj.reportf("%s: partly unreadable; the file is kept", path.Join(plumbing.PacksFolder, name))
 	}
 	return err
 }
@@ -218,7 +220,7 @@ func (rj *repairJob) restoreRefs(ctx context.Context, lost []string) error {
 			if err := r.RestoreRef(ctx, oplog.Change{Name: ch.Name, Before: ch.After}); err != nil {
 				return err
 			}
-			rj.reportf("%s: set to what it was after operation %d", file, entry.N)
+			rj.reportf("%s: restored to its value after operation %d", file, entry.N)
 		}
 	}
 	if _, err := r.Refs.Head(ctx); errors.Is(err, ref.ErrNotFound) {
@@ -233,7 +235,7 @@ func (rj *repairJob) restoreRefs(ctx context.Context, lost []string) error {
 	}
 	for _, file := range lost {
 		if !seen[path.Join(plumbing.RefsFolder, file)] && !strings.HasPrefix(file, "remotes/") {
-			rj.reportf("%s: could not be read, and no operation says what it was", path.Join(plumbing.RefsFolder, file))
+			rj.reportf("%s: unreadable, and the operation log has no earlier value", path.Join(plumbing.RefsFolder, file))
 		}
 	}
 	return nil
@@ -268,12 +270,12 @@ func (rj *repairJob) fetchMissingObjects(ctx context.Context) error {
 			return err
 		}
 		if err != nil {
-			rj.reportf("%s: nothing could be fetched: %v", name, err)
+			rj.reportf("%s: could not fetch from this remote: %v", name, err)
 			continue
 		}
 		rj.out.Received += got.Objects
 		if got.Objects > 0 {
-			rj.reportf("%s: %d missing objects were fetched from there", name, got.Objects)
+			rj.reportf("%s: fetched %d missing objects from this remote", name, got.Objects)
 		}
 	}
 	return nil
@@ -318,7 +320,7 @@ func (rj *repairJob) rewindLostHeads(ctx context.Context) error {
 				if err := r.RestoreRef(ctx, oplog.Change{Name: ch.Name, Before: state}); err != nil {
 					return err
 				}
-				rj.reportf("%s: block %s is lost; set back to block %s", plumbing.RefFile(ch.Name), head, named.Head.Short())
+				rj.reportf("%s: commit %s is lost; reset to commit %s", plumbing.RefFile(ch.Name), head, named.Head.Short())
 				delete(lost, ch.Name)
 				break
 			}
@@ -358,7 +360,7 @@ func (rj *repairJob) recordVanished(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		rj.reportf("%s: %v; what was pending there, if anything, is lost", v.File, v.Err)
+		rj.reportf("%s: %v; any uncommitted changes in it are lost", v.File, v.Err)
 	}
 	return nil
 }

@@ -39,7 +39,7 @@ func (rj *repairJob) restoreClonedBranch(ctx context.Context, restored map[strin
 		return err
 	}
 	restored[file] = true
-	rj.reportf("%s: set to block %s, at which it was cloned", file, b.Head.Short())
+	rj.reportf("%s: reset to commit %s, at which it was cloned", file, b.Head.Short())
 	return nil
 }
 

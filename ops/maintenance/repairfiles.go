@@ -23,7 +23,7 @@ func (rj *repairJob) repairFiles(ctx context.Context) error {
 	for _, from := range append(slices.Clone(rj.from), "") {
 		got, err := remote.FilesOf(r).FetchFiles(ctx, remote.FilesRequest{Remote: from})
 		if err == nil && got.Files > got.Missing {
-			rj.reportf("%s: the contents of %d files were fetched", plumbing.ContentsFolder, got.Files-got.Missing)
+			rj.reportf("%s: fetched the contents of %d files", plumbing.ContentsFolder, got.Files-got.Missing)
 		}
 	}
 	return ctx.Err()

@@ -66,9 +66,9 @@ func (rj *repairJob) restorePoolFiles(ctx context.Context) (err error) {
 				return err
 			}
 			if isCurrent {
-				rj.reportf("%s: restored whole from %s, with %s", t.folder(), p.from, countTransactions(p.pending))
+				rj.reportf("%s: fully restored from %s, with %s", t.folder(), p.from, countTransactions(p.pending))
 			} else {
-				rj.reportf("%s: restored whole from %s", j.Name(at.File), p.from)
+				rj.reportf("%s: fully restored from %s", j.Name(at.File), p.from)
 			}
 		}
 	}
@@ -107,20 +107,20 @@ func (rj *repairJob) lostIn(ctx context.Context, t *poolHistory) error {
 		return err
 	case len(p.data) <= len(now):
 		for _, b := range rj.backups {
-			rj.reportf("%s: %s has nothing of what is lost%s", t.folder(), b, b.describePending(t))
+			rj.reportf("%s: %s has none of the lost changes%s", t.folder(), b, b.describePending(t))
 		}
 		return nil
 	case t.moved && !rj.cut[t.folder()], !hasAllFrames(p.data, now):
-		rj.reportf("%s: not restored, since the branch has changed after the loss%s", t.folder(), p.from.describePending(t))
+		rj.reportf("%s: not restored, because the branch has changed since the loss%s", t.folder(), p.from.describePending(t))
 		return nil
 	}
 	if err := rj.putPool(t.name, max(n, at.File)+1, p.data, true); err != nil { // no operation knows this number
 		return err
 	}
 	if p.whole {
-		rj.reportf("%s: restored whole from %s, with %s", t.folder(), p.from, countTransactions(p.pending))
+		rj.reportf("%s: fully restored from %s, with %s", t.folder(), p.from, countTransactions(p.pending))
 	} else {
-		rj.reportf("%s: restored in part from %s, with %s; work that came after the backup is lost",
+		rj.reportf("%s: partly restored from %s, with %s; changes made after the backup are lost",
 			t.folder(), p.from, countTransactions(p.pending))
 	}
 	return nil
@@ -137,7 +137,7 @@ func (rj *repairJob) reportSuperseded(ctx context.Context, t *poolHistory) {
 			next := t.files[i][len(t.files[i])-1] // which has found less than the backup has
 			at := slices.IndexFunc(steps, func(s poolWrite) bool { return s.after == c.Position })
 			if at >= 0 && next.before.LengthBytes < c.Position.LengthBytes && b.includes(ctx, steps[at]) {
-				rj.reportf("%s: not restored, since newer work has taken its place%s", t.folder(), b.describePending(t))
+				rj.reportf("%s: not restored, because newer changes have replaced it%s", t.folder(), b.describePending(t))
 			}
 		}
 	}
@@ -151,7 +151,7 @@ func (b *poolBackup) describePending(t *poolHistory) string {
 	if err != nil || p == nil {
 		return ""
 	}
-	return fmt.Sprintf("; aergo backup restore %s DIR makes a copy with the %s that the backup has there",
+	return fmt.Sprintf("; run aergo backup restore %s DIR to get a copy with the backup's %s",
 		b.path, countTransactions(p.Count()))
 }
 

@@ -61,7 +61,7 @@ func (rj *repairJob) repairTables(ctx context.Context) error {
 	}
 	for _, b := range damaged {
 		if rj.repo.Config().Network {
-			rj.reportf("branch %s: not repaired, since delegates make its blocks; run aergo fsck --repair in a clone, and push", b.branch)
+			rj.reportf("branch %s: not repaired, since only delegates can change it; run aergo fsck --repair in a clone, and push", b.branch)
 			continue
 		}
 
@@ -74,7 +74,7 @@ func (rj *repairJob) repairTables(ctx context.Context) error {
 		case ctx.Err() != nil:
 			return ctx.Err()
 		case errors.Is(err, plumbing.ErrProtected):
-			rj.reportf("branch %s: not repaired, since it is protected; run aergo fsck --repair in a clone, and aergo propose", b.branch)
+			rj.reportf("branch %s: not repaired, since it is protected; run aergo fsck --repair in a clone, then aergo propose", b.branch)
 		case err != nil:
 			rj.reportf("branch %s: not repaired: %v", b.branch, err)
 		default:

@@ -24,7 +24,7 @@ func MoveValues(ctx context.Context, r *plumbing.Repository, toVolumes bool) (wa
 	}
 	report, err := GC(ctx, r)
 	if err != nil {
-		err = fmt.Errorf("the new location of long values is recorded, and aergo gc will move them: %w", err)
+		err = fmt.Errorf("saved the new location of long values, but could not move them (aergo gc will): %w", err)
 	}
 	return report, err
 }

@@ -131,7 +131,7 @@ func rehearseGroup(
 			continue
 		}
 		if q.contents.OpenBytes+freshBytes+req.SizeBytes() > r.Opts.Limits.PoolBytes {
-			req.err = fmt.Errorf("branch %s: %w: %d bytes wait for a block", b.Name, ErrFull, q.contents.OpenBytes+freshBytes)
+			req.err = fmt.Errorf("branch %s: %w: %d bytes are waiting to be committed", b.Name, ErrFull, q.contents.OpenBytes+freshBytes)
 			continue
 		}
 		var accepted *branch.AcceptedBatch
@@ -168,7 +168,7 @@ func receiptSigner(ctx context.Context, r *plumbing.Repository, l *branch.Ledger
 			}
 		}
 	}
-	return producer, fmt.Errorf("%w: only the owner of the repository signs receipts there: %w", plumbing.ErrNotPermitted, err)
+	return producer, fmt.Errorf("%w: only the repository's owner can accept submissions there: %w", plumbing.ErrNotPermitted, err)
 }
 
 // earlierAnswer returns the status of a batch that was submitted before. The status has no state if the batch
@@ -280,7 +280,7 @@ func checkAuthor(
 		return false, err
 	}
 	if !l.Directory.MayPush(batch.Author.Key, string(b.Name), max(now, re.Head().TimeMillis+1)) {
-		return false, plumbing.WithGrantHint("write", fmt.Errorf("batch %s: %w: %s (%x) may not write on branch %s",
+		return false, plumbing.WithGrantHint("write", fmt.Errorf("batch %s: %w: %s (%x) has no write access to branch %s",
 			batch.ID.Short(), plumbing.ErrNotPermitted, batch.Author.Name, batch.Author.Key[:4], b.Name))
 	}
 	return true, nil

@@ -64,7 +64,7 @@ func sealAlone(
 	case became.Refusal != "":
 		out.Refusal = became.Refusal
 	case len(became.Excluded) > 0:
-		out.Refusal = "a part of it would be left out: " + became.Excluded[0].Reason.String()
+		out.Refusal = "part of it cannot be applied: " + became.Excluded[0].Reason.String()
 	default:
 		out.State, out.Block, out.Height, out.Runs = SubmissionSealed, became.Block, became.Height, became.Runs
 	}

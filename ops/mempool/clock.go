@@ -42,7 +42,7 @@ func SignedAt(l *branch.Ledger, a *branch.AcceptedBatch) uint64 {
 func earliestBlockTime(l *branch.Ledger, a *branch.AcceptedBatch, now uint64) (uint64, error) {
 	signed := SignedAt(l, a)
 	if branch.IsAhead(signed, now) {
-		return 0, branch.AheadError("a call of batch "+a.Batch.ID.Short(), a.Batch.Author, signed, now)
+		return 0, branch.AheadError("a call in batch "+a.Batch.ID.Short(), a.Batch.Author, signed, now)
 	}
 	return max(signed, now), nil
 }

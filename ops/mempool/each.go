@@ -33,7 +33,7 @@ func ReadEach(in io.Reader) ([][]byte, error) {
 
 	lines := bytes.SplitN(bytes.TrimSuffix(text, []byte("\n")), []byte("\n"), MaxEachLines+1)
 	if len(text) > MaxSubmissionBytes || len(lines) > MaxEachLines {
-		return nil, fmt.Errorf("%w: at most %d lines of %d bytes in all are submitted at once",
+		return nil, fmt.Errorf("%w: you can submit at most %d lines and %d bytes at once",
 			plumbing.ErrTooLarge, MaxEachLines, MaxSubmissionBytes)
 	}
 	return lines, nil

@@ -141,7 +141,7 @@ func (g *Gate) admit(ahead uint64, keepsUp bool) error {
 		// load has just risen, and blocks must not run empty while clients stay away.
 		excess := time.Duration(min(float64(waiting-limit)/float64(limit), 1.0/promptShare) * float64(g.window))
 		busy = BusyError{
-			Reason:     fmt.Sprintf("%s transactions wait to become final", words.Number(int64(waiting))),
+			Reason:     fmt.Sprintf("%s transactions are waiting to become final", words.Number(int64(waiting))),
 			RetryAfter: max(excess, minRetryAfter).Round(10 * time.Millisecond),
 		}
 	default:

@@ -242,7 +242,7 @@ func (w *lineWriter) add(specs []table.Spec) (changed bool, err error) {
 	p := w.pending
 	payload, err := w.author.AppendPayload(nil, w.overlay, specs)
 	if errors.Is(err, table.ErrRowTooLarge) {
-		return false, fmt.Errorf("%w in a submission; aergo apply, aergo commit and aergo push take longer values", edit.WithRowName(specs, err))
+		return false, fmt.Errorf("%w for a submission; for longer values, use aergo apply, aergo commit and aergo push", edit.WithRowName(specs, err))
 	}
 	if err != nil {
 		return false, edit.WrapRefusal(err)
@@ -266,7 +266,7 @@ func (w *lineWriter) add(specs []table.Spec) (changed bool, err error) {
 // closeChunk closes the chunk of what is written if it is long enough.
 func (w *lineWriter) closeChunk(sizeBytes int) error {
 	if w.sizeBytes += sizeBytes; w.sizeBytes > MaxSubmissionBytes {
-		return fmt.Errorf("%w: a submission is at most %d bytes; push a commit instead", plumbing.ErrTooLarge, MaxSubmissionBytes)
+		return fmt.Errorf("%w: a submission is limited to %d bytes; push a commit instead", plumbing.ErrTooLarge, MaxSubmissionBytes)
 	}
 	p := w.pending
 	closed := len(p.Closed)
@@ -282,13 +282,13 @@ func (w *lineWriter) closeChunk(sizeBytes int) error {
 // CheckReceipt checks that an answer is about a submission, and that its receipt has a valid signature.
 func CheckReceipt(l *branch.Ledger, s Submission, out SubmitResult) error {
 	if out.Batch != object.Sum(s.Batch) || out.Branch != s.Branch {
-		return fmt.Errorf("submit: %w: the answer is to another submission", branch.FaultReceipt)
+		return fmt.Errorf("submit: %w: the reply is for a different submission", branch.FaultReceipt)
 	}
 	if out.Receipt == nil {
 		return nil // decided before, and the receipt is forgotten
 	}
 	if out.Receipt.Batch != out.Batch || out.Receipt.Lineage != l.Directory.Lineage {
-		return fmt.Errorf("submit: %w: the receipt is of another batch", branch.FaultReceipt)
+		return fmt.Errorf("submit: %w: the receipt is for a different batch", branch.FaultReceipt)
 	}
 	if err := out.Receipt.Verify(); err != nil {
 		return fmt.Errorf("submit: %w: %w", branch.FaultReceiptSeal, err)

@@ -22,9 +22,9 @@ var (
 	// ErrNoSubmission says that a batch was never submitted here.
 	ErrNoSubmission = problem.New("repo.no-submission", "submission not found")
 	// ErrFull says that too many bytes of accepted batches wait for a block.
-	ErrFull = problem.New("repo.full", "the pool is full")
+	ErrFull = problem.New("repo.full", "the submission queue is full")
 	// ErrNotSubmittable says that a remote accepts no submissions.
-	ErrNotSubmittable = problem.New("repo.not-submittable", "takes no submissions")
+	ErrNotSubmittable = problem.New("repo.not-submittable", "does not accept submissions")
 )
 
 // MaxSubmissionBytes bounds a batch with its chunks. Larger ones have to be committed and pushed.
@@ -217,7 +217,7 @@ func checkSeals(ctx context.Context, keys *key.Cache, workers int, group []*requ
 // readUnverified is ReadBatch, but for the signature.
 func readUnverified(ctx context.Context, r *plumbing.Repository, s Submission) (*branch.AcceptedBatch, *branch.Ledger, error) {
 	if size := s.SizeBytes(); size > MaxSubmissionBytes {
-		return nil, nil, fmt.Errorf("%d bytes: %w: at most %d", size, plumbing.ErrTooLarge, MaxSubmissionBytes)
+		return nil, nil, fmt.Errorf("%d bytes: %w: the limit is %d", size, plumbing.ErrTooLarge, MaxSubmissionBytes)
 	}
 	a, err := branch.ReadAcceptedBatch(s.Batch, s.Seal, s.Chunks)
 	if err != nil {
@@ -234,7 +234,7 @@ func readUnverified(ctx context.Context, r *plumbing.Repository, s Submission) (
 		return nil, nil, err
 	}
 	if home := l.Directory.Lineage; a.Batch.Lineage != home {
-		return nil, nil, fmt.Errorf("batch %s: %w: %w: lineage %s, this repository is of %s",
+		return nil, nil, fmt.Errorf("batch %s: %w: %w: its lineage is %s, but this repository's is %s",
 			a.Batch.ID.Short(), branch.FaultBatchLineage, branch.ErrForeign, a.Batch.Lineage.Short(), home.Short())
 	}
 	return a, l, nil
@@ -249,7 +249,7 @@ func checkStored(a *branch.AcceptedBatch) error {
 	isFile := func(c *object.Chunk) bool { return len(object.FilesIn(c.Names)) > 0 }
 	for _, chunk := range a.Chunks {
 		if len(object.ValuesIn(chunk.Names)) > 0 || !slices.ContainsFunc(a.Chunks, isFile) {
-			return fmt.Errorf("%w: a submission takes no values that are stored by themselves; push a commit instead", plumbing.ErrTooLarge)
+			return fmt.Errorf("%w: a submission cannot contain long values; push a commit instead", plumbing.ErrTooLarge)
 		}
 	}
 	return nil

@@ -360,7 +360,7 @@ func (c *Change) applyPools(entry *oplog.Entry, sealed bool) error {
 		}
 		place, err := c.applyPool(p)
 		if err != nil {
-			return fmt.Errorf("pool of %s: %w", p.Branch, err)
+			return fmt.Errorf("uncommitted changes of %s: %w", p.Branch, err)
 		}
 		entry.Pools[i].After = encodeState(place)
 	}

@@ -153,7 +153,7 @@ func (r *Repository) RefreshConfig() error {
 	return nil
 }
 
-const lostConfigHint = "aergo fsck --repair takes it from the operation log or, with --from BACKUP, from a backup"
+const lostConfigHint = "run aergo fsck --repair to restore it from the operation log, or add --from BACKUP to use a backup"
 
 // ReadConfig reads and validates the configuration in a repository folder. It fails with ErrNoRepository if
 // there is none.
@@ -174,18 +174,18 @@ func ReadConfig(fs billy.Filesystem) (Config, error) {
 		return Config{}, fmt.Errorf("%s: %w: %w", ConfigFile, ErrFormat, err)
 	}
 	if c.Version > FormatVersion {
-		return Config{}, fmt.Errorf("%s: %w: %w: version %d, this program reads up to version %d",
+		return Config{}, fmt.Errorf("%s: %w: %w: it has version %d, but this aergo reads up to version %d",
 			ConfigFile, ErrFormat, object.ErrLater, c.Version, FormatVersion)
 	}
 	if c.Edition > branch.Edition {
-		return Config{}, fmt.Errorf("%s: %w: %w: edition %d, this program knows up to edition %d",
+		return Config{}, fmt.Errorf("%s: %w: %w: it has edition %d, but this program supports up to edition %d",
 			ConfigFile, ErrFormat, object.ErrLater, c.Edition, branch.Edition)
 	}
 	if c.Version < firstVersion || c.Directory.IsZero() {
 		return Config{}, fmt.Errorf("%s: %w: it has no version or no Directory", ConfigFile, ErrFormat)
 	}
 	if c.Values != "" && c.Values != InVolumes {
-		return Config{}, fmt.Errorf("%s: %w: %w: long values lie in %q", ConfigFile, ErrFormat, object.ErrLater, c.Values)
+		return Config{}, fmt.Errorf("%s: %w: %w: unknown location of long values, %q", ConfigFile, ErrFormat, object.ErrLater, c.Values)
 	}
 	if err := c.Partial.check(); err != nil {
 		return Config{}, fmt.Errorf("%s: partial: %w", ConfigFile, err)

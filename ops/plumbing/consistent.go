@@ -152,7 +152,7 @@ func (r *Repository) recoverIfNeeded(ctx context.Context) error {
 	entry, intentErr := r.unfinishedOperation(ctx)
 	if intentErr == nil && entry != nil {
 		r.abandoned.Store(entry.N)
-		r.Opts.Note(fmt.Sprintf("aergo %s was stopped half way, and cannot be rolled back while nothing can be written here (%v): "+
+		r.Opts.Note(fmt.Sprintf("aergo %s was interrupted, and cannot be rolled back until the repository is writable (%v): "+
 			"some of its changes may be visible", entry.Verb, err))
 	}
 	return intentErr

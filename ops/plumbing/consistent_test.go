@@ -279,7 +279,7 @@ func TestReadingGoesOnWhereNothingCanBeWritten(t *testing.T) {
 			must.Do(t, err)
 			defer r.Close()
 			repotest.WantField(t, r, "a", "n", "1")
-			if !strings.Contains(notes, "aergo checkout was stopped half way") {
+			if !strings.Contains(notes, "aergo checkout was interrupted") {
 				t.Errorf("the notes are %q", notes)
 			}
 			if _, err := r.ApplyLines(t.Context(), repotest.Lines(repotest.PutLine("a", 2))); err == nil {

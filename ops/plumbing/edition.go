@@ -147,13 +147,13 @@ func checkEditions(ctx context.Context, from object.Getter, d *directory.Directo
 	if edition <= max(own, directory.AutomaticEdition) {
 		return nil
 	}
-	what := fmt.Sprintf("block %s is of edition %d", id.Short(), edition)
+	what := fmt.Sprintf("commit %s uses edition %d", id.Short(), edition)
 	if d.Network() == nil {
-		return fmt.Errorf("%s, and %s's repository of edition %d: %w", what, d.Owner.Name, own, branch.ErrUpgrade)
+		return fmt.Errorf("%s, but %s's repository uses edition %d: %w", what, d.Owner.Name, own, branch.ErrUpgrade)
 	}
-	err := fmt.Errorf("%s, and the network of edition %d: %w", what, own, branch.ErrUpgrade)
+	err := fmt.Errorf("%s, but the network uses edition %d: %w", what, own, branch.ErrUpgrade)
 	if missing := d.NotReadyFor(edition); len(missing) > 0 {
-		err = fmt.Errorf("%w, by the votes of %s", err, strings.Join(missing, ", "))
+		err = fmt.Errorf("%w, which needs the votes of %s", err, strings.Join(missing, ", "))
 	}
 	return err
 }

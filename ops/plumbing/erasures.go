@@ -15,7 +15,7 @@ import (
 )
 
 // ErrErasure is returned for an attempt to delete an erasure tag. The history does not verify without it.
-var ErrErasure = problem.New("repo.erasure", "an erasure is final")
+var ErrErasure = problem.New("repo.erasure", "an erasure cannot be undone")
 
 // Erasures returns the repository's erasures, or nil if it has none. An overlay uses the erasures of its
 // base.

@@ -89,7 +89,7 @@ func (r *Repository) PreviousHead(ctx context.Context) (ref.Name, error) {
 			return cmp.Or(before.Branch, before.Tag), err
 		}
 	}
-	return "", fmt.Errorf("%w: nothing else was checked out before", ErrNoRevision)
+	return "", fmt.Errorf("%w: no other branch was checked out before", ErrNoRevision)
 }
 
 // CheckedOut returns the block that HEAD points to.

@@ -100,7 +100,7 @@ func (r *Repository) Recover(ctx context.Context) error {
 		return err
 	}
 	if err := r.undoIntent(ctx, entry); err != nil {
-		return fmt.Errorf("take back %s, which was stopped: %w", entry.Verb, err)
+		return fmt.Errorf("cannot roll back the interrupted command %s: %w", entry.Verb, err)
 	}
 	r.abandoned.Store(0)
 	r.clearIntent()
@@ -118,7 +118,7 @@ func (r *Repository) undoIntent(ctx context.Context, entry *oplog.Entry) error {
 	}
 	for _, ch := range entry.Pools {
 		if err := r.restorePool(ch); err != nil {
-			errs = append(errs, fmt.Errorf("pool of %s: %w", ch.Name, err))
+			errs = append(errs, fmt.Errorf("uncommitted changes of %s: %w", ch.Name, err))
 		}
 	}
 	return errors.Join(errs...)

@@ -214,7 +214,7 @@ func (r *Repository) Delegate(ctx context.Context, l *branch.Ledger) (branch.Sig
 	case !delegated && s.Identity.Key == l.Directory.Owner.Key, delegated && l.Directory.Produces(s.Identity.Key, r.Now()):
 		return s, nil
 	case delegated:
-		return branch.Signer{}, fmt.Errorf("key %q: %w: it is not the key of a candidate of the network", name, ErrNotPermitted)
+		return branch.Signer{}, fmt.Errorf("key %q: %w: it does not belong to a candidate in the network", name, ErrNotPermitted)
 	}
 	return branch.Signer{}, fmt.Errorf("key %q: %w: the repository belongs to key %x", name, ErrNotPermitted, l.Directory.Owner.Key[:4])
 }

@@ -44,8 +44,8 @@ func (c *Change) checkMergeLogic(ctx context.Context, op string) error {
 			return err
 		}
 		if err == nil && !keeps {
-			advice := fmt.Sprintf("aergo branch NAME %s makes a branch without merge logic at that block", to.ID.Short())
-			return hint.With(fmt.Errorf("branch %s %w at block %s", e.Old.Name, ErrLogicLost, to.ID.Short()), advice)
+			advice := fmt.Sprintf("to create a branch without merge logic at that commit, run aergo branch NAME %s", to.ID.Short())
+			return hint.With(fmt.Errorf("branch %s %w at commit %s", e.Old.Name, ErrLogicLost, to.ID.Short()), advice)
 		}
 	}
 	return nil

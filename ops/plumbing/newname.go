@@ -41,7 +41,7 @@ func (r *Repository) CheckNewName(ctx context.Context, name ref.Name) error {
 	if err == nil && !SupportsSlashes(l) {
 		err = &ref.NameError{
 			Name: string(name),
-			Rule: "must not contain '/': some delegates of this network run a version that does not know such names",
+			Rule: "must not contain '/': some delegates run a version of aergo that does not support such names",
 		}
 	}
 	return err

@@ -17,18 +17,18 @@ import (
 
 var (
 	// ErrBeyond means that a block lies beyond the boundary of a shallow clone.
-	ErrBeyond = problem.New("repo.beyond", "beyond the depth of this clone")
+	ErrBeyond = problem.New("repo.beyond", "beyond the depth of this shallow clone")
 	// ErrOtherTable means that a filtered clone does not include a table.
-	ErrOtherTable = problem.New("repo.other-table", "not among the tables of this clone")
+	ErrOtherTable = problem.New("repo.other-table", "not included in this filtered clone")
 	// ErrLeftOut means that a filtered clone omits an input of a block, such as a transaction.
-	ErrLeftOut = problem.New("repo.left-out", "left out by the filter of this clone")
+	ErrLeftOut = problem.New("repo.left-out", "omitted by this clone's filter")
 	// ErrFiltered means that a filtered clone cannot execute transactions or make blocks, which needs all
 	// tables.
 	ErrFiltered = problem.New("repo.filtered", "a filtered clone cannot make changes")
 	// ErrDepth means that a depth of 0 was requested.
-	ErrDepth = problem.New("repo.depth", "a depth is 1 or more")
+	ErrDepth = problem.New("repo.depth", "the depth must be at least 1")
 	// ErrRemotePartial means that the remote is a partial clone and lacks required objects.
-	ErrRemotePartial = problem.New("repo.remote-partial", "the other side is a partial clone")
+	ErrRemotePartial = problem.New("repo.remote-partial", "the remote is a partial clone")
 )
 
 // Partial describes the part of the history that a partial clone has. Every clone has the headers of all
@@ -55,11 +55,11 @@ func (p *Partial) check() error {
 		return nil
 	}
 	if len(p.Boundary) > maxBoundary || len(p.Boundary)+len(p.Tables) == 0 {
-		return fmt.Errorf("%w: a boundary of %d blocks, %d tables", ErrFormat, len(p.Boundary), len(p.Tables))
+		return fmt.Errorf("%w: invalid partial clone with %d boundary commits and %d tables", ErrFormat, len(p.Boundary), len(p.Tables))
 	}
 	for i, h := range p.Boundary {
 		if h.IsZero() || i > 0 && p.Boundary[i-1].Compare(h) >= 0 {
-			return fmt.Errorf("%w: a boundary that is not in order", ErrFormat)
+			return fmt.Errorf("%w: the shallow clone's boundary is not sorted", ErrFormat)
 		}
 	}
 	return CheckTables(p.Tables)
@@ -121,7 +121,7 @@ func (p *Partial) With(boundary map[object.Hash]bool) (*Partial, error) {
 		return nil, nil
 	}
 	if len(next.Boundary) > maxBoundary {
-		return nil, fmt.Errorf("boundary of %d blocks: %w: at most %d; fetch with a larger depth, or fetch all",
+		return nil, fmt.Errorf("shallow boundary of %d commits: %w: the limit is %d; fetch with a larger --depth, or with --unshallow",
 			len(next.Boundary), ErrTooLarge, maxBoundary)
 	}
 	return &next, nil
@@ -137,7 +137,7 @@ func (r *Repository) IsFiltered() bool { return r.Partial().Rows() != nil }
 // CheckCanExecute fails with ErrFiltered in a filtered clone.
 func (r *Repository) CheckCanExecute() error {
 	if r.IsFiltered() {
-		return fmt.Errorf("%w: it has %s only", ErrFiltered, tableList(r.Partial().Tables))
+		return fmt.Errorf("%w: it has only %s", ErrFiltered, tableList(r.Partial().Tables))
 	}
 	return nil
 }
@@ -243,7 +243,7 @@ func IsLacking(err error) bool {
 
 // BeyondError returns ErrBeyond for a block.
 func BeyondError(b branch.Block) error {
-	return fmt.Errorf("block %s at height %d: %w", b.ID.Short(), b.Height, ErrBeyond)
+	return fmt.Errorf("commit %s at height %d: %w", b.ID.Short(), b.Height, ErrBeyond)
 }
 
 // SetBoundary replaces the boundary of a shallow clone as part of the change.

@@ -24,7 +24,7 @@ func (r *Repository) PendingJournal(name ref.Name) *journal.Journal {
 func (r *Repository) LoadPending(ctx context.Context, b ref.Branch) (journal.Contents, error) {
 	c, err := r.PendingJournal(b.Name).Load()
 	if err != nil {
-		return c, fmt.Errorf("pool of %s: %w", b.Name, err)
+		return c, fmt.Errorf("uncommitted changes of %s: %w", b.Name, err)
 	}
 	if c.Sealed != nil {
 		committed, err := r.IsAncestor(ctx, c.Sealed.Block, b.Head)

@@ -22,7 +22,7 @@ var ErrProtected = problem.New("repo.protected", "is protected")
 
 // ProtectedError returns the error for a change that violates a branch's protection.
 func ProtectedError(rule *directory.Protection) error {
-	return fmt.Errorf("branch %s %w: it moves by proposals alone, with %s", rule.Branch, ErrProtected, approval.DescribeRule(rule))
+	return fmt.Errorf("branch %s %w: changes need a proposal with %s", rule.Branch, ErrProtected, approval.DescribeRule(rule))
 }
 
 // CheckUnprotected fails if b is protected or is ProposalsBranch, and so accepts no direct changes.
@@ -37,7 +37,7 @@ func CheckUnprotected(d *directory.Directory, b ref.Branch) error {
 }
 
 func proposalsBranchError() error {
-	return fmt.Errorf("branch %s: %w: only aergo proposals changes it", ProposalsBranch, ErrNotPermitted)
+	return fmt.Errorf("branch %s: %w: only aergo proposals can change it", ProposalsBranch, ErrNotPermitted)
 }
 
 // checkProtections rejects a change after which a protected branch would no longer verify, regardless of the
@@ -127,7 +127,7 @@ func (r *Repository) CheckNewRules(
 			err = judge.CheckHead(ctx, d, rule, b.ID, b.Head)
 		}
 		if errors.Is(err, branch.ErrInvalid) {
-			return fmt.Errorf("directory: %w: branch %s has moved meanwhile; ask for its rule again", directory.ErrBadChange, rule.Branch)
+			return fmt.Errorf("directory: %w: branch %s changed in the meantime; try again", directory.ErrBadChange, rule.Branch)
 		}
 		if err != nil {
 			return err

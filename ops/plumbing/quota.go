@@ -8,7 +8,7 @@ import (
 )
 
 // ErrQuota means that a host's storage limit is reached: for a repository, for a person, or in total.
-var ErrQuota = problem.New("repo.quota", "the quota is used up")
+var ErrQuota = problem.New("repo.quota", "storage quota exceeded")
 
 // CheckQuota fails with ErrQuota if the repository may not grow by moreBytes. Passing 0 measures the folder
 // again. An overlay has no quota, since the delegates decide which blocks are stored.

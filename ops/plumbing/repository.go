@@ -218,7 +218,7 @@ func CheckUnused(fs billy.Filesystem) error {
 	_, err = fs.Stat(OperationsFile)
 	switch {
 	case err == nil:
-		return hint.With(fmt.Errorf("%w: operations have been recorded, but %s is gone", ErrFormat, ConfigFile), lostConfigHint)
+		return hint.With(fmt.Errorf("%w: the operation log exists, but %s is missing", ErrFormat, ConfigFile), lostConfigHint)
 	case !errors.Is(err, os.ErrNotExist):
 		return err
 	}

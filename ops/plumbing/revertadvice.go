@@ -38,7 +38,7 @@ func (g *rewindGuard) revertAdvice(ctx context.Context, w rewind, dropped, own [
 func (g *rewindGuard) revertCommand(ctx context.Context, on ref.Name, blocks []branch.Block) string {
 	blocks = slices.DeleteFunc(slices.Clone(blocks), func(b branch.Block) bool { return !g.appliesTransactions(ctx, b) })
 	if len(blocks) == 0 {
-		return "use aergo revert BLOCK to reverse a change in a new commit; aergo log lists the blocks"
+		return "to reverse a change in a new commit, run aergo revert COMMIT; aergo log lists the commits"
 	}
 
 	var commands []string

@@ -21,7 +21,7 @@ var (
 	// ErrNoRevision means that a revision does not name a block.
 	ErrNoRevision = problem.New("repo.no-revision", "revision not found")
 	// ErrAmbiguous means that a hash prefix matches several objects.
-	ErrAmbiguous = problem.New("repo.ambiguous", "prefix is ambiguous")
+	ErrAmbiguous = problem.New("repo.ambiguous", "ambiguous hash prefix")
 	// ErrDetached means that a change needs a branch, but a tag is checked out.
 	ErrDetached = problem.New("repo.detached", "a tag is checked out, which is read-only")
 )
@@ -88,7 +88,7 @@ func SplitAncestor(rev string) (base string, back uint64, err error) {
 				return "", 0, fmt.Errorf("%q: %w: ~ must be followed by a number, as in master~3", rev, ErrNoRevision)
 			}
 			if sign == '^' && n > 1 {
-				return "", 0, fmt.Errorf("%q: %w: aergo log --graph shows the blocks that a merge took in, by their hashes",
+				return "", 0, fmt.Errorf("%q: %w: a merge's other parents have no short name; find their hashes with aergo log --graph",
 					rev, ErrNoRevision)
 			}
 		}
@@ -133,13 +133,13 @@ func (r *Repository) resolveBase(ctx context.Context, l *branch.Ledger, base str
 		return r.resolveTime(ctx, l, base, "HEAD", base)
 	}
 	if name, _, found := strings.Cut(base, ":"); found {
-		return object.Hash{}, fmt.Errorf("%q: %w: it names a block, without a file: aergo export TABLE --at %s writes a table of it",
+		return object.Hash{}, fmt.Errorf("%q: %w: REV:FILE is not supported; to get a table at that commit, run aergo export TABLE --at %s",
 			base, ErrNoRevision, cmp.Or(name, "REV"))
 	} else if strings.HasPrefix(base, ".") {
 		return object.Hash{}, fmt.Errorf("%q: %w: a range is written with two dots, as in master..side", base, ErrNoRevision)
 	}
 	if slash {
-		return object.Hash{}, fmt.Errorf("%q: %w: no branch, no tag, and no branch of a remote", base, ErrNoRevision)
+		return object.Hash{}, fmt.Errorf("%q: %w: no branch, tag or remote branch has this name", base, ErrNoRevision)
 	}
 	id, err := r.resolvePrefix(ctx, l, base)
 	if _, isTime := dates.Parse(base, time.Time{}); isTime && errors.Is(err, ErrNoRevision) {
@@ -203,7 +203,7 @@ func (r *Repository) resolveTime(ctx context.Context, l *branch.Ledger, asked, r
 		b, err = l.Back(ctx, b, 1)
 	}
 	if errors.Is(err, store.ErrNotFound) {
-		return object.Hash{}, fmt.Errorf("%q: %w: the history that is here does not go back that far", asked, ErrNoRevision)
+		return object.Hash{}, fmt.Errorf("%q: %w: this clone's history does not go back that far", asked, ErrNoRevision)
 	}
 	return b.ID, err
 }
@@ -249,16 +249,16 @@ func IsHashPrefix(s string) bool {
 // findByPrefix returns the only object of the given kind whose hash starts with prefix.
 func (r *Repository) findByPrefix(ctx context.Context, prefix string, kind object.Kind) (object.Hash, error) {
 	if !IsHashPrefix(prefix) {
-		return object.Hash{}, fmt.Errorf("%q: %w: a %s is named by 4 or more hex digits", prefix, ErrNoRevision, kind)
+		return object.Hash{}, fmt.Errorf("%q: %w: a %s hash needs at least 4 hex digits", prefix, ErrNoRevision, kind)
 	}
 	found, err := r.Store.Prefix(ctx, prefix, 2, kind)
 	switch {
 	case err != nil:
 		return object.Hash{}, err
 	case len(found) == 0:
-		return object.Hash{}, fmt.Errorf("%q: %w: no %s begins with it", prefix, ErrNoRevision, kind)
+		return object.Hash{}, fmt.Errorf("%q: %w: no %s hash begins with it", prefix, ErrNoRevision, kind)
 	case len(found) == 2:
-		return object.Hash{}, fmt.Errorf("%q: %w: %s and %s begin with it", prefix, ErrAmbiguous, found[0], found[1])
+		return object.Hash{}, fmt.Errorf("%q: %w: it matches both %s and %s", prefix, ErrAmbiguous, found[0], found[1])
 	}
 	return found[0], nil
 }

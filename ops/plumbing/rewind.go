@@ -233,7 +233,7 @@ func (g *rewindGuard) blocksSince(ctx context.Context, base, head object.Hash) (
 // check fails with ErrPublished if one of the blocks that w drops must stay.
 func (g *rewindGuard) check(ctx context.Context, w rewind, dropped []branch.Block) error {
 	refuse := func(b branch.Block, reason, advice string) error {
-		err := fmt.Errorf("cannot drop block %s from %s: %w: %s", b.ID.Short(), w.from.Name, ErrPublished, reason)
+		err := fmt.Errorf("cannot drop commit %s from %s: %w: %s", b.ID.Short(), w.from.Name, ErrPublished, reason)
 		return hint.With(err, advice)
 	}
 

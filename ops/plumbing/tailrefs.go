@@ -81,7 +81,7 @@ func (r *Repository) findTailInPools(_ context.Context, t *store.Tail) (string, 
 	for _, name := range pools {
 		c, err := r.PendingJournal(name).Load()
 		if err != nil {
-			return "", fmt.Errorf("pool of %s: %w", name, err)
+			return "", fmt.Errorf("uncommitted changes of %s: %w", name, err)
 		}
 		if p := PendingIn(c); p != nil && poolRefersTo(p, t) {
 			return path.Join(PoolsFolder, name.File()), nil
@@ -94,7 +94,7 @@ func (r *Repository) findTailInPools(_ context.Context, t *store.Tail) (string, 
 	for _, name := range inboxes {
 		c, err := r.Inbox(name).Load()
 		if err != nil {
-			return "", fmt.Errorf("inbox of %s: %w", name, err)
+			return "", fmt.Errorf("submissions to %s: %w", name, err)
 		}
 		for i := range c.Settled {
 			if b := c.Settled[i].Block; !b.IsZero() && t.Holds(b) {

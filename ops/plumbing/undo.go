@@ -73,7 +73,7 @@ func (r *Repository) Undo(ctx context.Context, req UndoRequest) ([]oplog.Entry, 
 		}
 		for _, ch := range sum.Pools {
 			if err := r.undoPool(c, ch); err != nil {
-				return fmt.Errorf("%s: pool of %s: %w", describeOperations(undone), ch.Name, err)
+				return fmt.Errorf("%s: uncommitted changes of %s: %w", describeOperations(undone), ch.Name, err)
 			}
 		}
 		if r.Config().Network {
@@ -82,7 +82,7 @@ func (r *Repository) Undo(ctx context.Context, req UndoRequest) ([]oplog.Entry, 
 		return c.checkNoPush(ctx, undone)
 	})
 	if errors.Is(err, ErrDelegated) {
-		err = hint.With(err, "a change that delegates have agreed on cannot be undone: aergo revert reverses it in a new block")
+		err = hint.With(err, "a change that delegates have agreed on cannot be undone; run aergo revert to reverse it in a new commit")
 	}
 	if err != nil {
 		return nil, err
@@ -134,8 +134,8 @@ func (r *Repository) undoConfig(c *Change, ch oplog.Change, alone bool) error {
 	}
 	now := r.Config()
 	if alone && (before.Values != after.Values || now.Values == InVolumes && !slices.Equal(before.Volumes, after.Volumes)) {
-		return hint.With(fmt.Errorf("%w: long values of tables have been moved since", ErrCannotUndo),
-			"aergo undo 2 takes back what was done before, and leaves the values where they are; aergo store --help shows how to move them")
+		return hint.With(fmt.Errorf("%w: long values have since been moved to another location", ErrCannotUndo),
+			"aergo undo 2 undoes the command before the move, and leaves the values in place; to move them back, see aergo store --help")
 	}
 	before.Values = now.Values
 	if now.Values == InVolumes {
@@ -188,7 +188,7 @@ func (r *Repository) undoPool(c *Change, ch oplog.Change) error {
 		return err
 	}
 	if before.File != 0 && !slices.Contains(files, before.File) {
-		return fmt.Errorf("%w: earlier pending transactions are kept only for the most recent changes", ErrCannotUndo)
+		return fmt.Errorf("%w: uncommitted changes are only kept for the most recent commands", ErrCannotUndo)
 	}
 	now, err := journal.Load()
 	if err != nil {

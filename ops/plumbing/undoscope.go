@@ -45,7 +45,7 @@ func (r *Repository) selectUndone(ctx context.Context, req UndoRequest) ([]oplog
 	case found == 0 && req.Count == 0:
 		return nil, fmt.Errorf("undo: %w: no operation came after operation %d", ErrNothing, req.To)
 	case found == 0:
-		return nil, fmt.Errorf("undo: %w: no operation has been recorded", ErrNothing)
+		return nil, fmt.Errorf("undo: %w: the operation log is empty", ErrNothing)
 	case found < req.Count:
 		return nil, fmt.Errorf("undo %d: %w: the operation log has only %d", req.Count, ErrNothing, found)
 	}
@@ -53,7 +53,7 @@ func (r *Repository) selectUndone(ctx context.Context, req UndoRequest) ([]oplog
 		return nil, err
 	}
 
-	whole := fmt.Sprintf("aergo undo --to %d takes back all of it; aergo op log lists the commands", start-1)
+	whole := fmt.Sprintf("run aergo undo --to %d to undo all of it; aergo op log lists the commands", start-1)
 	switch {
 	case req.Count == 0 && start <= req.To:
 		return nil, hint.With(fmt.Errorf("operation %d %w alone: it is part of a larger command", req.To+1, ErrCannotUndo), whole)
@@ -88,8 +88,8 @@ func (r *Repository) checkNoDaemon(entries []oplog.Entry) error {
 	if i < 0 || r.Config().Network {
 		return nil // in a network, checkDelegated has a better explanation
 	}
-	err := fmt.Errorf("operation %d (%s) %w: a daemon did it", entries[i].N, entries[i].Verb, ErrCannotUndo)
-	return hint.With(err, "aergo revert BLOCK reverses a commit, and aergo restore discards pending changes; aergo log lists the blocks")
+	err := fmt.Errorf("operation %d (%s) %w: it was made by a daemon", entries[i].N, entries[i].Verb, ErrCannotUndo)
+	return hint.With(err, "aergo revert COMMIT reverses a commit, and aergo restore discards uncommitted changes; aergo log lists the commits")
 }
 
 // undoneRewinds returns a rewind for each branch head that the entries have set. The net effect of the
@@ -157,7 +157,7 @@ func (c *Change) checkNoPush(ctx context.Context, entries []oplog.Entry) error {
 			return err
 		}
 	}
-	err = fmt.Errorf("cannot undo a push: %w: the other repository keeps it", ErrPublished)
+	err = fmt.Errorf("cannot undo a push: %w: the remote already has it", ErrPublished)
 	return hint.With(err, g.revertCommand(ctx, "", pushed))
 }
 

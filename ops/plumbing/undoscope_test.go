@@ -63,8 +63,8 @@ func TestUndoLeavesTheWorkOfOthersAlone(t *testing.T) {
 		resume bool // the command goes on after the other's change
 		want   string
 	}{
-		{"", false, "a daemon did it"},
-		{"", true, "a daemon did it"},
+		{"", false, "it was made by a daemon"},
+		{"", true, "it was made by a daemon"},
 		{"put", true, "another command ran at the same time"},
 	} {
 		s := newShop(t)

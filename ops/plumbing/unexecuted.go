@@ -14,7 +14,7 @@ import (
 
 // ErrUnexecuted means that blocks which a clone accepted without executing them have turned out to be
 // invalid.
-var ErrUnexecuted = problem.New("repo.unexecuted", "the remote that this clone was made from has given it an invalid history")
+var ErrUnexecuted = problem.New("repo.unexecuted", "this clone received an invalid history from the remote that it was cloned from")
 
 // UnexecutedFile exists while a clone has blocks that have not been executed here.
 const UnexecutedFile = "unexecuted.json"

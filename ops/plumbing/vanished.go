@@ -54,7 +54,7 @@ func (v *VanishedFinder) Find(ctx context.Context, entry oplog.Entry) (gone []Va
 			_, err = v.repo.Refs.Tag(ctx, ref.Name(name))
 		}
 		if errors.Is(err, ref.ErrNotFound) {
-			missing := fmt.Errorf("file %w: after operation %d, %s, it named block %s",
+			missing := fmt.Errorf("file %w: after operation %d (%s), it pointed to commit %s",
 				ErrVanished, entry.N, entry.Verb, recordedBlock(c.After))
 			gone = append(gone, VanishedFile{File: RefFile(c.Name), Err: missing})
 		}
@@ -75,7 +75,7 @@ func (v *VanishedFinder) Find(ctx context.Context, entry oplog.Entry) (gone []Va
 			return gone, err
 		}
 		if len(files) == 0 || files[len(files)-1] < left.File {
-			missing := fmt.Errorf("file %08d %w, which operation %d, %s, has written", left.File, ErrVanished, entry.N, entry.Verb)
+			missing := fmt.Errorf("file %08d %w; it was written by operation %d (%s)", left.File, ErrVanished, entry.N, entry.Verb)
 			gone = append(gone, VanishedFile{File: path.Join(PoolsFolder, name.File()), Pool: name, Last: left.File, Err: missing})
 		}
 	}

@@ -61,7 +61,7 @@ func (c *Change) raiseVersion(ctx context.Context) error {
 				return err
 			}
 			c.Repo.SetConfig(now)
-			c.Repo.Opts.Note("this repository now has blocks that aergo 0.1 cannot read; use this version or a later one")
+			c.Repo.Opts.Note("this repository now has commits that aergo 0.1 cannot read; use this version or a newer one")
 		}
 	}
 	switch {

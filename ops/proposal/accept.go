@@ -88,7 +88,7 @@ func accept(ctx context.Context, c *plumbing.Change, act Act) (branch.Block, err
 
 func checkEdition(l *branch.Ledger) error {
 	if !editions.Of(l.Edition).Proposals {
-		return fmt.Errorf("a repository of edition %d has no proposals: %w", l.Edition, branch.ErrUpgrade)
+		return fmt.Errorf("this repository uses edition %d, which does not support proposals: %w", l.Edition, branch.ErrUpgrade)
 	}
 	return nil
 }
@@ -98,7 +98,7 @@ func (o *origin) findMember(k directory.Key) (*directory.Identity, error) {
 	who := o.directory.Member(k, o.repo.Now())
 	if who == nil {
 		return nil, plumbing.WithGrantHint("propose",
-			fmt.Errorf("proposals: %w: key %x is not that of anybody who may read the repository", plumbing.ErrNotPermitted, k[:4]))
+			fmt.Errorf("proposals: %w: key %x has no read access to the repository", plumbing.ErrNotPermitted, k[:4]))
 	}
 	return who, nil
 }
@@ -106,7 +106,7 @@ func (o *origin) findMember(k directory.Key) (*directory.Identity, error) {
 // checkPermission fails if the signer lacks a permission on a branch.
 func (a *acceptance) checkPermission(may directory.Permission, on ref.Name) error {
 	if has := a.directory.Permission(a.event.By, string(on), a.repo.Now()); has < may {
-		err := fmt.Errorf("branch %s: %w: %s has the permission %s, and needs %s", on, plumbing.ErrNotPermitted, a.event.Name, has, may)
+		err := fmt.Errorf("branch %s: %w: %s has %s access, but needs %s access", on, plumbing.ErrNotPermitted, a.event.Name, has, may)
 		return plumbing.WithGrantHint(may.String(), err)
 	}
 	return nil
@@ -142,7 +142,7 @@ func (a *acceptance) checkProposable(ctx context.Context, from, into ref.Name) (
 		return target, err
 	}
 	if target.ID != a.event.Target || source.Head != a.event.Head {
-		return target, fmt.Errorf("%w: branch %s has moved meanwhile, or %s is another one", ErrRefused, from, into)
+		return target, fmt.Errorf("%w: branch %s has changed in the meantime, or branch %s was replaced", ErrRefused, from, into)
 	}
 
 	plan, err := a.planMerge(ctx, target.Head, source.Head)
@@ -150,7 +150,7 @@ func (a *acceptance) checkProposable(ctx context.Context, from, into ref.Name) (
 		return target, err
 	}
 	if plan.UpToDate {
-		return target, fmt.Errorf("propose: %w: %s has all of %s", plumbing.ErrNothing, into, from)
+		return target, fmt.Errorf("propose: %w: %s already has all commits of %s", plumbing.ErrNothing, into, from)
 	}
 	a.event.Base = mergeBase(plan)
 	return target, a.checkSourceUnused(ctx, from)
@@ -162,7 +162,7 @@ func (a *acceptance) checkSourceUnused(ctx context.Context, from ref.Name) error
 	if err != nil || number == 0 {
 		return err
 	}
-	return refusedf(number, "it comes from branch %s already", from)
+	return refusedf(number, "it already proposes branch %s", from)
 }
 
 // add adds the act to a proposal, and returns the branch that a new branch of proposals would begin beside.
@@ -175,16 +175,16 @@ func (a *acceptance) add(ctx context.Context) (ref.Branch, error) {
 
 	switch ends := e.Kind == Close || e.Kind == Merge; {
 	case e.Target != p.events[0].Target:
-		err = refusedf(e.Number, "the act was signed for another repository")
+		err = refusedf(e.Number, "the request was signed for another repository")
 	case len(p.events) >= MaxActs && !ends:
-		err = fmt.Errorf("proposal %d: %w: it has %d acts; close it, and propose anew", e.Number, plumbing.ErrTooLarge, MaxActs)
+		err = fmt.Errorf("proposal %d: %w: it has %d comments and other events; close it, and open a new one", e.Number, plumbing.ErrTooLarge, MaxActs)
 	case e.Kind == Comment:
 	case e.Kind == Reopen:
 		err = a.reopen(ctx, p)
 	case p.State != IsOpen:
 		err = refusedf(e.Number, "it is %s", p.State)
 	case e.Head != p.Head:
-		err = refusedf(e.Number, "it is at %s, and not at %s: look at it again", p.Head.Short(), e.Head.Short())
+		err = refusedf(e.Number, "it is now at commit %s, not %s; review it again", p.Head.Short(), e.Head.Short())
 	case e.Kind == Close:
 		e.Base, err = p.Base, a.checkCanClose(p)
 	case p.plan == nil:
@@ -192,7 +192,7 @@ func (a *acceptance) add(ctx context.Context) (ref.Branch, error) {
 	case e.Kind == Merge:
 		err = a.merge(ctx, p)
 	case e.Kind == Approve && p.tally.Weigh(e.By) == approval.Own:
-		err = refusedf(e.Number, "%s has proposed it or written some of it, and nobody approves their own", e.Name)
+		err = refusedf(e.Number, "%s proposed it or wrote part of it, and so cannot approve it", e.Name)
 	}
 
 	a.transactions = append(a.transactions, appendEventSpecs(e, len(p.events), p.From))
@@ -232,13 +232,13 @@ func (a *acceptance) merge(ctx context.Context, p *proposalState) error {
 		Message: mergeMessage(p, &a.event), Strict: true, Approvals: p.approvals[:min(len(p.approvals), approval.MaxCarried)],
 	}, false)
 	if err == nil && merged.UpToDate {
-		return refusedf(p.Number, "it brings nothing")
+		return refusedf(p.Number, "it has no changes to merge")
 	}
 	if err == nil {
 		err = a.explainRefusal(ctx, p, merged.Block)
 	}
 	if errors.Is(err, edit.ErrConflict) || errors.Is(err, edit.ErrKeyChanged) || errors.Is(err, merge.ErrSchemaConflict) {
-		return refusedf(p.Number, "it has conflicts with %s: %s merges %s into it, decides them and proposes again", p.Into, p.Author, p.Into)
+		return refusedf(p.Number, "it conflicts with %s; %s must merge %s into it, resolve the conflicts and propose again", p.Into, p.Author, p.Into)
 	}
 
 	if err != nil {

@@ -127,10 +127,10 @@ func decodeAct(s mempool.Submission) (Act, error) {
 	copy(a.Approval[:], r.Bytes(len(a.Approval)))
 
 	if len(s.Seal) != len(a.Seal) || len(s.Chunks) > 0 || r.Err() == nil && a.id() != object.Sum(s.Batch) {
-		r.Fail("it is no signed act")
+		r.Fail("it is not a signed request")
 	}
 	if err := r.End(); err != nil {
-		return Act{}, fmt.Errorf("act of a proposal: %w", err)
+		return Act{}, fmt.Errorf("proposal request: %w", err)
 	}
 	copy(a.Seal[:], s.Seal)
 	return a, a.check()
@@ -144,20 +144,20 @@ func (a *Act) check() error {
 
 	switch {
 	case len(a.Title) > MaxTitleBytes || len(a.Text) > MaxTextBytes || max(len(c.Table), len(c.Row), len(c.Field)) > maxCellBytes:
-		return fmt.Errorf("%w: a title has at most %d bytes, a text %d and a key %d",
+		return fmt.Errorf("%w: the limits are %d bytes for a title, %d for a text and %d for a key",
 			plumbing.ErrTooLarge, MaxTitleBytes, MaxTextBytes, maxCellBytes)
 	case !slices.Contains([]Kind{Open, Comment, Approve, RequestChanges, Close, Reopen, Merge}, a.Kind):
-		return bad(fmt.Sprintf("there is no kind %q", a.Kind))
+		return bad(fmt.Sprintf("unknown action %q", a.Kind))
 	case slices.ContainsFunc([]string{a.Title, a.Text, c.Table, c.Row, c.Field}, isInvalid):
-		return bad("a text is not UTF-8")
+		return bad("the text is not valid UTF-8")
 	case opens && (strings.TrimSpace(a.Title) == "" || strings.ContainsFunc(a.Title, unicode.IsControl)):
-		return bad("a title is one line of text")
+		return bad("the title must be one line of text")
 	case opens != (a.Number == 0), !opens && (a.Into != "" || a.From != "" || a.Title != ""):
-		return bad("the act that opens has a title and branches, and each later one a number")
+		return bad("a new proposal needs a title and branches; any other action needs only the proposal's number")
 	case (a.Kind == Comment || a.Kind == RequestChanges) && strings.TrimSpace(a.Text) == "":
-		return bad("its text is empty")
+		return bad("the text is empty")
 	case c != Cell{} && (a.Kind != Comment || c.Table == "" || c.Row == "" && c.Field != ""):
-		return bad("a comment alone names a cell, by its table, row and field")
+		return bad("only a comment can refer to a cell, and it must give the table, row and field")
 	}
 	return nil
 }

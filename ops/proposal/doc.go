@@ -26,9 +26,9 @@ var (
 	ErrNotFound = problem.New("proposal.not-found", "proposal not found")
 	// ErrRefused says that a proposal does not allow something as it stands: it is closed, has moved on,
 	// lacks approvals or has conflicts.
-	ErrRefused = problem.New("proposal.refused", "not now")
+	ErrRefused = problem.New("proposal.refused", "request refused")
 	// ErrBadAct means that an act lacks a field, or has one that its kind does not allow.
-	ErrBadAct = problem.New("proposal.bad-act", "invalid act")
+	ErrBadAct = problem.New("proposal.bad-act", "invalid proposal request")
 )
 
 // API lists the operations of this package. Service documents them.

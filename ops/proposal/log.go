@@ -260,7 +260,7 @@ func buildPending(ctx context.Context, l *branch.Ledger, head branch.Block, tran
 			return nil, err
 		}
 		if excluded != nil {
-			return nil, fmt.Errorf("branch %s: its tables refuse the act: %s", Branch, excluded.Reason)
+			return nil, fmt.Errorf("branch %s: cannot record the request: %s", Branch, excluded.Reason)
 		}
 		p.Open.Add(&tx)
 	}

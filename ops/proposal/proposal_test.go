@@ -16,13 +16,13 @@ import (
 func TestAMergeNeedsItsApprovals(t *testing.T) {
 	o := newOffice(t)
 	o.propose("bob", "nut", 2)
-	o.wantStatus(1, "0 of 2 approvals, waits for @finance")
+	o.wantStatus(1, "0 of 2 approvals, waiting for @finance")
 
 	o.refuse("bob", proposal.Approve, 1, proposal.ErrRefused)
 	o.refuse("mallory", proposal.Comment, 1, repo.ErrNotPermitted)
 	o.do("carol", proposal.Approve, 1)
 	o.do("carol", proposal.Approve, 1)
-	o.wantStatus(1, "1 of 2 approvals, waits for @finance")
+	o.wantStatus(1, "1 of 2 approvals, waiting for @finance")
 
 	o.do("dan", proposal.Approve, 1)
 	o.refuse("carol", proposal.Merge, 1, proposal.ErrRefused)
@@ -49,7 +49,7 @@ func TestApprovalsLapse(t *testing.T) {
 	approve()
 	seen := o.details(1).Head
 	o.commit("bob", "nut", 3)
-	o.wantStatus(1, "0 of 2 approvals, waits for @finance")
+	o.wantStatus(1, "0 of 2 approvals, waiting for @finance")
 	_, err := o.home.Review(t.Context(), proposal.Request{As: "dan", Kind: proposal.Approve, Number: 1, Head: seen.Short()})
 	if !errors.Is(err, proposal.ErrRefused) {
 		t.Fatalf("a head that has passed is approved: %v", err)
@@ -62,7 +62,7 @@ func TestApprovalsLapse(t *testing.T) {
 	o.refuse("carol", proposal.Merge, 1, proposal.ErrRefused)
 
 	o.Change(o.home, directory.Change{Revoke: "dan"}, directory.Change{Revoke: "fay"})
-	o.wantStatus(1, "1 of 2 approvals, waits for @finance")
+	o.wantStatus(1, "1 of 2 approvals, waiting for @finance")
 }
 
 func TestARevocationLeavesThePastAlone(t *testing.T) {

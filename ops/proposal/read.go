@@ -246,7 +246,7 @@ func (o *origin) updateHeads(ctx context.Context, p *proposalState) error {
 		return err
 	}
 	if target.ID != p.events[0].Target {
-		p.Waits = fmt.Sprintf("branch %s is gone", p.Into)
+		p.Waits = fmt.Sprintf("branch %s was deleted", p.Into)
 		return nil
 	}
 
@@ -330,7 +330,7 @@ func (o *origin) countReviews(p *proposalState) {
 	p.Needed, p.Approved, p.Lacking, p.Strangers = p.tally.Needed, p.tally.Approved, p.tally.Lacking, p.tally.Strangers
 	switch {
 	case p.plan.UpToDate:
-		p.Waits = "it brings nothing"
+		p.Waits = "it has no changes to merge"
 	case len(p.Objecting) > 0:
 		p.Waits = "changes requested by " + approval.FormatSubjects(p.Objecting)
 	case !p.tally.Met():

@@ -101,7 +101,7 @@ func (v Service) reload(ctx context.Context, remote, table string, k rowkey.Comp
 // folderError is for those who cannot seal a block, where no daemon does it for them.
 func folderError() error {
 	return plumbing.WithGrantHint("write",
-		fmt.Errorf("%w: in a folder that no daemon serves, proposals are for those who may write", plumbing.ErrNotPermitted))
+		fmt.Errorf("%w: without a daemon, using proposals needs write access", plumbing.ErrNotPermitted))
 }
 
 // deliver submits an act, and fetches the result.
@@ -122,7 +122,7 @@ func (v Service) deliver(ctx context.Context, to string, s mempool.Submission) e
 		return err
 	}
 	if _, err := remote.Fetch(ctx, v.in, to, ""); err != nil {
-		return fmt.Errorf("%s has done it, but the fetch afterwards has failed: %w", to, err)
+		return fmt.Errorf("the request succeeded on %s, but fetching the result failed: %w", to, err)
 	}
 	return nil
 }
@@ -147,7 +147,7 @@ func (v Service) completeAct(ctx context.Context, req Request, act *Act) error {
 		act.Head = source.Head
 	}
 	if req.Head != "" && (len(req.Head) < minHeadDigits || !strings.HasPrefix(act.Head.String(), req.Head)) {
-		return refusedf(p.Number, "it is at %s, and not at %s: look at it again", act.Head.Short(), words.Clean(req.Head))
+		return refusedf(p.Number, "it is now at commit %s, not %s; review it again", act.Head.Short(), words.Clean(req.Head))
 	}
 
 	if act.Cell.Table != "" {
@@ -186,7 +186,7 @@ func (v Service) findCellAt(ctx context.Context, block object.Hash, c Cell) (Cel
 		return c, err
 	}
 	if c.Field != "" && !slices.ContainsFunc(row.Fields, func(f value.Field) bool { return f.Name == c.Field }) {
-		return c, fmt.Errorf("%w: the row has no field %q; leave it out to comment on the row", ErrBadAct, c.Field)
+		return c, fmt.Errorf("%w: the row has no field %q; omit the field to comment on the row", ErrBadAct, c.Field)
 	}
 	c.Row = keytext.Format(row.Key)
 	return c, nil
@@ -220,7 +220,7 @@ func (v Service) completeOpenAct(ctx context.Context, req Request, act *Act) (is
 		return false, err
 	}
 	if plan.UpToDate {
-		return false, fmt.Errorf("propose: %w: %s has all that is committed on %s", plumbing.ErrNothing, target.Name, source.Name)
+		return false, fmt.Errorf("propose: %w: %s already has all commits of %s", plumbing.ErrNothing, target.Name, source.Name)
 	}
 
 	act.Into, act.Target, act.From, act.Head = target.Name, target.ID, source.Name, source.Head
@@ -286,7 +286,7 @@ func (o *origin) push(ctx context.Context, source, target ref.Branch, act *Act) 
 
 	pushed, err := remote.Push(ctx, o.repo, remote.PushRequest{Remote: string(o.remote), Branch: act.From})
 	if err == nil && pushed.Left != "" {
-		err = fmt.Errorf("the push waits as %s: %w", pushed.Left, folderError())
+		err = fmt.Errorf("the push is waiting as %s: %w", pushed.Left, folderError())
 	}
 	act.Head = pushed.Block
 	return isOpen, errors.Join(err, pushed.Behind)

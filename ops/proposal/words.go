@@ -42,15 +42,15 @@ func (e *Event) Deed() string {
 func (e *Event) Caveat() string {
 	switch {
 	case e.Stale:
-		return "stale: it is about " + e.Head.Short()
+		return "outdated: it is for commit " + e.Head.Short()
 	case e.Weight == approval.Own:
-		return "does not count: it is the signer's own work"
+		return "does not count: authors cannot approve their own work"
 	case e.Weight == approval.Gone:
 		return "does not count: its key is no longer valid"
 	case e.Weight == approval.Unentitled:
-		return "does not count: its signer may not write on the branch, and the rule does not name them"
+		return "does not count: the signer has no write access to the branch, and is not a listed reviewer"
 	case !e.Signed:
-		return "not as it was signed"
+		return "its signature does not match"
 	}
 	return ""
 }

@@ -384,7 +384,7 @@ func Blame(ctx context.Context, r *plumbing.Repository, tableName, key, at strin
 // withDeleter extends the error for a missing row with the author and block of its deletion, if there is one.
 func withDeleter(ctx context.Context, r *plumbing.Repository, tableName, key, at string, missing error) error {
 	err := History(ctx, r, tableName, key, at, func(c Change) error {
-		missing = fmt.Errorf("%w: %s deleted it in block %s, height %d", missing, c.Author.Name, c.Block.Short(), c.Height)
+		missing = fmt.Errorf("%w: %s deleted it in commit %s, at height %d", missing, c.Author.Name, c.Block.Short(), c.Height)
 		return errEnough
 	})
 	return cmp.Or(plumbing.Ignore(err, errEnough), missing)

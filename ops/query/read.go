@@ -104,7 +104,7 @@ func stateAt(ctx context.Context, r *plumbing.Repository, rev string, millis uin
 	}
 	tree, err := l.PendingState(ctx, &pending, head)
 	if errors.Is(err, branch.ErrStale) { // others have changed the same rows, so no state has the pending transactions
-		err = hint.With(err, "--at HEAD reads what is committed; aergo stash puts what is pending aside, aergo restore drops it")
+		err = hint.With(err, "use --at HEAD to read the committed rows; aergo stash sets the uncommitted changes aside, and aergo restore discards them")
 	}
 	return Snapshot{l, tree, pending.Next(head)}, err
 }

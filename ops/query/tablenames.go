@@ -99,7 +99,7 @@ func (s *Schemas) CurrentTableID(name string) (string, error) {
 	}
 	return "", hint.With(
 		renamedError{id: name, name: now},
-		"use the new name; the first one stays reserved, since contracts and other branches know the table by it",
+		"use the new name; the original name stays reserved, since contracts and other branches still use it",
 	)
 }
 
@@ -107,7 +107,7 @@ func (s *Schemas) CurrentTableID(name string) (string, error) {
 type renamedError struct{ id, name string }
 
 func (e renamedError) Error() string {
-	return fmt.Sprintf("table %q: %v: it is called %q now", e.id, ErrNoTable, e.name)
+	return fmt.Sprintf("table %q: %v: it was renamed to %q", e.id, ErrNoTable, e.name)
 }
 
 func (e renamedError) Unwrap() error { return ErrNoTable }

@@ -17,7 +17,7 @@ import (
 
 // ErrWaits means that a push has reached a folder, but waits there for a user who may seal the merge. Push
 // reports this in PushResult.Left; it is up to the caller to return the error.
-var ErrWaits = problem.New("remote.waits", "the push is not on the branch")
+var ErrWaits = problem.New("remote.waits", "the push was not merged into branch")
 
 // authorizePush checks a push to a shared folder against the Directory, as a daemon would, even if it needs
 // no merge and so no seal. It removes the tags that the caller may not write from req, and returns them.
@@ -62,16 +62,16 @@ func pushDeniedError(d *directory.Directory, name string, k directory.Key, cause
 	switch {
 	case !isKnown:
 		return hint.With(
-			fmt.Errorf("%w: %s has not let you in", plumbing.ErrNotPermitted, owner),
-			fmt.Sprintf("ask %s to type: aergo share add %s %s", owner, name, key.Public(k)),
+			fmt.Errorf("%w: %s has not given you access", plumbing.ErrNotPermitted, owner),
+			fmt.Sprintf("ask %s to run aergo share add %s %s", owner, name, key.Public(k)),
 		)
 	case record.State != directory.Current:
 		return hint.With(
-			fmt.Errorf("%w: your key is %s there", plumbing.ErrNotPermitted, record.State),
-			fmt.Sprintf("%s can give you another one: aergo directory rotate %s --key KEY --of origin", owner, record.Identity),
+			fmt.Errorf("%w: your key is %s on the remote", plumbing.ErrNotPermitted, record.State),
+			fmt.Sprintf("%s can register a new key for you: aergo directory rotate %s --key KEY --of origin", owner, record.Identity),
 		)
 	case errors.Is(cause, plumbing.ErrNoRepository): // a user who can read the folder already knows that it exists
-		cause = fmt.Errorf("%w: nothing is granted to %s now", plumbing.ErrNotPermitted, record.Identity)
+		cause = fmt.Errorf("%w: %s no longer has access", plumbing.ErrNotPermitted, record.Identity)
 	}
-	return hint.With(cause, fmt.Sprintf("ask %s to type: aergo share add %s", owner, record.Identity))
+	return hint.With(cause, fmt.Sprintf("ask %s to run aergo share add %s", owner, record.Identity))
 }

@@ -195,7 +195,7 @@ func prepareFolder(ctx context.Context, fs billy.Filesystem, opts plumbing.Optio
 	}
 	for _, info := range infos {
 		if !mayPrecede(info.Name()) {
-			return fmt.Errorf("%w: the folder holds %q", plumbing.ErrExists, info.Name())
+			return fmt.Errorf("%w: the folder contains %q", plumbing.ErrExists, info.Name())
 		}
 	}
 	return nil

@@ -27,7 +27,7 @@ import (
 // only some files fetch them afterwards.
 
 // ErrNetworkFiles means that too many delegates run versions that do not support files.
-var ErrNetworkFiles = problem.New("remote.network-files", "the network takes no files yet")
+var ErrNetworkFiles = problem.New("remote.network-files", "the network does not support files yet")
 
 // FilesRequest selects the file contents to fetch.
 type FilesRequest struct {
@@ -175,7 +175,7 @@ func fetchCloneFiles(ctx context.Context, r *plumbing.Repository, from exchange.
 		_, err = completeFiles(ctx, r, from, files)
 	}
 	if err != nil {
-		r.Opts.Note(fmt.Sprintf("the clone is ready, but some of its files have not arrived; aergo fetch gets the rest: %v", err))
+		r.Opts.Note(fmt.Sprintf("the clone is ready, but some files were not downloaded; run aergo fetch to get them: %v", err))
 	}
 }
 
@@ -337,7 +337,7 @@ func requireFiles(ctx context.Context, r *plumbing.Repository, from exchange.Sou
 
 // missingError returns the error for file contents that the other side lacks too.
 func missingError(missing []object.FileRef) error {
-	return fmt.Errorf("file %s, and %d more: %w, nor on the other side", missing[0].Hash.Short(), len(missing)-1, blobstore.ErrNotHere)
+	return fmt.Errorf("file %s and %d more: %w, or on the remote", missing[0].Hash.Short(), len(missing)-1, blobstore.ErrNotHere)
 }
 
 // fetchRemainingFiles runs after a fetch, and gets the contents that prefetchFiles skipped: in a partial

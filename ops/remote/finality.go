@@ -100,7 +100,7 @@ func updateFinality(
 		return nil, err
 	}
 	if got.Finality == nil {
-		return nil, fmt.Errorf("remote %s: %w: %s was final, and the remote now shows nothing final",
+		return nil, fmt.Errorf("remote %s: %w: %s was final, but the remote now reports no final block",
 			remote, lightclient.ErrRolledBack, was)
 	}
 	now := got.Finality.Log()
@@ -141,7 +141,7 @@ func requestAttestation(ctx context.Context, other exchange.Remote, known finali
 		return finality.Attestation{}, fmt.Errorf("remote: %w", err)
 	}
 	if f := got.Finality; f != nil && f.Tree == nil {
-		return finality.Attestation{}, fmt.Errorf("remote: %w: it shows no tree of branches and tags", lightclient.ErrUnproven)
+		return finality.Attestation{}, fmt.Errorf("remote: %w: it sent no certified list of branches and tags", lightclient.ErrUnproven)
 	}
 	return got, nil
 }
@@ -177,7 +177,7 @@ func (a *verifiedFinality) checkBranch(ctx context.Context, chain branch.Chain, 
 	}
 	if !isAfter {
 		return fmt.Errorf(
-			"remote: branch %s: %w: the delegates have agreed on block %s, and the remote shows block %s, which does not descend from it",
+			"remote: branch %s: %w: the delegates agreed on block %s, but the remote has block %s, which does not descend from it",
 			b.Name, lightclient.ErrSplit, agreed.Head.Short(), b.Head.Short())
 	}
 	return nil

@@ -22,11 +22,11 @@ import (
 
 var (
 	// ErrNoName means that a network has no repository with the given name. See UnknownNameError.
-	ErrNoName = problem.New("repo.no-name", "the network knows no repository by this name")
+	ErrNoName = problem.New("repo.no-name", "the network has no repository with this name")
 	// ErrNoAnswer means that none of a named repository's addresses answers.
-	ErrNoAnswer = problem.New("repo.no-answer", "none of its addresses answers")
+	ErrNoAnswer = problem.New("repo.no-answer", "none of its addresses is reachable")
 	// ErrOtherLineage means that a different repository answers at a named repository's address.
-	ErrOtherLineage = problem.New("repo.other-lineage", "another repository answers at this address")
+	ErrOtherLineage = problem.New("repo.other-lineage", "a different repository is at this address")
 )
 
 // An UnknownNameError matches ErrNoName, and lists the names that the network does have.
@@ -132,7 +132,7 @@ func (p *peer) certifiedDirectory(ctx context.Context, l *branch.Ledger, newest 
 		return nil, err
 	}
 	split := fmt.Errorf(
-		"remote: %w: the delegates have certified block %s of the Directory, and the remote shows block %s, which does not descend from it",
+		"remote: %w: the delegates certified block %s of the Directory, but the remote has block %s, which does not descend from it",
 		lightclient.ErrSplit, verified.final.Tree.Service.Short(), newest.ID.Short())
 	final, err := l.Block(ctx, verified.final.Tree.Service)
 	if errors.Is(err, store.ErrNotFound) {
@@ -209,7 +209,7 @@ func LineageAt(ctx context.Context, opts plumbing.Options, addresses ...string) 
 		}
 		_ = p.remote.Close()
 		if !lineage.IsZero() && lineage != p.refs.Lineage {
-			return object.Hash{}, fmt.Errorf("%q: %w: its lineage is %s, that of the others %s",
+			return object.Hash{}, fmt.Errorf("%q: %w: its lineage is %s, but the other addresses have %s",
 				address, ErrOtherLineage, p.refs.Lineage.Short(), lineage.Short())
 		}
 		lineage = p.refs.Lineage

@@ -118,7 +118,7 @@ func (v Proofs) ProveCall(ctx context.Context, rev, tx string) ([]byte, error) {
 			return finishProof(ctx, r, l, b, p)
 		}
 	}
-	return nil, fmt.Errorf("transaction %s: %w: no call that has answered or emitted anything up to block %s",
+	return nil, fmt.Errorf("transaction %s: %w: it is not a call that returned a result or emitted an event up to commit %s",
 		id, plumbing.ErrNothing, head.ID.Short())
 }
 
@@ -197,7 +197,7 @@ func vouchDelegates(
 			}
 		}
 	}
-	return fmt.Errorf("block %s at height %d: %w, as far as is known here", to.ID.Short(), to.Height, finality.ErrNoFinality)
+	return fmt.Errorf("block %s at height %d: %w, as far as this repository knows", to.ID.Short(), to.Height, finality.ErrNoFinality)
 }
 
 // headersBetween returns the encoded headers from head back to a block. It returns nil if the block is not on
@@ -292,7 +292,7 @@ func (v Proofs) Checkpoint(ctx context.Context, since uint64) ([]byte, error) {
 		return q.Encode(), err
 	}
 	if since > f.Height() {
-		return nil, fmt.Errorf("checkpoint of %d blocks: %w: %d are final here", since, finality.ErrNoFinality, f.Height())
+		return nil, fmt.Errorf("checkpoint of %d blocks: %w: only %d are final here", since, finality.ErrNoFinality, f.Height())
 	}
 	c, err := finality.ProveConsistency(ctx, r, since, f.Height())
 	q.Path = c.Path

@@ -29,9 +29,9 @@ func lackingPushError(r *plumbing.Repository, err error) error {
 	case r.Partial() == nil:
 		return fmt.Errorf("remote: %w: %w", plumbing.ErrRemotePartial, err)
 	case errors.Is(err, plumbing.ErrLeftOut):
-		return fmt.Errorf("push: the remote lacks objects %w", plumbing.ErrLeftOut)
+		return fmt.Errorf("push: the remote needs objects that are %w", plumbing.ErrLeftOut)
 	}
-	return fmt.Errorf("push: the remote lacks objects %w", plumbing.ErrBeyond)
+	return fmt.Errorf("push: the remote needs objects that are %w", plumbing.ErrBeyond)
 }
 
 // unknownVersionText occurs in the error with which aergo 0.1 rejects a block of a later edition as invalid.
@@ -43,8 +43,8 @@ const schemaConflictText = "cannot merge: "
 
 // Hints for a remote that cannot read the pushed blocks, and for a remote of an earlier edition.
 const (
-	hintTooNew      = "the block is sound, and the other side runs an earlier version of aergo: a newer one has to be installed there first"
-	hintNotUpgraded = "its owner, or each of its delegates, types aergo upgrade there, with this version or a later one; then push again"
+	hintTooNew      = "the commit is valid, but the remote runs an older version of aergo; ask its operator to install a newer one"
+	hintNotUpgraded = "the remote's owner, or every delegate, must run aergo upgrade there with this version or a newer one; then push again"
 )
 
 // PushRequest holds the options of a push.
@@ -138,7 +138,7 @@ func Push(ctx context.Context, r *plumbing.Repository, req PushRequest) (PushRes
 		err = hint.With(err, hintNotUpgraded)
 	}
 	if errors.Is(err, merge.ErrSchemaConflict) && strings.Contains(err.Error(), schemaConflictText) {
-		err = hint.With(err, "merge it here first: aergo pull; then push again, once you have resolved what aergo conflicts lists")
+		err = hint.With(err, "run aergo pull to merge here first, resolve the conflicts that aergo conflicts lists, then push again")
 	}
 	if errors.Is(err, edit.ErrConflict) && len(out.Cells) == 0 && editions.Of(r.Config().Edition).CellMerge {
 		describeRefusal(ctx, r, other.Objects(), b.Head, answer.Branch, &out.Merged)

@@ -178,7 +178,7 @@ func mergeReceived(
 		return parkPush(ctx, r, c, out, head, err)
 	}
 	if errors.Is(err, edit.ErrKeyChanged) { // its own advice has commands for this repository, not for the pusher's
-		return hint.With(err, "merge it here first: aergo pull; then push again")
+		return hint.With(err, "run aergo pull to merge here first, then push again")
 	}
 	if err != nil {
 		return err
@@ -252,7 +252,7 @@ func pushTarget(
 			break
 		}
 		if start.Parent.IsZero() {
-			return b, false, fmt.Errorf("branch %s: %w: it shares no block with this repository", name, branch.ErrForeign)
+			return b, false, fmt.Errorf("branch %s: %w: it has no commit in common with this repository", name, branch.ErrForeign)
 		}
 		start, err = l.Block(ctx, start.Parent)
 		if err != nil {

@@ -225,7 +225,7 @@ func (rc *Receiver) fetchSeal(ctx context.Context, kind object.Kind, h object.Ha
 		return nil, err
 	}
 	if ours := rc.Ledger.Directory.Lineage; lineage != ours {
-		return nil, fmt.Errorf("%w: %w: lineage %s, this repository is of %s",
+		return nil, fmt.Errorf("%w: %w: its lineage is %s, but this repository's is %s",
 			lineageFault(kind), branch.ErrForeign, lineage.Short(), ours.Short())
 	}
 	seal, err := rc.From.Seal(ctx, h)
@@ -366,7 +366,7 @@ func (rc *Receiver) receiveTag(ctx context.Context, t ref.Tag) error {
 		return err
 	}
 	if record.Name != string(t.Name) || record.Block != t.Block || record.Lineage != rc.Ledger.Directory.Lineage {
-		return fmt.Errorf("%w: its record is about %q at %s", branch.FaultTag, record.Name, record.Block.Short())
+		return fmt.Errorf("%w: its signed record is for %q at %s", branch.FaultTag, record.Name, record.Block.Short())
 	}
 	return nil
 }
@@ -406,7 +406,7 @@ func (c CheckedSource) get(ctx context.Context, original object.Hash) ([]byte, e
 	h := c.replacementOf(original)
 	data, err := c.From.Get(ctx, h)
 	if plumbing.IsLacking(err) {
-		return nil, fmt.Errorf("object %s: %w, and lacks it: %w", h.Short(), plumbing.ErrRemotePartial, err)
+		return nil, fmt.Errorf("object %s: %w, and does not have it: %w", h.Short(), plumbing.ErrRemotePartial, err)
 	}
 	if errors.Is(err, store.ErrNotFound) && h != original {
 		if _, err := c.From.Get(ctx, original); err == nil {
@@ -415,13 +415,13 @@ func (c CheckedSource) get(ctx context.Context, original object.Hash) ([]byte, e
 	}
 	if errors.Is(err, store.ErrNotFound) {
 		// The remote's refs lead to the object, so its absence is damage and not an ordinary miss.
-		return nil, fmt.Errorf("object %s: %w: it is missing on the other side", h.Short(), branch.FaultMissing.Of(store.ErrCorrupt))
+		return nil, fmt.Errorf("object %s: %w: it is missing on the remote", h.Short(), branch.FaultMissing.Of(store.ErrCorrupt))
 	}
 	if err != nil {
 		return nil, err
 	}
 	if actual := object.Sum(data); actual != h {
-		return nil, fmt.Errorf("object %s: %w: the bytes received have the hash %s",
+		return nil, fmt.Errorf("object %s: %w: the received data has the hash %s",
 			h.Short(), branch.FaultHash.Of(store.ErrCorrupt), actual.Short())
 	}
 	return data, nil

@@ -41,7 +41,7 @@ func TestPullTakesWhatIsMissing(t *testing.T) {
 			}
 			must.Do(t, err)
 			if !slices.ContainsFunc(p.Fetched.Repaired, func(line string) bool {
-				return strings.Contains(line, "missing objects were fetched from there")
+				return strings.Contains(line, "missing objects from this remote")
 			}) {
 				t.Errorf("repaired %q", p.Fetched.Repaired)
 			}

@@ -22,7 +22,7 @@ var (
 	// ErrNoRemote means that a name is neither a remote nor the path of a repository.
 	ErrNoRemote = problem.New("repo.no-remote", "remote not found")
 	// ErrRemoteExists means that a remote with this name already exists.
-	ErrRemoteExists = problem.New("repo.remote-exists", "remote exists already")
+	ErrRemoteExists = problem.New("repo.remote-exists", "remote already exists")
 )
 
 // Info describes a configured remote.
@@ -59,7 +59,7 @@ func Add(ctx context.Context, r *plumbing.Repository, name ref.Name, url string)
 		return err
 	}
 	if url == "" || !utf8.ValidString(url) || strings.ContainsFunc(url, unicode.IsControl) {
-		return fmt.Errorf("remote %s: %w: not an address: %q", name, ref.ErrBadName, url)
+		return fmt.Errorf("remote %s: %w: %q is not a valid address", name, ref.ErrBadName, url)
 	}
 	return r.Update(ctx, "remote", func(c *plumbing.Change) error {
 		next, err := r.FreshConfig()

@@ -107,7 +107,7 @@ func (cl *cloneJob) findByPrefix(ctx context.Context, rc *Receiver, prefix strin
 		seen[id] = true
 		if strings.HasPrefix(id.String(), prefix) {
 			if !found.IsZero() {
-				return found, fmt.Errorf("remote: %q: %w: %s and %s begin with it", prefix, plumbing.ErrAmbiguous, found, id)
+				return found, fmt.Errorf("remote: %q: %w: it matches both %s and %s", prefix, plumbing.ErrAmbiguous, found, id)
 			}
 			found = id
 		}
@@ -118,7 +118,7 @@ func (cl *cloneJob) findByPrefix(ctx context.Context, rc *Receiver, prefix strin
 		open = append(open, b.Parent, b.Absorbed)
 	}
 	if found.IsZero() {
-		return found, fmt.Errorf("remote: %q: %w: no block of its branches begins with it", prefix, plumbing.ErrNoRevision)
+		return found, fmt.Errorf("remote: %q: %w: no commit on its branches has this hash prefix", prefix, plumbing.ErrNoRevision)
 	}
 	return found, nil
 }

@@ -27,7 +27,7 @@ import (
 func SubmitLines(ctx context.Context, r *plumbing.Repository, in io.Reader, req mempool.SubmitRequest) (mempool.SubmittedLines, error) {
 	var out mempool.SubmittedLines
 	if len(req.Message) > object.MaxMessageBytes {
-		return out, fmt.Errorf("message of %d bytes: %w: at most %d", len(req.Message), plumbing.ErrTooLarge, object.MaxMessageBytes)
+		return out, fmt.Errorf("message of %d bytes: %w: the limit is %d", len(req.Message), plumbing.ErrTooLarge, object.MaxMessageBytes)
 	}
 	if req.Branch == "" {
 		b, err := r.CurrentBranch(ctx)
@@ -64,7 +64,7 @@ func SubmitLines(ctx context.Context, r *plumbing.Repository, in io.Reader, req 
 	}
 
 	waits := func(busy *mempool.BusyError) {
-		r.Opts.Note(fmt.Sprintf("waiting, since %v: %s", mempool.ErrBusy, words.Clean(busy.Reason)))
+		r.Opts.Note(fmt.Sprintf("waiting, because %v: %s", mempool.ErrBusy, words.Clean(busy.Reason)))
 	}
 	err = mempool.Retry(ctx, req.Patience, waits, func() (err error) {
 		out.Submitted, err = to.Submit(ctx, s)
@@ -133,7 +133,7 @@ func openSubmitTarget(
 	}
 	tracked, _, err := lookUp(r, remote)
 	if err == nil && tracked == "" {
-		err = fmt.Errorf("%q: %w: name a remote that has been fetched from", remote, ErrNoRemote)
+		err = fmt.Errorf("%q: %w: give a remote that you have fetched from", remote, ErrNoRemote)
 	}
 	if err != nil {
 		return nil, on, nil, err

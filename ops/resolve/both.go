@@ -137,7 +137,7 @@ func (s *rowResolver) keepBoth(ctx context.Context) error {
 	if rivals, err := s.readRivals(ctx, cell.Row); err != nil || len(rivals) < 2 {
 		return cmp.Or(err, hint.With(
 			fmt.Errorf("%s: %w: the conflict is not between two new rows", s.rowLabel(), edit.ErrRefused),
-			"aergo resolve with --ours or --theirs decides it",
+			"resolve it with --ours or --theirs instead of --both",
 		))
 	}
 	rows, err := s.rowsWithRivals(ctx)
@@ -174,8 +174,8 @@ func (s *rowResolver) separateNext(ctx context.Context, rows []string) (rest []s
 	spec, err := newPut([]byte(parent))
 	name := rowName(spec.Table, spec.Key)
 	return nil, cmp.Or(err, hint.With(
-		fmt.Errorf("%s: %w: it refers to %s, which two new rows compete for", s.rowLabel(), edit.ErrRefused, name),
-		"decide "+name+" first; aergo resolve --both there also separates the rows that refer to it",
+		fmt.Errorf("%s: %w: it refers to %s, which both sides added as different rows", s.rowLabel(), edit.ErrRefused, name),
+		"resolve "+name+" first; aergo resolve --both there also separates the rows that refer to it",
 	))
 }
 
@@ -197,7 +197,7 @@ func (s *rowResolver) separate(ctx context.Context, m *rowMover, row string, riv
 
 	p, err := s.writeSpecs(ctx, m.specs)
 	if err != nil {
-		return hint.With(err, "if the new key is the cause, name another: aergo resolve TABLE KEY --both --new-key KEY")
+		return hint.With(err, "if the new key is the cause, choose another: aergo resolve TABLE KEY --both --new-key KEY")
 	}
 	s.moves = append(s.moves, m.moves...)
 	_, err = s.commit(ctx, p, s.message, nil)
@@ -232,7 +232,7 @@ func (s *rowResolver) findKeeper(ctx context.Context, rivals []rival) (int, erro
 func (s *rowResolver) parseNewKey(ctx context.Context, m *rowMover, rivals int) ([]rowkey.Component, error) {
 	if rivals > 2 {
 		return nil, hint.With(fmt.Errorf("%s: %w: %d rows need a new key", s.rowLabel(), ErrSeveral, rivals-1),
-			"aergo resolve --both without --new-key chooses them")
+			"run aergo resolve --both without --new-key to choose the keys automatically")
 	}
 	row, key, err := query.ParseKeyAt(ctx, s.change.Repo, query.Snapshot{Ledger: s.ledger, Tree: m.tree}, s.Table, s.NewKey)
 	if err != nil {
@@ -240,7 +240,7 @@ func (s *rowResolver) parseNewKey(ctx context.Context, m *rowMover, rivals int) 
 	}
 	if isTaken, err := m.isTaken(ctx, row); err != nil || isTaken {
 		return nil, cmp.Or(err, hint.With(fmt.Errorf("%s: %w", rowName(s.Table, key), table.ErrRowExists),
-			"name a key that is free, or leave out --new-key"))
+			"choose an unused key, or omit --new-key"))
 	}
 	return key, nil
 }

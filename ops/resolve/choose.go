@@ -22,7 +22,7 @@ import (
 )
 
 // ErrSeveral says that a choice fits more than one value.
-var ErrSeveral = problem.New("resolve.several", "several values could be meant")
+var ErrSeveral = problem.New("resolve.several", "the choice is ambiguous")
 
 // choice is the value that an open cell is to have.
 type choice struct {
@@ -105,7 +105,7 @@ func rowSpecs(choices []choice) ([]table.Spec, error) {
 func newPut(key []byte) (table.Spec, error) {
 	_, name, tuple, err := rowkey.Split(key)
 	if err != nil {
-		return table.Spec{}, fmt.Errorf("open cell: %w", err)
+		return table.Spec{}, fmt.Errorf("conflict: %w", err)
 	}
 	if len(tuple) == 0 {
 		return table.Spec{Code: table.Define, Table: name}, nil
@@ -113,7 +113,7 @@ func newPut(key []byte) (table.Spec, error) {
 
 	comps, err := rowkey.Decode(tuple)
 	if err != nil {
-		return table.Spec{}, fmt.Errorf("open cell of table %s: %w", name, err)
+		return table.Spec{}, fmt.Errorf("conflict in table %s: %w", name, err)
 	}
 	return table.Spec{Code: table.Put, Table: name, Key: comps}, nil
 }

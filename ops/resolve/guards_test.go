@@ -143,9 +143,9 @@ func TestDecideRefusesARequestThatFitsNoValue(t *testing.T) {
 		{resolve.Request{}, resolve.ErrSeveral, "give exactly one"},
 		{resolve.Request{Side: object.ModeOurs, Of: "bob"}, resolve.ErrSeveral, "give exactly one"},
 		{resolve.Request{Of: "bob", Set: number("n", 13)}, resolve.ErrSeveral, "give exactly one"},
-		{resolve.Request{Of: "bob", Key: "b"}, plumbing.ErrNothing, "nothing is open there"},
-		{resolve.Request{Of: "bob", Field: "m"}, plumbing.ErrNothing, "the open cells there are: n"},
-		{resolve.Request{Of: "carol"}, plumbing.ErrNothing, "no value there is by carol"},
+		{resolve.Request{Of: "bob", Key: "b"}, plumbing.ErrNothing, "it has no unresolved conflict"},
+		{resolve.Request{Of: "bob", Field: "m"}, plumbing.ErrNothing, "its conflicts are in other cells: n"},
+		{resolve.Request{Of: "carol"}, plumbing.ErrNothing, "carol wrote none of the conflicting values"},
 	} {
 		f.refusesToDecide(test.want, test.words, test.req)
 	}
@@ -156,7 +156,7 @@ func TestDecideRefusesAFieldOfADeletedRow(t *testing.T) {
 	f := newFixture(t)
 	f.fork("bob", put("a", 12))
 	f.collide(del("a"), "bob")
-	f.refusesToDecide(edit.ErrRefused, "it is deleted here", resolve.Request{Side: object.ModeTheirs, Field: "n"})
+	f.refusesToDecide(edit.ErrRefused, "the row is deleted on this branch", resolve.Request{Side: object.ModeTheirs, Field: "n"})
 	must.Do(t, f.decide(theirs))
 }
 
@@ -211,8 +211,8 @@ func TestReplayRefusesWhatWasDecidedDifferently(t *testing.T) {
 	f := newFixture(t)
 	tx := f.listed()
 	must.Do(t, f.decide(ours))
-	f.refuses(plumbing.ErrNothing, "no transactions are excluded", func() error { return f.replay("") })
-	f.refuses(edit.ErrConflict, "since been decided differently", func() error { return f.replay(tx) })
+	f.refuses(plumbing.ErrNothing, "has no excluded transactions", func() error { return f.replay("") })
+	f.refuses(edit.ErrConflict, "since been resolved differently", func() error { return f.replay(tx) })
 
 	f.commit("ada", put("a", 10))
 	must.Do(t, f.replay(tx))
@@ -225,7 +225,7 @@ func TestReplayRefusesAnAdditionThatWasDecidedWithItsRow(t *testing.T) {
 	tx := f.fork("bob", add)
 	f.collide(del("a"), "bob")
 	must.Do(t, f.decide(ours))
-	f.refuses(plumbing.ErrNothing, "decided together with its row", func() error { return f.replay(tx) })
+	f.refuses(plumbing.ErrNothing, "resolved together with its row", func() error { return f.replay(tx) })
 }
 
 func TestCherryPickRefusesAConflict(t *testing.T) {
@@ -236,7 +236,7 @@ func TestCherryPickRefusesAConflict(t *testing.T) {
 	f.refuses(edit.ErrConflict, "1 of 1", func() error { return f.pick(tx) })
 
 	f.collide(put("d", 40), "bob")
-	f.refuses(edit.ErrConflict, "is excluded here already", func() error { return f.pick(tx) })
+	f.refuses(edit.ErrConflict, "is already excluded on this branch", func() error { return f.pick(tx) })
 	must.Do(t, f.pick(other))
 }
 
@@ -254,14 +254,14 @@ func TestRepairRefusesAFieldThatIsNotChanged(t *testing.T) {
 func TestRepairRefusesAnAppliedTransaction(t *testing.T) {
 	f := newFixture(t)
 	tx := f.commit("bob", put("a", 12))
-	f.refuses(plumbing.ErrNothing, "not excluded here", func() error { return f.repair(tx, "a", 13) })
+	f.refuses(plumbing.ErrNothing, "not excluded on this branch", func() error { return f.repair(tx, "a", 13) })
 }
 
 func TestRepairRefusesToChangeNothing(t *testing.T) {
 	f := newFixture(t)
 	tx := f.waiting()
 	f.commit("ada", put("b", 22))
-	f.refuses(plumbing.ErrNothing, "have these values already", func() error { return f.repair(tx, "a", 11) })
+	f.refuses(plumbing.ErrNothing, "already have these values", func() error { return f.repair(tx, "a", 11) })
 	must.Do(t, f.repair(tx, "a", 13))
 }
 
@@ -270,7 +270,7 @@ func TestRepairRefusesToDeleteWhatIsDeleted(t *testing.T) {
 	tx := f.fork("bob", del("a"), del("b"))
 	f.collide(put("a", 11), "bob")
 	f.commit("ada", del("a"), del("b"))
-	f.refuses(plumbing.ErrNothing, "deleted already", func() error {
+	f.refuses(plumbing.ErrNothing, "already deleted", func() error {
 		_, err := f.Repair(t.Context(), resolve.RepairRequest{Transaction: tx})
 		return err
 	})

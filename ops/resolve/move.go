@@ -189,8 +189,8 @@ func (m *rowMover) follow(ctx context.Context, r referrer, change keyChange) err
 			return m.separate(ctx, r.row, r.rivals, oldest(r.rivals), nil)
 		}
 		name := rowName(spec.Table, spec.Key)
-		return hint.With(fmt.Errorf("%s: %w: too many new rows compete for it", name, edit.ErrRefused),
-			"decide "+name+" first, with aergo resolve --of NAME")
+		return hint.With(fmt.Errorf("%s: %w: too many new rows have this key", name, edit.ErrRefused),
+			"resolve "+name+" first, with aergo resolve --of NAME")
 	case isMoved:
 		m.done[r.row] = true
 		_, err := m.copyRow(ctx, keyChange{row: r.row, to: key}, fields)
@@ -243,7 +243,7 @@ func (m *rowMover) redirect(row string, fields []byte, references []rule.Referen
 // keyValues returns the values of a key of a table that others refer to.
 func (m *rowMover) keyValues(name string, key []rowkey.Component) ([]lang.Value, error) {
 	if m.rules[name] == nil {
-		return nil, fmt.Errorf("table %s: %w: it is referred to, and states no key", name, edit.ErrRefused)
+		return nil, fmt.Errorf("table %s: %w: other tables refer to it, but it has no declared key", name, edit.ErrRefused)
 	}
 	return m.rules[name].KeyOf(rowkey.Append(nil, key...))
 }
@@ -365,7 +365,7 @@ func (m *rowMover) findWriters(ctx context.Context, rows []referrer) ([][]exchan
 		// Of the block at a shallow clone's boundary, the state is known but not the transactions. A guess
 		// could leave the reference pointing at the wrong row.
 		if by == nil || by.Transaction == (exchange.TxID{}) && m.change.Repo.Partial() != nil {
-			return nil, fmt.Errorf("who wrote %s of %s, and so which row it means: %w",
+			return nil, fmt.Errorf("cannot tell who wrote %s of %s, and so which row it refers to: %w",
 				described[i].Field, rowName(described[i].Table, described[i].Key), plumbing.ErrBeyond)
 		}
 		*targets[i] = by.Transaction
@@ -441,7 +441,7 @@ func (m *rowMover) findFreeKey(ctx context.Context, name string, key []rowkey.Co
 		n = big.NewInt(1)
 		format = func(n *big.Int) rowkey.Component { return rowkey.Text(text + "-" + n.String()) }
 	default:
-		return nil, noFreeKeyError(rowName(name, key), "one of bytes")
+		return nil, noFreeKeyError(rowName(name, key), "bytes")
 	}
 
 	types, err := m.schemas(ctx).KeyTypes(name)
@@ -457,7 +457,7 @@ func (m *rowMover) findFreeKey(ctx context.Context, name string, key []rowkey.Co
 		*last = format(n.Add(n, big.NewInt(1)))
 		if isText && len(types) == len(key) { // dates and decimals are texts in a key, and take no suffix
 			if _, ok := keytext.ParseComponent(types[len(key)-1], []byte(last.String())); !ok {
-				return nil, noFreeKeyError(old, "a "+types[len(key)-1].String())
+				return nil, noFreeKeyError(old, types[len(key)-1].String())
 			}
 		}
 
@@ -475,9 +475,9 @@ func (m *rowMover) findFreeKey(ctx context.Context, name string, key []rowkey.Co
 	}
 }
 
-func noFreeKeyError(row, kindOfKey string) error {
-	return hint.With(fmt.Errorf("%s: %w: no new key follows from %s", row, edit.ErrRefused, kindOfKey),
-		"name it: aergo resolve TABLE KEY --both --new-key KEY")
+func noFreeKeyError(row, keyType string) error {
+	return hint.With(fmt.Errorf("%s: %w: cannot generate a new key of type %s", row, edit.ErrRefused, keyType),
+		"choose the key yourself: aergo resolve TABLE KEY --both --new-key KEY")
 }
 
 // findLargest returns the largest number that follows the given components in a key of the table, and at

@@ -135,7 +135,7 @@ func (o orderStep) decide(ctx context.Context, items []object.Selection) error {
 
 	if left := uint64(len(o.out.Excluded)); left > 0 && (o.kind == object.OrderPick || o.out.Applied == 0) {
 		o.at = head
-		return fmt.Errorf("%s: %w: %d of %d", o.kind, edit.ErrConflict, left, left+o.out.Applied)
+		return fmt.Errorf("%s: %w: %d of %d cannot be applied", o.kind, edit.ErrConflict, left, left+o.out.Applied)
 	}
 	o.out.UpToDate = o.at.ID == head.ID
 	return nil
@@ -146,7 +146,7 @@ func (o orderStep) decide(ctx context.Context, items []object.Selection) error {
 func (o orderStep) decideWhole(ctx context.Context, items []object.Selection) error {
 	r, out := o.change.Repo, o.out
 	if len(items) > object.MaxOrderItems {
-		return fmt.Errorf("%s: %w: %d runs of transactions, at most %d fit one order",
+		return fmt.Errorf("%s: %w: %d ranges of transactions are selected, and the limit is %d",
 			o.kind, plumbing.ErrTooLarge, len(items), object.MaxOrderItems)
 	}
 	signer, err := r.Sealer(ctx, o.ledger)
@@ -220,9 +220,9 @@ func (o orderStep) withoutResults(ctx context.Context, items []object.Selection,
 // describeExcluded describes transactions that cannot be picked because they are excluded here.
 func describeExcluded(list []exchange.Exclusion) string {
 	if len(list) == 1 {
-		return fmt.Sprintf("%s is excluded here already, as %s", list[0].Transaction, list[0].Reason)
+		return fmt.Sprintf("%s is already excluded on this branch (%s)", list[0].Transaction, list[0].Reason)
 	}
-	return fmt.Sprintf("%d transactions are excluded here already", len(list))
+	return fmt.Sprintf("%d transactions are already excluded on this branch", len(list))
 }
 
 // selectExcluded returns the excluded transactions that a name stands for, or all that wait for a decision if
@@ -247,7 +247,7 @@ func (d *decisionBuilder) selectExcluded(ctx context.Context, name string) ([]ob
 		}
 	}
 	if len(out) == 0 {
-		return nil, fmt.Errorf("excluded: %w: no transactions are excluded here", plumbing.ErrNothing)
+		return nil, fmt.Errorf("excluded: %w: this branch has no excluded transactions", plumbing.ErrNothing)
 	}
 	return out, nil
 }

@@ -174,7 +174,7 @@ func (s *replayJob) recordObstacle(ctx context.Context, call excludedCall, out *
 		out.Why, out.IsOthers = name+": "+vm.Changed, true
 		return nil
 	case isEarlier && !s.isNamed:
-		out.Why = name + ": an earlier key of yours signed it: if the call is yours, replay it by name"
+		out.Why = name + ": it was signed with an earlier key of yours; if you made the call, replay it by its ID"
 		return nil
 	}
 
@@ -189,7 +189,7 @@ func (s *replayJob) recordObstacle(ctx context.Context, call excludedCall, out *
 	}
 	is, err := functionAt(ctx, l, s.at, call.Call)
 	if err == nil && was != nil && was.Digest == call.Digest && parametersMoved(parametersOf(was), parametersOf(is)) {
-		out.Why = fmt.Sprintf("%s: its arguments were for (%s), and it takes (%s) now",
+		out.Why = fmt.Sprintf("%s: its parameters have changed from (%s) to (%s)",
 			name, strings.Join(parametersOf(was), ", "), strings.Join(parametersOf(is), ", "))
 	}
 	return err
@@ -245,7 +245,7 @@ func (s *replayJob) sign(ctx context.Context, call excludedCall, out *Renewal) e
 
 	undecided, err := c.Ledger.Undecided(ctx, s.at, batch)
 	if err == nil && len(undecided) == 0 { // it has been picked from another branch
-		out.Why = fmt.Sprintf("%s.%s: %s.0 stands in for it here already", call.Contract, call.Function, batch.ID.Short())
+		out.Why = fmt.Sprintf("%s.%s: %s.0 already replaces it on this branch", call.Contract, call.Function, batch.ID.Short())
 		return s.sealRenewed(ctx) // the overlay has run it
 	}
 	out.Transaction = exchange.TxID{Batch: batch.ID}

@@ -114,7 +114,7 @@ func (d *decisionBuilder) buildReplacement(ctx context.Context, from originalTx,
 	if verdict, ok := runset.VerdictOf(runs, tx.Index); !ok || verdict != object.VerdictExcluded {
 		parts, _, err := d.splitParts(ctx, items)
 		if err == nil && len(parts) == 0 {
-			err = fmt.Errorf("%s: %w: it is not excluded here", tx, plumbing.ErrNothing)
+			err = fmt.Errorf("%s: %w: it is not excluded on this branch", tx, plumbing.ErrNothing)
 		}
 		if err != nil {
 			return nil, false, err
@@ -163,7 +163,7 @@ func (d *decisionBuilder) authorRepair(
 		return nil, err
 	}
 	if len(specs) == 0 {
-		return nil, fmt.Errorf("transaction: %w: everything that it deletes is deleted already", plumbing.ErrNothing)
+		return nil, fmt.Errorf("transaction: %w: everything that it deletes is already deleted", plumbing.ErrNothing)
 	}
 
 	p := branch.NewPendingBatch(d.at)
@@ -174,7 +174,7 @@ func (d *decisionBuilder) authorRepair(
 }
 
 func sameError() error {
-	return fmt.Errorf("transaction: %w: the rows have these values already; drop the transaction instead", plumbing.ErrNothing)
+	return fmt.Errorf("transaction: %w: the rows already have these values; discard it with aergo excluded drop", plumbing.ErrNothing)
 }
 
 // adaptSpecs adapts operations to the present rows, with fields changed. exists says whether the row of an

@@ -49,7 +49,7 @@ func (v Service) Replay(ctx context.Context, req ReplayRequest) (ReplayResult, e
 			return err
 		}
 		if left := uint64(len(out.Excluded)); left > 0 && out.Applied == 0 {
-			return fmt.Errorf("%s: %w: %d of %d", object.OrderReplay, edit.ErrConflict, left, left)
+			return fmt.Errorf("%s: %w: %d of %d cannot be applied", object.OrderReplay, edit.ErrConflict, left, left)
 		}
 
 		if out.UpToDate = d.at.ID == d.branch.Head; !req.DryRun {

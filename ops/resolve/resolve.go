@@ -52,7 +52,7 @@ func (req *Request) check() error {
 	count := len(slices.DeleteFunc(ways, func(is bool) bool { return !is }))
 	switch {
 	case req.Both && (len(req.Set) > 0 || req.Field != "" || req.Schema), !req.Both && req.NewKey != "":
-		return fmt.Errorf("resolve: %w: only whole rows can both be kept, and only then is there a new key", ErrSeveral)
+		return fmt.Errorf("resolve: %w: keeping both works only for whole rows, and a new key only with keeping both", ErrSeveral)
 	case count > 1 || count == 0 && !req.Both:
 		return fmt.Errorf("resolve: %w: give exactly one of these: a side, an author, or new values", ErrSeveral)
 	}
@@ -157,8 +157,8 @@ func (s *rowResolver) findRow(ctx context.Context) (err error) {
 		s.cells = slices.DeleteFunc(slices.Clone(records.Cells), func(o *explain.OpenRecord) bool { return o.Row != rows[i] })
 	}
 	if len(s.cells) == 0 {
-		return hint.With(fmt.Errorf("%s: %w: nothing is open there", rowName(s.Table, key), plumbing.ErrNothing),
-			"aergo conflicts lists what is open")
+		return hint.With(fmt.Errorf("%s: %w: it has no unresolved conflict", rowName(s.Table, key), plumbing.ErrNothing),
+			"aergo conflicts lists the unresolved conflicts")
 	}
 	s.named, err = explain.Describe(ctx, l, s.at, s.cells)
 	return err
@@ -226,8 +226,8 @@ func (s *rowResolver) namesRivals() bool {
 func (s *rowResolver) choose(ctx context.Context) error {
 	if s.Field != "" && s.cells[0].IsHidden && len(s.Set) == 0 {
 		return hint.With(
-			fmt.Errorf("%s: %w: it is deleted here, and that is open", s.rowLabel(), edit.ErrRefused),
-			"decide about the row first: the same aergo resolve without the field",
+			fmt.Errorf("%s: %w: the row is deleted on this branch, and the deletion is in conflict", s.rowLabel(), edit.ErrRefused),
+			"resolve the row first: run the same aergo resolve without the field",
 		)
 	}
 	var all []choice
@@ -273,7 +273,7 @@ func (s *rowResolver) choose(ctx context.Context) error {
 func (s *rowResolver) checkAny(meant, chosen int) error {
 	var open, authors []string
 	for _, cell := range s.named {
-		open = append(open, cmp.Or(cell.Field, "whether the row is there"))
+		open = append(open, cmp.Or(cell.Field, "whether the row exists"))
 		for _, c := range append([]exchange.Claim{{Version: cell.Ours}}, cell.Others...) {
 			if c.By != nil && !slices.Contains(authors, c.By.Author.Name) {
 				authors = append(authors, c.By.Author.Name)
@@ -283,17 +283,17 @@ func (s *rowResolver) checkAny(meant, chosen int) error {
 	switch {
 	case meant == 0 && s.cells[0].HasRivals:
 		return hint.With(
-			fmt.Errorf("%s: %w: the conflict there is between whole rows", s.rowLabel(), plumbing.ErrNothing),
-			"the same aergo resolve without the field takes a whole row",
+			fmt.Errorf("%s: %w: the conflict is between whole rows", s.rowLabel(), plumbing.ErrNothing),
+			"to choose a whole row, run the same aergo resolve without the field",
 		)
 	case meant == 0:
 		return hint.With(
-			fmt.Errorf("%s: %w: the open cells there are: %s", s.rowLabel(), plumbing.ErrNothing, strings.Join(open, ", ")),
+			fmt.Errorf("%s: %w: its conflicts are in other cells: %s", s.rowLabel(), plumbing.ErrNothing, strings.Join(open, ", ")),
 			"aergo conflicts shows the values",
 		)
 	case chosen == 0 && len(s.Set) == 0:
 		return hint.With(
-			fmt.Errorf("%s: %w: no value there is by %s; they are by %s", s.rowLabel(), plumbing.ErrNothing, s.Of, strings.Join(authors, ", ")),
+			fmt.Errorf("%s: %w: %s wrote none of the conflicting values; their authors are %s", s.rowLabel(), plumbing.ErrNothing, s.Of, strings.Join(authors, ", ")),
 			"aergo conflicts shows the values",
 		)
 	}
@@ -332,8 +332,8 @@ func (s *rowResolver) chooseIn(ctx context.Context, i int) ([]choice, error) {
 	}
 	if len(out) > 1 && s.namesWriter(named.Ours.By) && !o.IsHidden {
 		return nil, hint.With(
-			fmt.Errorf("%s: %w: %s wrote both the value that is shown and another one", s.rowLabel(), ErrSeveral, s.Of),
-			"aergo resolve takes --ours, --theirs, or --of with a transaction from aergo conflicts",
+			fmt.Errorf("%s: %w: %s wrote both the current value and a conflicting one", s.rowLabel(), ErrSeveral, s.Of),
+			"use --ours, --theirs, or --of with a transaction ID from aergo conflicts",
 		)
 	}
 	return out, nil
@@ -408,7 +408,7 @@ func (s *rowResolver) applyWaiting(ctx context.Context, item object.Selection) e
 	if x := tried.Excluded[0]; !x.Reason.Conflict() {
 		return hint.With(
 			fmt.Errorf("%s: %w: %s", x.Transaction, edit.ErrRefused, strings.TrimSuffix(x.Reason.String()+": "+x.Words, ": ")),
-			"remove the obstacle first, or replay it with other values: aergo excluded replay "+x.Transaction.String()+" --set FIELD=VALUE",
+			"fix the cause first, or replay it with other values: aergo excluded replay "+x.Transaction.String()+" --set FIELD=VALUE",
 		)
 	}
 

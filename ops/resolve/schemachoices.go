@@ -149,7 +149,7 @@ func (c *choiceCompleter) follow(ctx context.Context, chosen choice) error {
 	case part == table.DroppedPart && column.Dropped && slices.Contains(schema.Key(), id):
 		return hint.With(
 			fmt.Errorf("%s: %w: column %s has become part of the key", rowName(tableID, nil), edit.ErrRefused, id),
-			"keep the column; aergo schema TABLE --key COLUMN --drop COLUMN then changes the key and drops it",
+			"keep the column; then change the key and drop it with aergo schema TABLE --key COLUMN --drop COLUMN",
 		)
 	}
 	return nil
@@ -279,8 +279,8 @@ func (c *choiceCompleter) checkParents(ctx context.Context) error {
 		for _, field := range slices.Sorted(maps.Keys(schemas[s.Table])) {
 			parent := table.ReferencedTable(field, schemas[s.Table][field])
 			if parent != "" && schemas[parent].IsDropped() {
-				return hint.With(fmt.Errorf("table %s: %w: it refers to %s, which is dropped", s.Table, edit.ErrRefused, parent),
-					"bring back "+parent+" first: with aergo resolve if aergo conflicts lists it, or else with aergo revert of its drop")
+				return hint.With(fmt.Errorf("table %s: %w: it refers to %s, which was dropped", s.Table, edit.ErrRefused, parent),
+					"restore "+parent+" first: with aergo resolve if aergo conflicts lists it, or else with aergo revert of the commit that dropped it")
 			}
 		}
 	}

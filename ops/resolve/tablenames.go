@@ -61,7 +61,7 @@ func (c *choiceCompleter) checkTableNames(ctx context.Context) error {
 			}
 			return hint.With(
 				fmt.Errorf("table %s: %w: another table has the name %s", c.schemas.TableName(s.Table), edit.ErrRefused, name),
-				fmt.Sprintf("decide about table %s first, or choose another name with aergo schema TABLE --rename-to NAME",
+				fmt.Sprintf("resolve the conflict on table %s first, or choose another name with aergo schema TABLE --rename-to NAME",
 					cmp.Or(schemas[id].Name(), id)),
 			)
 		}

@@ -27,7 +27,7 @@ func readCommit(ctx context.Context, l *branch.Ledger, b branch.Block) (commit, 
 	if err != nil {
 		return commit{}, err
 	}
-	notCommit := fmt.Errorf("block %s: %w: it is not a commit", b.ID.Short(), ErrShared)
+	notCommit := fmt.Errorf("commit %s: %w: it was not made by aergo commit", b.ID.Short(), ErrShared)
 	if !b.Absorbed.IsZero() || len(body.Entries) == 0 || len(body.Orders) > 1 || len(body.Orders) == 0 && len(body.Entries) > 1 {
 		return commit{}, notCommit
 	}
@@ -41,7 +41,7 @@ func readCommit(ctx context.Context, l *branch.Ledger, b branch.Block) (commit, 
 			return commit{}, err
 		}
 		if batch.Author.Key != b.Producer.Key {
-			return commit{}, fmt.Errorf("block %s: %w: %s has signed its transactions", b.ID.Short(), ErrShared, batch.Author.Name)
+			return commit{}, fmt.Errorf("commit %s: %w: its changes were signed by %s", b.ID.Short(), ErrShared, batch.Author.Name)
 		}
 		if len(body.Orders) > 0 && len(entry.Excluded) > 0 {
 			return commit{}, notCommit

@@ -32,8 +32,8 @@ func (v Service) RenameBranch(ctx context.Context, old, name ref.Name) (ref.Bran
 		}
 		if logic, err := contracts.MergeLogicOf(ctx, r, old); err != nil || logic != nil {
 			if err == nil {
-				err = hint.With(fmt.Errorf("branch %s: %w: its merge logic %s was made for this name", old, ErrShared, logic.Name),
-					fmt.Sprintf("start another branch with that logic: aergo branch %s %s --merge-logic=%s", name, old, logic.Name))
+				err = hint.With(fmt.Errorf("branch %s: %w: its merge logic %s is tied to the branch's name", old, ErrShared, logic.Name),
+					fmt.Sprintf("create another branch with that logic: aergo branch %s %s --merge-logic=%s", name, old, logic.Name))
 			}
 			return err
 		}
@@ -42,7 +42,7 @@ func (v Service) RenameBranch(ctx context.Context, old, name ref.Name) (ref.Bran
 			return err
 		}
 		if n := len(inbox.Open); n > 0 {
-			return fmt.Errorf("branch %s: %w: submissions wait for a block of it (%d)", old, ErrShared, n)
+			return fmt.Errorf("branch %s: %w: it has submissions that are not committed yet (%d)", old, ErrShared, n)
 		}
 		if out, err = edit.PrepareBranch(ctx, r, name, was.Head.String()); err != nil {
 			return err

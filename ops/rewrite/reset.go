@@ -16,9 +16,9 @@ var (
 	// ErrPublished means that a change would drop a block that others rely on.
 	ErrPublished = plumbing.ErrPublished
 	// ErrShared says that a block or transaction also holds work that is not meant to be taken back.
-	ErrShared = problem.New("repo.shared", "it holds other work as well")
+	ErrShared = problem.New("repo.shared", "other work would be affected")
 	// ErrNotBehind says that a block is not on a branch's own chain.
-	ErrNotBehind = problem.New("repo.not-behind", "the branch does not descend from that block")
+	ErrNotBehind = problem.New("repo.not-behind", "the branch does not descend from that commit")
 )
 
 // ResetRequest moves the checked out branch back.
@@ -97,7 +97,7 @@ func Rewind(ctx context.Context, c *plumbing.Change, name ref.Name, id object.Ha
 		return err
 	}
 	if plumbing.PendingIn(contents) != nil {
-		return fmt.Errorf("branch %s: %w: transactions are pending on it", name, ErrShared)
+		return fmt.Errorf("branch %s: %w: it has uncommitted changes", name, ErrShared)
 	}
 
 	l := c.Repo.Loaded()
@@ -145,7 +145,7 @@ func uncommit(ctx context.Context, c *plumbing.Change, blocks []branch.Block, pe
 			return nil, err
 		}
 		if old.picked {
-			return nil, fmt.Errorf("block %s: %w: its transactions were first committed in another block", b.ID.Short(), ErrShared)
+			return nil, fmt.Errorf("commit %s: %w: its changes were cherry-picked from another commit", b.ID.Short(), ErrShared)
 		}
 		if pending, err = concatPending(c.Writer, pendingFromBatch(old.batches[0]), pending); err != nil {
 			return nil, err

@@ -51,7 +51,7 @@ func (v Service) Restore(ctx context.Context, req RestoreRequest) (RestoreResult
 		}
 		p := on.Pending
 		if p == nil {
-			return fmt.Errorf("restore: %w: no transactions are pending", plumbing.ErrNothing)
+			return fmt.Errorf("restore: %w: there are no uncommitted changes", plumbing.ErrNothing)
 		}
 		left := &branch.PendingBatch{Base: on.Head.ID, Open: object.NewChunkBuilder()}
 		if req.Table != "" {
@@ -61,7 +61,7 @@ func (v Service) Restore(ctx context.Context, req RestoreRequest) (RestoreResult
 		}
 		out = RestoreResult{Branch: on.Branch.Name, Dropped: p.Count() - left.Count(), Pending: left.Count()}
 		if out.Dropped == 0 {
-			return fmt.Errorf("restore: %w: no pending transaction changes %s", plumbing.ErrNothing, req)
+			return fmt.Errorf("restore: %w: there are no uncommitted changes to %s", plumbing.ErrNothing, req)
 		}
 		return setPending(ctx, c, on, left, on.Head)
 	})
@@ -142,7 +142,7 @@ func dropMatching(
 			return true, nil // the first layout of a file stays with the row that tracks it
 		}
 		if hit > 0 && hit < len(ops) {
-			return false, fmt.Errorf("restore: %w: a pending transaction changes %s and other rows", ErrShared, ops[0].Table)
+			return false, fmt.Errorf("restore: %w: one uncommitted transaction changes both %s and other rows", ErrShared, ops[0].Table)
 		}
 		return hit == 0, nil
 	})
@@ -166,10 +166,10 @@ func dropsCall(l *branch.Ledger, view execution.Reader, req RestoreRequest, tx *
 
 	tables := reach.Writes
 	if reach.IsOpen {
-		tables = append(tables, "the contracts that it is given")
+		tables = append(tables, "the contracts passed to it")
 	}
 	if req.Key != "" || len(tables) > 1 || reach.IsOpen {
-		return false, fmt.Errorf("restore: %w: a pending call of %s.%s, which is dropped as a whole, changes rows of %s",
+		return false, fmt.Errorf("restore: %w: an uncommitted call of %s.%s can only be discarded as a whole, and it changes rows of %s",
 			ErrShared, c.Contract, c.Function, strings.Join(tables, ", "))
 	}
 	return true, nil

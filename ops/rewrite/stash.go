@@ -17,7 +17,7 @@ import (
 )
 
 // ErrNoStash says that nothing is stashed, or nothing under a number.
-var ErrNoStash = problem.New("repo.no-stash", "nothing is stashed")
+var ErrNoStash = problem.New("repo.no-stash", "no stash found")
 
 // Stash is a set of transactions that were pending, and are kept aside.
 type Stash struct {
@@ -71,7 +71,7 @@ func (v Service) StashPending(ctx context.Context) (Stash, error) {
 		}
 		p := on.Pending
 		if p == nil {
-			return fmt.Errorf("stash: %w: no transactions are pending", plumbing.ErrNothing)
+			return fmt.Errorf("stash: %w: there are no uncommitted changes", plumbing.ErrNothing)
 		}
 		if out, err = v.nextStash(ctx); err != nil {
 			return err

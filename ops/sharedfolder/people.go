@@ -44,7 +44,7 @@ func Open(ctx context.Context, r *plumbing.Repository, name ref.Name) (*People, 
 	address, isKnown := c.Remotes[name]
 	if !isKnown {
 		return nil, hint.With(fmt.Errorf("remote %q: %w", name, remote.ErrNoRemote),
-			"aergo share FOLDER makes the place through which others share this repository")
+			"create the shared folder first: aergo share FOLDER")
 	}
 
 	there, err := remote.OpenDirectory(ctx, memfs.New(), r.Opts, address)
@@ -84,10 +84,10 @@ func (p *People) Remove(ctx context.Context, name string) (admin.DirectoryChange
 func (p *People) applyChanges(ctx context.Context, message string, changes ...directory.Change) (admin.DirectoryChangeResult, error) {
 	out, err := p.change(ctx, admin.DirectoryChange{Changes: changes, Message: message})
 	if errors.Is(err, key.ErrNoKey) {
-		err = fmt.Errorf("%w: only %s, who owns the shared folder, lets people in and out", plumbing.ErrNotPermitted, p.Owner.Name)
+		err = fmt.Errorf("%w: only %s, who owns the shared folder, can add or remove people", plumbing.ErrNotPermitted, p.Owner.Name)
 	}
 	if errors.Is(err, plumbing.ErrNotPermitted) {
-		err = hint.With(err, "ask "+p.Owner.Name+" to type the same")
+		err = hint.With(err, "ask "+p.Owner.Name+" to run the same command")
 	}
 	return out, err
 }

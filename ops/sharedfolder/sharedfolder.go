@@ -46,13 +46,13 @@ func CheckMove(ctx context.Context, r *plumbing.Repository, name ref.Name) error
 
 	switch c := r.Config(); {
 	case c.Shared:
-		return hint.With(fmt.Errorf("%w: it is a shared folder itself", ErrUnfit), "aergo share add NAME KEY lets somebody in")
+		return hint.With(fmt.Errorf("%w: it is already a shared folder", ErrUnfit), "to give someone access, run aergo share add NAME KEY")
 	case len(c.Volumes) > 0: // which know a repository by its Directory
-		return hint.With(fmt.Errorf("%w: its files are kept in volumes", ErrUnfit),
-			"share it where it is, by aergo share . here, or share a clone of it")
+		return hint.With(fmt.Errorf("%w: its files are stored in volumes", ErrUnfit),
+			"share it in place by running aergo share . here, or share a clone of it")
 	case c.Remotes[name] != "":
-		err := fmt.Errorf("remote %s: %w: it is %s", name, remote.ErrRemoteExists, c.Remotes[name])
-		return hint.With(err, "aergo share shows who may use that; for another place give --remote NAME")
+		err := fmt.Errorf("remote %s: %w: it points to %s", name, remote.ErrRemoteExists, c.Remotes[name])
+		return hint.With(err, "aergo share lists who has access to it; to share through another folder too, add --remote NAME")
 	}
 	return nil
 }
@@ -64,19 +64,19 @@ func checkShareable(ctx context.Context, r *plumbing.Repository) error {
 	case err != nil:
 		return err
 	case l.Directory.Network() != nil:
-		return hint.With(fmt.Errorf("%w: a network runs it", ErrUnfit),
-			"others clone it from a daemon; aergo directory add NAME --key KEY --grant write lets them in")
+		return hint.With(fmt.Errorf("%w: it is run by a network", ErrUnfit),
+			"others can clone it from a daemon; give them access with aergo directory add NAME --key KEY --grant write")
 	case r.Partial() != nil:
 		return hint.With(fmt.Errorf("%w: it is a partial clone", ErrUnfit),
-			"share a whole clone; aergo fetch --unshallow makes one of a shallow one")
+			"share a full clone; aergo fetch --unshallow completes a shallow one")
 	case !editions.Of(l.Edition).WritersSeal:
-		return fmt.Errorf("only the owner can merge in a repository of edition %d: %w", l.Edition, branch.ErrUpgrade)
+		return fmt.Errorf("this repository uses edition %d, in which only the owner can merge: %w", l.Edition, branch.ErrUpgrade)
 	}
 
 	if _, err := r.Delegate(ctx, l); err != nil {
 		owner := l.Directory.Owner.Name
 		return hint.With(fmt.Errorf("%w: only %s, who owns the repository, can share it", plumbing.ErrNotPermitted, owner),
-			"ask "+owner+" to, or share a clone of your own")
+			"ask "+owner+" to share it, or share a clone of your own")
 	}
 	return nil
 }
@@ -113,7 +113,7 @@ func becomeClone(ctx context.Context, c *plumbing.Change, place *plumbing.Reposi
 	}
 	if there := place.Config(); !there.Shared || there.DirectoryHead() != next.DirectoryHead() {
 		return hint.With(fmt.Errorf("%s: %w", to.Address, plumbing.ErrExists),
-			"name a new folder; to work with that one: aergo clone "+to.Address)
+			"choose a new folder, or use the existing repository: aergo clone "+to.Address)
 	}
 
 	l, w, err := c.Begin(ctx)

@@ -98,7 +98,7 @@ func (roots *Roots) addOperations(ctx context.Context, r *plumbing.Repository) e
 		for _, ch := range entry.Pools {
 			for _, state := range [...]json.RawMessage{ch.Before, ch.After} {
 				if err := roots.addUndoPool(r, ch.Name, state); err != nil {
-					return fmt.Errorf("operation %d: pool of %s: %w", entry.N, ch.Name, err)
+					return fmt.Errorf("operation %d: uncommitted changes of %s: %w", entry.N, ch.Name, err)
 				}
 			}
 		}
@@ -167,7 +167,7 @@ func (roots *Roots) Walk(ctx context.Context, w *Walker) error {
 	}
 	for _, p := range roots.Pools {
 		if err := w.visitPool(ctx, p.Contents.Pending); err != nil {
-			return fmt.Errorf("pool of %s: %w", p.Branch, err)
+			return fmt.Errorf("uncommitted changes of %s: %w", p.Branch, err)
 		}
 	}
 	return nil
@@ -234,7 +234,7 @@ func (s HashSet) addStored(objects store.Store) func(context.Context, object.Kin
 			return &MissingError{kind, h}
 		}
 		if err == nil && info.Kind != kind {
-			err = fmt.Errorf("object %s: %w: it is stored as a %s, and is a %s", h.Short(), store.ErrCorrupt, info.Kind, kind)
+			err = fmt.Errorf("object %s: %w: it is stored as a %s, but should be a %s", h.Short(), store.ErrCorrupt, info.Kind, kind)
 		}
 		return err
 	}

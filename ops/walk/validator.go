@@ -320,7 +320,7 @@ func (v *Validator) checkForeign(ctx context.Context, b ClassifiedBlock) error {
 			return err
 		}
 		if b.TimeMillis <= absorbed.TimeMillis {
-			return fmt.Errorf("%w: it is not later than what it absorbs", branch.FaultAbsorbedTime)
+			return fmt.Errorf("%w: its time is not later than that of the block that it merges", branch.FaultAbsorbedTime)
 		}
 		if err := branch.CheckEdition(b.Block, absorbed); err != nil {
 			return err
@@ -345,10 +345,10 @@ func (v *Validator) checkProducer(ctx context.Context, b branch.Block) (*directo
 		return nil, err
 	}
 	if d.Lineage != v.Ledger.Directory.Lineage || b.Lineage != d.Lineage {
-		return nil, fmt.Errorf("%w: %w: its Directory is of lineage %s", branch.FaultLineage, branch.ErrForeign, d.Lineage.Short())
+		return nil, fmt.Errorf("%w: %w: its Directory has lineage %s", branch.FaultLineage, branch.ErrForeign, d.Lineage.Short())
 	}
 	if !d.Sealed(b.Header) {
-		return nil, fmt.Errorf("%w: producer %x is no delegate of its Directory", branch.FaultProducer, b.Producer.Key[:4])
+		return nil, fmt.Errorf("%w: producer %x is not a delegate in its Directory", branch.FaultProducer, b.Producer.Key[:4])
 	}
 	return d, nil
 }

@@ -76,7 +76,7 @@ func (w *Walker) visitValues(ctx context.Context, refs []object.BlobRef) error {
 		if ref.Level > 0 {
 			data, err := w.From.Get(ctx, ref.Hash)
 			if err != nil {
-				return fmt.Errorf("long value: piece %s: %w", ref.Hash.Short(), err)
+				return fmt.Errorf("long value: chunk %s: %w", ref.Hash.Short(), err)
 			}
 			parts, err := object.PartsOf(ref, data)
 			if err != nil {

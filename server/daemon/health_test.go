@@ -35,11 +35,11 @@ func TestHealth(t *testing.T) {
 	clone := l.clone("d0", "d0")
 	must.Do(t, errors.Join(l.daemons["d2"].Stop(t.Context()), l.daemons["d3"].Stop(t.Context())))
 	l.wantHealth(d, http.StatusServiceUnavailable, health.NoQuorum, 2)
-	l.wantLines(d.StatusURL()+"/readyz", "not ready\nstock: Waiting: too few delegates", "d2 is not there; d3 is not there")
+	l.wantLines(d.StatusURL()+"/readyz", "not ready\nstock: Waiting: too few delegates", "d2 is offline; d3 is offline")
 	l.wantLines(d.StatusURL()+"/metrics", `aergo_network_healthy{repository="stock"} 0`,
 		`aergo_network_delegate_present{delegate="d3",repository="stock"} 0`)
 	l.wantLines(d.GatewayURL()+"/r/stock/-/network", `class="health red"><strong>✗ Not healthy.`,
-		"d2 is not there", `aria-current="page">Network<`, "2 of 4 delegates are online, and 3 are needed")
+		"d2 is offline", `aria-current="page">Network<`, "2 of 4 delegates are online, and 3 are needed")
 	if code, _ := get(t, d.StatusURL()+"/readyz?repository=other"); code != http.StatusNotFound {
 		t.Errorf("a network that is not there: %d", code)
 	}

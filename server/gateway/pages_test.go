@@ -356,7 +356,7 @@ func TestClonesOfAPartShowWhatTheyHave(t *testing.T) {
 		}
 	}
 	if out := ask(t, g, "ada", "/r/filtered/-/row?table=stock&key=eu"); out.Code != http.StatusNotFound ||
-		!strings.Contains(out.Body.String(), "not among the tables of this clone") {
+		!strings.Contains(out.Body.String(), "not included in this filtered clone") {
 		t.Errorf("%d %s", out.Code, out.Body.String())
 	}
 }

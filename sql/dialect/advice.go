@@ -13,11 +13,11 @@ var elsewhere = map[string]string{
 	"duplicate":   "ON CONFLICT DO UPDATE SET n = n + excluded.n",
 	"ignore":      "INSERT OR IGNORE INTO ...",
 	"set":         "INSERT INTO t (a, b) VALUES (1, 2)",
-	"default":     "INSERT INTO t (a, b) VALUES (1, 2): columns that are not named get their defaults",
-	"engine":      "leave out what follows the closing bracket",
+	"default":     "INSERT INTO t (a, b) VALUES (1, 2): omitted columns get their defaults",
+	"engine":      "remove everything after the closing parenthesis",
 	"ilike":       "LIKE ignores case",
 	"interval":    "date('2026-01-31', '+1 month') does arithmetic on dates",
-	"system_time": "AS OF 'REVISION' reads a table as it was",
+	"system_time": "AS OF 'REVISION' reads an earlier version of a table",
 	"fetch":       "write LIMIT 10 OFFSET 20 at the end",
 	"rows":        "write LIMIT 10 OFFSET 20 at the end",
 	"call":        "aergo call CONTRACT.FUNCTION ARGUMENT... calls a function",
@@ -29,7 +29,7 @@ var elsewhere = map[string]string{
 // none.
 func AdviceForWord(word string) string { return elsewhere[word] }
 
-const numberHelp = "rows are not numbered automatically: (SELECT coalesce(max(id), 0) + 1 FROM t) is the next one"
+const numberHelp = "rows are not numbered automatically; get the next number with (SELECT coalesce(max(id), 0) + 1 FROM t)"
 
 // AdviceForLimit is the advice for an UPDATE or a DELETE with ORDER BY or LIMIT.
 const AdviceForLimit = "WHERE id IN (SELECT id FROM t ORDER BY ... LIMIT 10) selects the rows"
@@ -49,7 +49,7 @@ func AdviceForFunction(name string) string {
 	if instead, ok := functionsElsewhere[strings.ToLower(name)]; ok {
 		return instead + " does that"
 	}
-	return "the available functions are those of SQLite"
+	return "use one of SQLite's functions; see aergo help sql"
 }
 
 // ruleHelp is about rules of other databases.

@@ -165,7 +165,7 @@ func (p *parser) parseTarget() *source {
 	s := &source{}
 	p.parseTableName(s)
 	if p.Has("as", "of") {
-		p.fail("the past cannot be changed")
+		p.fail("an earlier version of a table cannot be changed")
 	}
 	if p.Accept("as") || !p.Is("set", "default", "returning") && isPlainName(p.Next()) {
 		s.alias = new(p.parseIdentifier())

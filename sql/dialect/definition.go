@@ -77,7 +77,7 @@ func (p *parser) parseIfExists(not ...string) bool {
 // parseCreateTable reads a CREATE TABLE.
 func (p *parser) parseCreateTable() *Definition {
 	if !p.Accept("table") {
-		p.refuse("CREATE TABLE makes a table, CREATE VIEW a view; contracts are set by aergo contract set",
+		p.refuse("use CREATE TABLE or CREATE VIEW; to add a contract, run aergo contract set",
 			"CREATE %s is not supported", strings.ToUpper(p.describeNext()))
 	}
 	d := &Definition{Tolerant: p.parseIfExists("not")}
@@ -135,7 +135,7 @@ func (p *parser) parseTableElement(d *Definition) (hasRules bool) {
 // checkDefinition refuses a table without a key, duplicate columns, and key columns that are not defined.
 func (p *parser) checkDefinition(d *Definition) {
 	if len(d.Key) == 0 {
-		p.refuse("rows are found by their key: write PRIMARY KEY after a column, or PRIMARY KEY (a, b) after the last",
+		p.refuse("every table needs a key: write PRIMARY KEY after a column, or PRIMARY KEY (a, b) after the last column",
 			"table %s has no PRIMARY KEY", d.Table)
 	}
 	for i, c := range d.Columns {
@@ -201,7 +201,7 @@ func (p *parser) parseColumnType(d *Definition) Kind {
 	written := strings.Join(words, " ")
 	kind, known := kindOfType(written)
 	if !known {
-		p.refuseAt(first, AdviceForType(written), "no type is called %s", written)
+		p.refuseAt(first, AdviceForType(written), "unknown type %s", written)
 	}
 	if kind.isDate() {
 		d.dates = append(d.dates, [2]int{first.At, p.Peek(-1).After()})
@@ -283,7 +283,7 @@ func (p *parser) parseAddedColumn(d *Definition) {
 	d.filled = nil
 	p.parseColumnDefinition(d)
 	if d.Key != nil {
-		p.refuse("aergo schema "+d.Table+" --key COLUMN makes other columns the key", "a new column cannot be the key")
+		p.refuse("aergo schema "+d.Table+" --key COLUMN changes the key", "a new column cannot be the key")
 	}
 
 	hasDefault := p.Accept("default")

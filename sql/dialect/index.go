@@ -25,7 +25,7 @@ func (p *parser) parseCreateIndex() *Definition {
 	}
 
 	if x.Columns = parseBracketed(p, p.parseIndexColumn); p.Is("where") {
-		p.refuse("leave WHERE out, or make its column the first of the index", "partial indexes are not supported")
+		p.refuse("omit WHERE, or put its column first in the index", "partial indexes are not supported")
 	}
 	d.Index = x
 	return d

@@ -6,7 +6,7 @@ import (
 )
 
 // ErrLimit is wrapped by errors about statements that would take too much memory.
-var ErrLimit = problem.New("query.limit", "the query takes too much")
+var ErrLimit = problem.New("query.limit", "the query exceeds a limit")
 
 // MaxScriptBytes bounds a script.
 const MaxScriptBytes = 16 << 20
@@ -35,7 +35,7 @@ const (
 )
 
 const (
-	helpSplitScript    = "run several scripts, or aergo import for rows in a file"
+	helpSplitScript    = "split the script, or put the rows in a file and use aergo import"
 	helpSplitStatement = "write several statements, or pass a long list as one parameter"
 )
 
@@ -50,13 +50,13 @@ func refuseSize(source string, at int, help, format string, args ...any) {
 func (r *resolver) chargeMemory(at, bytes int) {
 	r.spentBytes += bytes
 	if r.spentBytes > maxExpansionBytes {
-		refuseSize(r.source, at, "name fewer columns, tables and views", "the statement is too large with its stars and views written out")
+		refuseSize(r.source, at, "name fewer columns, tables and views", "the statement is too large after expanding * and views")
 	}
 }
 
 // checkSize fails if the text for SQLite would become too long with some more bytes.
 func (w *writer) checkSize(bytes int) {
 	if w.text.Len()+bytes > maxWrittenBytes || len(w.marks) > maxWrittenTokens {
-		refuseSize("", 0, "write several statements, and give long columns a name with AS", "the statement is too large when it is written out")
+		refuseSize("", 0, "write several statements, and give long columns a name with AS", "the statement is too large after expansion")
 	}
 }

@@ -64,7 +64,7 @@ func (p *parser) parseParameter(e *expr) {
 func (p *parser) checkParameters(tokens []token) {
 	for _, t := range tokens {
 		if t.Kind == lexer.Parameter && !p.values[t.At] {
-			p.refuseAt(t, "write the value itself", "a parameter is not allowed here")
+			p.refuseAt(t, "write a literal value instead", "a parameter is not allowed here")
 		}
 	}
 	if len(p.parameters) > maxParameters {
@@ -84,7 +84,7 @@ func Bind(script []*Statement, params []param.Param) error {
 			return fail("parameter %.40s has two values", p.Name)
 		}
 		if err := value.CheckGiven(p.Value); err != nil {
-			return fail("parameter %.40s has no valid value: %v", p.Name, err)
+			return fail("parameter %.40s has an invalid value: %v", p.Name, err)
 		}
 		given[p.Name] = &params[i]
 	}
@@ -96,13 +96,13 @@ func Bind(script []*Statement, params []param.Param) error {
 			p.given, p.literals = given[name], nil
 			used[name] = true
 			if p.given == nil {
-				return ErrorAt(s.source, p.first.At, "give it one, as aergo sql --param "+name+"=VALUE does", "parameter %s has no value", p.first.Text)
+				return ErrorAt(s.source, p.first.At, "pass it with aergo sql --param "+name+"=VALUE", "parameter %s has no value", p.first.Text)
 			}
 		}
 	}
 	for _, p := range params {
 		if !used[p.Name] {
-			return fail("no statement has a parameter %.40s", p.Name)
+			return fail("no statement uses the parameter %.40s", p.Name)
 		}
 	}
 	return nil

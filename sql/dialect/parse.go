@@ -117,13 +117,13 @@ func (p *parser) refuseStatement() {
 	var help string
 	switch p.Next().Word {
 	case "savepoint", "release":
-		help = "use BEGIN, COMMIT and ROLLBACK; aergo undo takes back a command"
+		help = "use BEGIN, COMMIT and ROLLBACK; aergo undo reverses a whole command"
 	case "truncate":
 		help = "DELETE FROM, without WHERE, deletes all rows"
 	case "pragma", "attach", "detach", "vacuum", "analyze", "reindex", "show", "describe", "use":
 		help = "SELECT * FROM aergo_tables and aergo_columns list the tables and columns"
 	default:
-		p.fail("a statement begins with SELECT, INSERT, UPDATE or DELETE, and not with %s", p.describeNext())
+		p.fail("a statement must begin with SELECT, INSERT, UPDATE or DELETE, not %s", p.describeNext())
 	}
 	p.refuse(help, "aergo sql does not support %s", strings.ToUpper(p.Next().Word))
 }

@@ -33,11 +33,11 @@ func newParser(source string, parts ...lexer.Span) *parser {
 		case t.Kind == lexer.OpenComment:
 			p.refuseAt(t, "close it with */", "the comment is not closed")
 		case t.Kind == lexer.OpenQuote:
-			p.refuseAt(t, "put a text in 'single quotes', with '' for a quote inside", "the closing quote is missing")
+			p.refuseAt(t, "put text in 'single quotes', and write '' for a quote inside it", "the closing quote is missing")
 		case t.Kind == lexer.Stray && strings.HasPrefix(source[t.At:], "::"):
-			p.refuseAt(t, "write CAST(x AS TYPE)", ":: has no meaning here")
+			p.refuseAt(t, "write CAST(x AS TYPE)", ":: is not supported here")
 		case t.Kind == lexer.Stray:
-			p.refuseAt(t, "", "%q has no meaning here", t.Text[0])
+			p.refuseAt(t, "", "unexpected %q", t.Text[0])
 		case t.Kind == lexer.String && (p.Peek(i+1).Word == "." || p.Peek(i-1).Word == "."):
 			p.Tokens[i].Kind = lexer.Name // as in SQLite: 'accounts'.* and accounts.'id' can mean nothing else
 		}

@@ -36,7 +36,7 @@ func (q *Query) MayName(column string) bool {
 func (q *Query) Help(name string) string {
 	if text, ok := strings.CutPrefix(name, `"`); ok {
 		text, _, _ = strings.Cut(text, `"`)
-		return "double quotes are for names; put a text in single quotes: '" + text + "'"
+		return "double quotes are for names; put text in single quotes: '" + text + "'"
 	}
 	for _, s := range q.met {
 		if of, _, ok := strings.Cut(name, "."); ok && !strings.EqualFold(of, s.visibleName()) {

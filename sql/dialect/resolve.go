@@ -289,7 +289,7 @@ func (r *resolver) resolveTable(s *source, sc *scope) {
 		r.refuse(s.revision.token, "write "+name+"('REVISION')", "AS OF only applies to tables")
 	case s.table != nil:
 	case len(arguments) > 1:
-		r.refuse(s.name, "write "+name+" AS OF 'REVISION'", "%s takes a revision and nothing else", name)
+		r.refuse(s.name, "write "+name+" AS OF 'REVISION'", "%s takes only a revision", name)
 	case len(arguments) == 1 && arguments[0].isString():
 		revision = cmp.Or(arguments[0].token.Unquoted(), revision)
 		s.table, err = r.findTable(name, revision, false)

@@ -23,7 +23,7 @@ func (r *resolver) resolveRoutine(e *expr) {
 	f, err := r.catalogue.Routine(e.names[0].Unquoted(), e.names[1].Unquoted(), r.revision)
 	r.checkAt(e.token, err)
 	if c := e.call; len(e.args) != len(f.Parameters) || c.star || c.distinct || c.order != nil || c.filter != nil || c.over != nil {
-		r.refuse(e.token, "SELECT * FROM aergo_functions shows them", "%s takes exactly %s",
+		r.refuse(e.token, "SELECT * FROM aergo_functions lists the functions and their parameters", "%s takes exactly %s",
 			e.word, words.Count(int64(len(f.Parameters)), "argument", ""))
 	}
 	for i, a := range e.args {

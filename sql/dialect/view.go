@@ -40,7 +40,7 @@ func (p *parser) parseCreateView() (*Definition, *query) {
 		}
 	}
 	if len(d.Query) > maxViewBytes {
-		p.fail("a view has at most %d KiB", maxViewBytes>>10)
+		p.fail("a view can have at most %d KiB", maxViewBytes>>10)
 	}
 	clear(p.values) // so that its parameters are refused
 	return d, q
@@ -59,18 +59,18 @@ func (r *resolver) resolveView(s *source, revision string) {
 	name, text := s.table.Name, s.table.View
 	switch r.viewUses++; {
 	case slices.ContainsFunc(r.views, func(outer string) bool { return strings.EqualFold(outer, name) }):
-		r.refuse(s.name, "WITH RECURSIVE is for a query that reads itself", "view %s would read itself", name)
+		r.refuse(s.name, "for a recursive query, use WITH RECURSIVE", "view %s would refer to itself", name)
 	case len(r.views) == maxViewDepth:
 		r.refuse(s.name, "make some of them read tables directly", "more than %d views are nested", maxViewDepth)
 	case r.viewUses > maxViewUses:
-		r.refuse(s.name, "read a view once in WITH, and use that name", "the statement reads views at more than %d places", maxViewUses)
+		r.refuse(s.name, "read a view once in WITH, and use that name", "the statement refers to views more than %d times", maxViewUses)
 	case s.table.Takes:
 		r.refuse(s.name, "write "+name+" AS OF 'REVISION'", "view %s needs the same revision for all rows", name)
 	}
 
 	script, _, err := Parse(text[:min(len(text), maxViewBytes)])
 	if err != nil || len(text) > maxViewBytes || len(script) != 1 || !script[0].canBeView() {
-		r.refuse(s.name, "CREATE OR REPLACE VIEW gives it one", "view %s has an invalid query", name)
+		r.refuse(s.name, "give it a valid query with CREATE OR REPLACE VIEW", "view %s has an invalid query", name)
 	}
 
 	r.chargeMemory(s.name.At, tokenBytes*script[0].tokens)

@@ -122,7 +122,7 @@ func ParseArgument(arg string) (Param, error) {
 	name, text, ok := strings.Cut(arg, "=")
 	name, isJSON := strings.CutSuffix(name, ":")
 	if !ok || name == "" {
-		return Param{}, fmt.Errorf("%w %.40q: it is neither NAME=VALUE nor NAME:=JSON", ErrValue, arg)
+		return Param{}, fmt.Errorf("%w %.40q: expected NAME=VALUE or NAME:=JSON", ErrValue, arg)
 	}
 
 	p := Param{Name: name, Untyped: !isJSON}

@@ -30,7 +30,7 @@ func (x *executor) define(st *dialect.Statement, effect *Effect) error {
 		if d.Tolerant {
 			return nil
 		}
-		return st.ErrorAt("CREATE TABLE IF NOT EXISTS leaves it as it is; aergo schema "+t.name+" shows its columns",
+		return st.ErrorAt("use CREATE TABLE IF NOT EXISTS to keep it; aergo schema "+t.name+" shows its columns",
 			"there is a table %s already", t.name)
 	case st.Verb() != dialect.Create && !exists:
 		if d.Tolerant {
@@ -51,8 +51,8 @@ func (x *executor) define(st *dialect.Statement, effect *Effect) error {
 		_, known := t.schema.Column(c.Name)
 		if alters := slices.Contains(d.Altered, c.Name); st.Verb() == dialect.Alter && alters != known {
 			if known {
-				return st.ErrorAt("ALTER TABLE "+t.name+" ALTER "+c.Name+" TYPE ... gives it another type",
-					"%s has a column %s already", t.name, c.Name)
+				return st.ErrorAt("ALTER TABLE "+t.name+" ALTER "+c.Name+" TYPE ... changes its type",
+					"%s already has a column %s", t.name, c.Name)
 			}
 			return st.ErrorAt("ALTER TABLE "+t.name+" ADD "+c.Name+" ... adds it", "%s has no column %s", t.name, c.Name)
 		}
@@ -115,11 +115,11 @@ func (x *executor) applyDefaults(st *dialect.Statement, req *edit.SchemaChange) 
 	var rules []lang.Rule
 	for _, d := range st.Definition().Defaults {
 		if edition := x.script.Base().Ledger.Edition; !editions.Of(edition).SchemaCells {
-			return fmt.Errorf("this repository is of edition %d, which adds no columns with a default: %w", edition, branch.ErrUpgrade)
+			return fmt.Errorf("this repository uses edition %d, which cannot add a column with a default: %w", edition, branch.ErrUpgrade)
 		}
 		_, values, _, err := aergosql.ParseCall("f(" + d.Literal + ")")
 		if err != nil || len(values) != 1 {
-			return st.ErrorIn(d.Column, "add the column, then fill it with UPDATE", "a default is a number, a text, true, false or NULL")
+			return st.ErrorIn(d.Column, "add the column, then fill it with UPDATE", "a default must be a number, text, true, false or NULL")
 		}
 
 		columns := []string{d.Column}

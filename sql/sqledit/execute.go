@@ -89,7 +89,7 @@ func Execute(
 	}
 	if req.At != "" {
 		return Result{}, script[max(first, 0)].ErrorAt("write AS OF '"+req.At+"' after the tables that you read",
-			"%s cannot change the past", script[max(first, 0)].Verb())
+			"%s cannot change an earlier revision", script[max(first, 0)].Verb())
 	}
 	if err := dialect.Bind(slices.Concat(before, script), req.Params); err != nil {
 		return Result{}, err
@@ -111,7 +111,7 @@ func Execute(
 			return err
 		}
 		if s.IsOpen() && !req.DryRun {
-			return script[len(script)-1].ErrorAt("end it with COMMIT or ROLLBACK", "the transaction is left open")
+			return script[len(script)-1].ErrorAt("end it with COMMIT or ROLLBACK", "the transaction was left open")
 		}
 		out.Effects = x.effects[min(known, len(x.effects)):]
 		return nil
@@ -209,14 +209,14 @@ func (x *executor) run(st *dialect.Statement) error {
 		return sqlquery.NoteCut(x.fn, func(fn func(sqlquery.Row) error) error { return x.queries.Answer(st, fn) })
 	case dialect.Begin:
 		if x.script.IsOpen() {
-			return st.ErrorAt("write COMMIT before it", "a transaction has begun already")
+			return st.ErrorAt("write COMMIT before it", "a transaction is already in progress")
 		}
 		x.script.Begin()
 		x.opened = len(x.effects)
 		return nil
 	case dialect.Commit, dialect.Rollback:
 		if !x.script.IsOpen() {
-			return st.ErrorAt("a transaction begins with BEGIN; aergo commit signs what is pending", "there is no transaction for %s to end", verb)
+			return st.ErrorAt("start a transaction with BEGIN; to commit uncommitted changes to the branch, run aergo commit", "there is no transaction for %s to end", verb)
 		}
 		defer x.refresh()
 		if verb == dialect.Rollback {
@@ -283,11 +283,11 @@ func (x *executor) withPosition(st *dialect.Statement, err error) error {
 	case st.Verb() == dialect.Insert && st.Conflict() == dialect.ConflictIgnores && errors.Is(edit.WrapRefusal(err), edit.ErrBreaksRule):
 		help = "only rows with an existing key are ignored; skip others with SELECT ... WHERE NOT EXISTS (...)"
 	case errors.Is(err, table.ErrTooManyOps):
-		help = "without BEGIN and COMMIT each row is a transaction of its own, and the script still happens as a whole"
+		help = "without BEGIN and COMMIT, each row is its own transaction, and the script is still applied all or nothing"
 	case x.writtenBytes > x.mostBytes:
 		help = "commit fewer rows at a time; aergo import reads a file of any size"
 	case errors.Is(err, query.ErrNoTable):
-		help = "CREATE TABLE makes a table; SELECT * FROM aergo_tables lists them"
+		help = "create it with CREATE TABLE; SELECT * FROM aergo_tables lists the tables"
 	}
 	e := st.ErrorAt(help, "%s: %v", st.Verb(), err)
 	e.Err = edit.WrapRefusal(err)

@@ -197,10 +197,10 @@ func TestTransactions(t *testing.T) {
 		{"BEGIN; DELETE FROM stock; SELECT count(*) FROM stock; ROLLBACK; SELECT count(*) FROM stock", "0; 2"},
 		{
 			"BEGIN; INSERT INTO stock (id) VALUES ('x'); UPDATE stock SET n = 1 WHERE id = 'x'",
-			"error: line 1, column 45: the transaction is left open",
+			"error: line 1, column 45: the transaction was left open",
 		},
 		{"COMMIT", "error: line 1, column 1: there is no transaction for COMMIT to end"},
-		{"BEGIN; BEGIN", "error: line 1, column 8: a transaction has begun already"},
+		{"BEGIN; BEGIN", "error: line 1, column 8: a transaction is already in progress"},
 		{
 			"BEGIN; CREATE TABLE q (id INTEGER PRIMARY KEY); INSERT INTO q VALUES (1), (2); COMMIT; SELECT * FROM q",
 			"1; 2; CREATE TABLE q 0-0; INSERT q 2-0",
@@ -283,8 +283,8 @@ func TestTablesChange(t *testing.T) {
 		{"CREATE TABLE IF NOT EXISTS t (id INTEGER PRIMARY KEY); INSERT INTO t VALUES (1, '2026-01-31')", "CREATE TABLE t 0-0; INSERT t 1-0"},
 		{"ALTER TABLE t ADD COLUMN n INTEGER; UPDATE t SET n = 5", "ALTER TABLE t 0-0; UPDATE t 1-0"},
 		{"ALTER TABLE t RENAME day TO date, DROP n; SELECT * FROM t", `1|"2026-01-31"; ALTER TABLE t 0-0`},
-		{"ALTER TABLE t ADD date TEXT", "error: line 1, column 1: t has a column date already"},
-		{"ALTER TABLE t DROP id", `error: line 1, column 1: ALTER TABLE: table t: columns do not fit the table: column "id" is part of its key`},
+		{"ALTER TABLE t ADD date TEXT", "error: line 1, column 1: t already has a column date"},
+		{"ALTER TABLE t DROP id", `error: line 1, column 1: ALTER TABLE: table t: schema error: column "id" is part of its key`},
 		{"DROP TABLE t; SELECT name FROM aergo_tables", "DROP TABLE t 1-0"},
 		{"SELECT * FROM t", `error: line 1, column 15: table "t": table not found`},
 		{
@@ -314,7 +314,7 @@ func TestQueriesBeforeChanges(t *testing.T) {
 		},
 		{"SELECT id, n, note, price FROM stock", `"a"|31|"c"|2.00; "c"|2|"a"|2.00`},
 		{
-			"WITH x AS (SELECT 1) COMMIT", "error: line 1, column 22: a statement begins with SELECT, INSERT, UPDATE or DELETE, and not with COMMIT",
+			"WITH x AS (SELECT 1) COMMIT", "error: line 1, column 22: a statement must begin with SELECT, INSERT, UPDATE or DELETE, not COMMIT",
 		},
 	}.check(t, r)
 }
@@ -347,15 +347,15 @@ func TestTablesOfOtherDatabases(t *testing.T) {
 		{"CREATE TABLE b (id INTEGER CHECK (id > 0) PRIMARY KEY, up INTEGER REFERENCES b (id))", "CREATE TABLE b 0-0"},
 		{
 			"CREATE TABLE c (id INTEGER PRIMARY KEY, b INTEGER,\n  CONSTRAINT fk FOREIGN KEY (b) REFERENCES b (up))",
-			"error: line 1, column 1: CREATE TABLE: table c: not a rule: rows of b are referred to by their key, id, and not by up",
+			"error: line 1, column 1: CREATE TABLE: table c: invalid rule: a reference to b must use its key, id, not up",
 		},
 		{
 			"CREATE TABLE c (id INTEGER PRIMARY KEY, up INTEGER REFERENCES c (up))",
-			"error: line 1, column 1: CREATE TABLE: table c: not a rule: rows of c are referred to by their key, id, and not by up",
+			"error: line 1, column 1: CREATE TABLE: table c: invalid rule: a reference to c must use its key, id, not up",
 		},
 		{
 			"SELECT 1;\nCREATE TABLE c (id INTEGER PRIMARY KEY,\n  at TEXT DEFAULT CURRENT_TIMESTAMP)",
-			"error: line 3, column 19: a default is a number, a text, true, false or NULL",
+			"error: line 3, column 19: a default must be a number, a text, true, false or NULL",
 		},
 		{
 			"CREATE TABLE c (id INTEGER PRIMARY KEY AUTOINCREMENT)",
@@ -384,11 +384,11 @@ func TestStatementsThatAreRefused(t *testing.T) {
 		{"UPDATE stock SET n = 2.5", "error: line 1, column 18: n has values of type integer, and '2.5' is not one"},
 		{"UPDATE stock SET n = n + 0.5", "error: line 1, column 18: n has values of type integer, and '5.5' is not one"},
 		{"UPDATE stock SET n = 1, n = 2", "error: line 1, column 25: column n appears twice"},
-		{"UPDATE stock AS OF 'v1' SET n = 1", "error: line 1, column 14: the past cannot be changed"},
+		{"UPDATE stock AS OF 'v1' SET n = 1", "error: line 1, column 14: an earlier version of a table cannot be changed"},
 		{"DELETE stock", "error: line 1, column 8: FROM is missing before stock"},
 		{"CREATE TABLE q (id INTEGER PRIMARY KEY, n INTEGER CHECK (m > 0))", "error: line 1, column 14: table q has no column m"},
 		{"CREATE TABLE q (id INTEGER)", "error: line 1, column 28: table q has no PRIMARY KEY"},
-		{"CREATE TABLE q (id POINT PRIMARY KEY)", "error: line 1, column 20: no type is called point"},
+		{"CREATE TABLE q (id POINT PRIMARY KEY)", "error: line 1, column 20: unknown type point"},
 		{"CREATE TRIGGER i ON stock (n)", "error: line 1, column 8: CREATE TRIGGER is not supported"},
 	}.check(t, r)
 	if now := pending(t, r); now != before {

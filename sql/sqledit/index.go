@@ -36,14 +36,14 @@ func (x *executor) createIndex(st *dialect.Statement, effect *Effect) error {
 		if d.Tolerant {
 			return nil
 		}
-		return st.ErrorAt("CREATE INDEX IF NOT EXISTS leaves it as it is; SELECT * FROM aergo_indexes shows it",
-			"%s has an index %s already", t.name, want.Name)
+		return st.ErrorAt("use CREATE INDEX IF NOT EXISTS to keep it; SELECT * FROM aergo_indexes shows it",
+			"%s already has an index %s", t.name, want.Name)
 	}
 
 	req := edit.SchemaChange{Table: t.name, Indexes: []table.Index{{Name: want.Name, Columns: want.Columns}}}
 	if want.Unique {
 		if t.schema != nil && slices.ContainsFunc(t.schema.Rules, func(f value.Field) bool { return f.Name == want.Name }) {
-			return st.ErrorAt("give the index another name", "%s has a rule %s already", t.name, want.Name)
+			return st.ErrorAt("give the index another name", "%s already has a rule %s", t.name, want.Name)
 		}
 		req = edit.SchemaChange{Table: t.name, Rules: []edit.Rule{{Kind: string(index.Unique), Name: want.Name, Columns: want.Columns}}}
 	}
@@ -86,7 +86,7 @@ func (x *executor) dropIndex(st *dialect.Statement, effect *Effect) error {
 	case err != nil || found == nil && d.Tolerant:
 		return err
 	case found == nil:
-		return st.ErrorAt("SELECT * FROM aergo_indexes lists them", "there is no index %s", name)
+		return st.ErrorAt("SELECT * FROM aergo_indexes lists the indexes", "there is no index %s", name)
 	case found[0].Table != found[len(found)-1].Table:
 		return st.ErrorAt("DROP INDEX "+name+" ON "+found[0].Table+" drops one of them", "several tables have an index %s", name)
 	}

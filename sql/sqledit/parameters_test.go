@@ -66,7 +66,7 @@ func TestParameters(t *testing.T) {
 		{"DELETE FROM stock WHERE note IS :none OR note = :note; SELECT count(*) FROM stock", "2", "none:=null", "note=true"},
 		{"SELECT * FROM stock AS OF :rev", `error: line 1, column 15: "12345678": revision not found`, "rev=12345678"},
 		{"SELECT :a, :b", "error: line 1, column 12: parameter :b has no value", "a=1"},
-		{"SELECT :a", "error: line 1, column 1: no statement has a parameter b", "a=1", "b=2"},
+		{"SELECT :a", "error: line 1, column 1: no statement uses the parameter b", "a=1", "b=2"},
 		{"SELECT :a", "error: line 1, column 1: parameter a has two values", "a=1", "a=2"},
 		{"SELECT * FROM :a", "error: line 1, column 15: a name is missing before :a", "a=stock"},
 		{"SELECT sum(n) OVER (ROWS :a PRECEDING) FROM stock", "error: line 1, column 26: a parameter is not allowed here", "a=1"},

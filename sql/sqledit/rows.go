@@ -189,7 +189,7 @@ func (x *executor) update(st *dialect.Statement, effect *Effect) error {
 		}
 		if seen != nil {
 			if seen[string(row.Values[0])] {
-				return st.ErrorAt("GROUP BY makes one row of several", "FROM has several rows for one of %s", t.name)
+				return st.ErrorAt("use GROUP BY to combine them into one row", "FROM matches several rows to one row of %s", t.name)
 			}
 			seen[string(row.Values[0])] = true
 		}

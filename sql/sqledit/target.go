@@ -121,7 +121,7 @@ func (t target) keyOf(st *dialect.Statement, values map[string][]byte) ([]rowkey
 func (t target) errMissingKey(st *dialect.Statement, name string) error {
 	help := "the key of " + t.name + " is " + strings.Join(t.key, ", ")
 	if typ, _ := t.column(name); typ == value.TypeInteger && len(t.key) == 1 {
-		help = "rows are not numbered automatically: (SELECT coalesce(max(" + name + "), 0) + 1 FROM " + t.name + ") is the next one"
+		help = "rows are not numbered automatically; get the next number with (SELECT coalesce(max(" + name + "), 0) + 1 FROM " + t.name + ")"
 	}
 	return st.ErrorIn(name, help, "a row has no value for key column %s", name)
 }
@@ -169,7 +169,7 @@ func (t target) resolveColumns(st *dialect.Statement, names []string) ([]string,
 		if at := slices.IndexFunc(all, func(c string) bool { return strings.EqualFold(c, name) }); at >= 0 {
 			out[i] = all[at]
 		} else if !t.schema.IsOpen() {
-			return nil, st.ErrorIn(name, "ALTER TABLE "+t.name+" ADD "+name+" TYPE makes one", "%s has no column %s", t.name, name)
+			return nil, st.ErrorIn(name, "ALTER TABLE "+t.name+" ADD "+name+" TYPE adds it", "%s has no column %s", t.name, name)
 		}
 	}
 	return out, nil

@@ -327,7 +327,7 @@ func (x *executor) chargeSize(specs []table.Spec) error {
 		}
 	}
 	if x.writtenBytes > x.mostBytes {
-		return fmt.Errorf("%w: the changes of a transaction take at most %d MiB here", plumbing.ErrTooLarge, x.mostBytes>>20)
+		return fmt.Errorf("%w: a transaction's changes are limited to %d MiB here", plumbing.ErrTooLarge, x.mostBytes>>20)
 	}
 	return nil
 }

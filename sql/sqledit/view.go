@@ -33,7 +33,7 @@ func (x *executor) createView(st *dialect.Statement, effect *Effect) error {
 	case had != "" && !d.Replaces && d.Tolerant:
 		return nil
 	case had != "" && !d.Replaces:
-		return st.ErrorAt("CREATE OR REPLACE VIEW gives it another query", "there is a view %s already", had)
+		return st.ErrorAt("use CREATE OR REPLACE VIEW to change its query", "there is a view %s already", had)
 	}
 
 	columns, err := x.queries.Describe(st.ViewQuery())
@@ -42,7 +42,7 @@ func (x *executor) createView(st *dialect.Statement, effect *Effect) error {
 	}
 	for i, c := range columns {
 		if slices.ContainsFunc(columns[:i], func(other sqlquery.Column) bool { return strings.EqualFold(other.Name, c.Name) }) {
-			return st.ErrorAt("AS gives one of them another name", "column %s appears twice", c.Name)
+			return st.ErrorAt("rename one of them with AS", "column %s appears twice", c.Name)
 		}
 	}
 
@@ -66,7 +66,7 @@ func (x *executor) dropView(st *dialect.Statement, effect *Effect) error {
 	case err != nil || name == "" && st.Definition().Tolerant:
 		return err
 	case name == "":
-		return st.ErrorAt("SELECT * FROM aergo_views lists them", "there is no view %s", st.Target())
+		return st.ErrorAt("SELECT * FROM aergo_views lists the views", "there is no view %s", st.Target())
 	}
 	effect.Table, effect.Rows = name, 1
 	return x.writeView(table.Del, name)

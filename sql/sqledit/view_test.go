@@ -35,8 +35,8 @@ func TestViews(t *testing.T) {
 		{"CREATE VIEW v AS SELECT cost FROM t", "error: line 1, column 25: no such column: cost"},
 		{"CREATE VIEW v AS SELECT id, id FROM t", "error: line 1, column 1: column id appears twice"},
 		{"CREATE VIEW v AS SELECT :id", "error: line 1, column 25: a parameter is not allowed here"},
-		{"CREATE VIEW v AS SELECT '" + strings.Repeat("x", 64<<10) + "'", "error: line 1, column 65563: a view has at most 64 KiB"},
-		{"CREATE OR REPLACE VIEW dear AS SELECT * FROM whole", "error: line 1, column 46: in view whole: view dear would read itself"},
+		{"CREATE VIEW v AS SELECT '" + strings.Repeat("x", 64<<10) + "'", "error: line 1, column 65563: a view can have at most 64 KiB"},
+		{"CREATE OR REPLACE VIEW dear AS SELECT * FROM whole", "error: line 1, column 46: in view whole: view dear would refer to itself"},
 		{"CREATE TABLE dear (id INT PRIMARY KEY)", "error: line 1, column 1: dear is a view, not a table"},
 		{"UPDATE dear SET twice = 1", "error: line 1, column 1: dear is a view, which has no rows of its own"},
 		{"DROP VIEW t", "error: line 1, column 1: there is no view t"},
@@ -92,8 +92,8 @@ func TestViewsThatNoStatementMakes(t *testing.T) {
 	repotest.Apply(t, r, ops...)
 
 	for name, want := range map[string]string{
-		"a": "view a would read itself", "harm": "view harm has an invalid query",
-		"deep15": "1", "deep16": "more than 16 views are nested", "wide15": "the statement reads views at more than 1000 places",
+		"a": "view a would refer to itself", "harm": "view harm has an invalid query",
+		"deep15": "1", "deep16": "more than 16 views are nested", "wide15": "the statement refers to views more than 1000 times",
 	} {
 		if got := run(t, r, "SELECT * FROM "+name); !strings.HasSuffix(got, want) {
 			t.Errorf("%s: got %s, want %s", name, got, want)

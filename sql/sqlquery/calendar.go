@@ -108,7 +108,7 @@ func TimeField(at time.Time, field string) (decimal.Number, error) {
 }
 
 // ErrDateRange is returned for a date outside the years 1 to 9999.
-var ErrDateRange = errors.New("a date lies outside the years 1 to 9999")
+var ErrDateRange = errors.New("the date is outside the years 1 to 9999")
 
 // AddInterval adds a multiple of an interval such as "1 month 2 days". If the new month lacks the day, its
 // last day is used.
@@ -118,7 +118,7 @@ func AddInterval(at time.Time, interval string, times decimal.Number) (time.Time
 		return at, fmt.Errorf("%.40q is not an interval", interval)
 	}
 	if months = months.Mul(times); months.Cmp(months.Truncate()) != 0 {
-		return at, fmt.Errorf("an interval has %s months, and only whole ones can be added", months.Append(nil))
+		return at, fmt.Errorf("the interval has %s months, but only whole months can be added", months.Append(nil))
 	}
 	n, fits := months.Truncate().Int64()
 	if !fits || n < -120_000 || n > 120_000 {

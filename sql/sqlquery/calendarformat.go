@@ -26,7 +26,7 @@ func FormatTime(at time.Time, pattern string) (string, error) {
 		rest, isShort := strings.CutPrefix(pattern, "FM")
 		text, n := formatTimeField(at, rest)
 		if n == 0 {
-			return "", fmt.Errorf("to_char has no field %.20q", pattern)
+			return "", fmt.Errorf("to_char does not support the pattern %.20q", pattern)
 		}
 		if isShort {
 			text = strings.TrimRight(strings.TrimLeft(text[:len(text)-1], "0")+text[len(text)-1:], " ")

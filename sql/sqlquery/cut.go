@@ -21,5 +21,5 @@ func NoteCut(fn func(Row) error, answer func(fn func(Row) error) error) error {
 	if err == nil || refused != nil || given == 0 {
 		return err
 	}
-	return fmt.Errorf("the answer is cut after %s: %w", words.Count(given, "row", ""), err)
+	return fmt.Errorf("the result was truncated after %s: %w", words.Count(given, "row", ""), err)
 }

@@ -96,7 +96,7 @@ func numberOf(v sqlite3.Value) (decimal.Number, error) {
 		}
 	}
 	if v.Type() == sqlite3.TEXT && len(v.RawText()) == 0 {
-		return decimal.Number{}, fmt.Errorf("an empty text%s", notNumber)
+		return decimal.Number{}, fmt.Errorf("an empty string%s", notNumber)
 	}
 	return decimal.Number{}, fmt.Errorf("'%.40s'%s", v.Text(), notNumber)
 }

@@ -63,5 +63,5 @@ func (s *Session) sortForGrouping(rows []int32, by *columnar.Vector) error {
 const groupBytes = 128
 
 func (s *Session) errTooMuchToSort() error {
-	return fmt.Errorf("%w: more than %d MB to sort or to group", ErrLimit, s.memoryBytes>>20)
+	return fmt.Errorf("%w: sorting or grouping needs more than %d MB", ErrLimit, s.memoryBytes>>20)
 }

@@ -79,9 +79,9 @@ func TestIndexesAreDeclaredAndExplained(t *testing.T) {
 	}.check(t, r, "")
 
 	for sql, want := range map[string]string{
-		"CREATE INDEX ONE_NOTE ON o (day)":                       "o has an index ONE_NOTE already",
+		"CREATE INDEX ONE_NOTE ON o (day)":                       "o already has an index ONE_NOTE",
 		"CREATE INDEX ON o (nothing_)":                           `it has no column "nothing_"`,
-		"CREATE INDEX ON o (day, day)":                           "none twice",
+		"CREATE INDEX ON o (day, day)":                           "different columns",
 		"CREATE INDEX ON o (lower(note))":                        "indexes on expressions are not supported",
 		"CREATE INDEX ON o (note) WHERE id > 1":                  "partial indexes are not supported",
 		"CREATE UNIQUE INDEX ON o (day)":                         "there is a row with this day already",

@@ -123,7 +123,7 @@ func inZone() dateFunction {
 		if name := args[0].Text(); !strings.EqualFold(name, zone.String()) {
 			found, err := time.LoadLocation(name)
 			if err != nil || found == time.Local {
-				return nil, fmt.Errorf("no time zone is called %.40q", name)
+				return nil, fmt.Errorf("unknown time zone %.40q", name)
 			}
 			zone = found
 		}
@@ -191,7 +191,7 @@ func likeAsGlob(args []sqlite3.Value) (any, error) {
 		escaped = false
 	}
 	if escaped {
-		return nil, errors.New("the pattern of LIKE ends with its escape character")
+		return nil, errors.New("the LIKE pattern ends with its escape character")
 	}
 	return b.String(), nil
 }
@@ -200,7 +200,7 @@ func likeAsGlob(args []sqlite3.Value) (any, error) {
 func splitPart(args []sqlite3.Value) (any, error) {
 	text, separator, n := args[0].Text(), args[1].Text(), args[2].Int64()
 	if n < 1 {
-		return nil, errors.New("split_part counts from 1")
+		return nil, errors.New("split_part numbers the parts from 1")
 	}
 	for part := range strings.SplitSeq(text, cmp.Or(separator, text+".")) {
 		if n--; n == 0 {

@@ -44,7 +44,7 @@ type heldRow struct {
 }
 
 // errOtherRows says that an attempt has not come to the rows that an earlier one has given.
-var errOtherRows = errors.New("other rows than were given")
+var errOtherRows = errors.New("a retry of the query returned different rows")
 
 // begin begins an attempt.
 func (p *progress) begin(joins bool) {

@@ -30,7 +30,7 @@ func queryWithLimits(ctx context.Context, most limits, source Source, req Reques
 	}
 	for _, st := range script {
 		if st.Verb() != dialect.Select {
-			return st.ErrorAt("send a SELECT", "%s is not allowed here: only queries are", st.Verb())
+			return st.ErrorAt("use a SELECT statement", "%s is not allowed here: only queries can be run", st.Verb())
 		}
 	}
 	if err := dialect.Bind(script, req.Params); err != nil {
@@ -155,7 +155,7 @@ func (s *Session) recoverPanic(st *sqlite3.Stmt, cause any) error {
 	if text := fmt.Sprint(cause); !strings.Contains(text, "out of memory") {
 		return fmt.Errorf("sqlite: %s", text)
 	}
-	return fmt.Errorf("%w: more than %d MB of memory", ErrLimit, s.memoryBytes>>20)
+	return fmt.Errorf("%w: it needs more than %d MB of memory", ErrLimit, s.memoryBytes>>20)
 }
 
 // errAgain ends an attempt at an answer; session.again says so, too.
@@ -175,7 +175,7 @@ func (s *Session) run(st *sqlite3.Stmt, q *dialect.Query, p *progress) error {
 
 	err := s.step(st, q, kinds, p)
 	if errors.Is(err, errOtherRows) {
-		return q.ErrorAt(0, "add ORDER BY", "%v turned up after rows had been returned", errAgain)
+		return q.ErrorAt(0, "add ORDER BY", "found %v after some rows had already been returned", errAgain)
 	}
 	return err
 }
@@ -218,7 +218,7 @@ func (s *Session) translateError(q *dialect.Query, err error) error {
 	case errors.Is(err, sqlite3.FULL):
 		return s.errTooMuchToSort()
 	case errors.Is(err, sqlite3.TOOBIG):
-		return fmt.Errorf("%w: a value of more than %d MB", ErrLimit, s.valueBytes>>20)
+		return fmt.Errorf("%w: a value is larger than %d MB", ErrLimit, s.valueBytes>>20)
 	}
 	help := ""
 	if name, ok := strings.CutPrefix(detail, "no such column: "); ok {
@@ -227,7 +227,7 @@ func (s *Session) translateError(q *dialect.Query, err error) error {
 	} else if name, ok := strings.CutPrefix(detail, "no such function: "); ok {
 		help = dialect.AdviceForFunction(name)
 	} else if strings.HasSuffix(detail, notNumber) {
-		help = "leave such rows out with WHERE"
+		help = "exclude such rows with WHERE"
 	} else if word, ok := strings.CutSuffix(strings.TrimPrefix(detail, `near "`), `": syntax error`); ok && s.words[strings.ToLower(word)] {
 		help = dialect.KeywordHelp(word)
 	}

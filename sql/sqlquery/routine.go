@@ -27,7 +27,7 @@ import (
 const StatementSteps = 1_000_000_000
 
 // ErrStepBudget says that the calls of a statement have used up its steps.
-var ErrStepBudget = errors.New("the functions of contracts take too many steps")
+var ErrStepBudget = errors.New("the contract functions take too many steps")
 
 // CallError says why a query cannot call a function.
 type CallError struct{ Words, Help string }
@@ -123,7 +123,7 @@ func (c *Contracts) Find(contract, name string) (ContractFunction, error) {
 			return ContractFunction{}, err
 		}
 	}
-	const list = "SELECT * FROM aergo_functions shows those that a query may call"
+	const list = "SELECT * FROM aergo_functions lists the functions that a query can call"
 	if found == nil {
 		return ContractFunction{}, &CallError{"there is no contract " + contract, list}
 	}
@@ -158,7 +158,7 @@ func (f ContractFunction) refuseWriting() error {
 	for _, p := range f.Parameters {
 		command = append(command, strings.ToUpper(p.Name))
 	}
-	return &CallError{fmt.Sprintf("%s.%s writes, and a query changes nothing", f.Contract, f.Name), strings.Join(command, " ") + " calls it"}
+	return &CallError{fmt.Sprintf("%s.%s changes data, so a query cannot call it", f.Contract, f.Name), strings.Join(command, " ") + " calls it"}
 }
 
 // Call calls the function with encoded arguments, and subtracts its steps from leftSteps. The error wraps

@@ -60,7 +60,7 @@ func (s *Session) callRoutine(to sqlite3.Context, args ...sqlite3.Value) {
 
 	answer, err := f.Call(values, &s.leftSteps)
 	if errors.Is(err, ErrStepBudget) {
-		err = fmt.Errorf("%w: the functions of contracts take more than %d steps", ErrLimit, s.steps)
+		err = fmt.Errorf("%w: the contract functions take more than %d steps", ErrLimit, s.steps)
 	}
 	if e := new(dialect.Error); errors.As(callErrorWithHint(err), &e) {
 		err = s.query.ErrorAt(0, e.Help, "%s", e.Detail)

@@ -42,8 +42,8 @@ func TestFunctionsOfContracts(t *testing.T) {
 		{"SELECT name, parameters, returns FROM aergo_functions WHERE contract = 'bank'",
 			`"balanceOf"|[["who","text"]]|"decimal"; "isRich"|[["who","text"],["least","integer"]]|"bool"; "same"|[["x","any"]]|"any"`},
 
-		{"SELECT bank.enter('cy')", "error: line 1, column 8: bank.enter writes, and a query changes nothing"},
-		{"SELECT agent.ask('bank')", "error: line 1, column 1: agent.ask writes, and a query changes nothing"},
+		{"SELECT bank.enter('cy')", "error: line 1, column 8: bank.enter changes data, so a query cannot call it"},
+		{"SELECT agent.ask('bank')", "error: line 1, column 1: agent.ask changes data, so a query cannot call it"},
 		{"SELECT bank.secret()", "error: line 1, column 8: contract bank has no function secret that others may call"},
 		{"SELECT shop.price(1)", "error: line 1, column 8: there is no contract shop"},
 		{"SELECT bank.balanceOf()", "error: line 1, column 8: bank.balanceOf takes exactly 1 argument"},

@@ -24,8 +24,8 @@ func TestWordsAreFound(t *testing.T) {
 		{"SELECT id FROM notes WHERE notes MATCH 'fox*' ORDER BY match_rank(notes, 'fox*') DESC", "2; 3"},
 		{"SELECT count(*), max(n) FROM notes WHERE notes MATCH 'fox'", "2|9"},
 		{"SELECT title MATCH NULL, sums MATCH 'a' FROM notes JOIN sums USING (id)", "null|false"},
-		{`SELECT id FROM notes WHERE body MATCH '"red'`, "error: line 1, column 1: a phrase of the pattern has no closing quote"},
-		{"SELECT matches('a')", "error: line 1, column 1: a search takes a text and a pattern"},
+		{`SELECT id FROM notes WHERE body MATCH '"red'`, "error: line 1, column 1: a phrase in the pattern has no closing quote"},
+		{"SELECT matches('a')", "error: line 1, column 1: a search needs a text and a pattern"},
 	}.check(t, r, "")
 }
 

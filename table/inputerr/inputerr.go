@@ -69,7 +69,7 @@ func Misfit(t value.Type, c []byte) error {
 	case value.TypeList:
 		hint = " in JSON"
 	case value.TypeFile:
-		hint = ": want HASH/SIZE"
+		hint = ": expected HASH/SIZE"
 	}
 	err := New(ErrType, "%s is not %s%s", Abbreviate(fmt.Sprintf("%q", c)), describeType(t), hint)
 	return &MisfitError{error: err, Wider: t.Join(table.Infer(c))}

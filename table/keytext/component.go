@@ -79,7 +79,7 @@ func ComponentFromJSON(t value.Type, enc []byte) (key.Component, error) {
 	}
 	c, ok := componentOf(enc)
 	if !ok {
-		return c, inputerr.New(inputerr.ErrType, "%.40s is not a key: want a text or an integer", value.AppendJSON(nil, enc))
+		return c, inputerr.New(inputerr.ErrType, "%.40s is not a valid key: expected text or an integer", value.AppendJSON(nil, enc))
 	}
 	return c, nil
 }

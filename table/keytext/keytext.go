@@ -38,7 +38,7 @@ func Parse(text string, types []value.Type) ([]key.Component, error) {
 		return []key.Component{key.Text(text)}, nil
 	}
 	if !isArray || err != nil {
-		return nil, inputerr.New(inputerr.ErrSyntax, "key %s: want a JSON array of %d, as in '%s'",
+		return nil, inputerr.New(inputerr.ErrSyntax, "key %s: expected a JSON array of %d values, as in '%s'",
 			inputerr.Abbreviate(text), len(types), sampleKey(len(types)))
 	}
 	return FromJSON(types, enc)
@@ -74,7 +74,7 @@ func FromJSON(types []value.Type, enc []byte) ([]key.Component, error) {
 		return nil, inputerr.New(inputerr.ErrSyntax, "key is empty")
 	}
 	if len(types) > 0 && len(elements) != len(types) {
-		return nil, inputerr.New(inputerr.ErrType, "key has %d components, the table's keys have %d", len(elements), len(types))
+		return nil, inputerr.New(inputerr.ErrType, "key has %d components, but the table's keys have %d", len(elements), len(types))
 	}
 	comps := make([]key.Component, len(elements))
 	for i, e := range elements {

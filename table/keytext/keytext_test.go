@@ -45,9 +45,9 @@ func TestParse(t *testing.T) {
 	}{
 		{"x", []value.Type{integer}, `key: "x" is not an integer`},
 		{"05", []value.Type{integer}, `key: "05" is not an integer`},
-		{"a,b", []value.Type{text, text}, `key a,b: want a JSON array of 2, as in '["a","b"]'`},
-		{`["a"`, []value.Type{text, text}, `key ["a": want a JSON array of 2, as in '["a","b"]'`},
-		{`["a"]`, []value.Type{text, text}, "key has 1 components, the table's keys have 2"},
+		{"a,b", []value.Type{text, text}, `key a,b: expected a JSON array of 2 values, as in '["a","b"]'`},
+		{`["a"`, []value.Type{text, text}, `key ["a": expected a JSON array of 2 values, as in '["a","b"]'`},
+		{`["a"]`, []value.Type{text, text}, "key has 1 components, but the table's keys have 2"},
 		{`["a",[5]]`, []value.Type{text, text}, "[5] is not a text"},
 		{"\xff", nil, "key is not valid UTF-8"},
 	} {

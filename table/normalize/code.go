@@ -10,7 +10,7 @@ import (
 )
 
 // ErrZeros says that keys have lost zeros in front, as spreadsheets do with numbers.
-var ErrZeros = problem.New("files.zeros", "keys have lost zeros in front, as in a spreadsheet")
+var ErrZeros = problem.New("files.zeros", "keys have lost their leading zeros, probably in a spreadsheet")
 
 // IsCode reports whether a text has digits alone, as 00150.
 func IsCode(text string) bool { return text != "" && strings.Trim(text, "0123456789") == "" }

@@ -71,7 +71,7 @@ func (im *importer) choose(w selection, commits []*commit, newest *commit) error
 			last = commits[i].steps[0].changes[f.path].after
 		}
 		if last.id == "" {
-			return fmt.Errorf("%s: %w: the newest commit does not have it, nor does any other", f.path, ErrNoData)
+			return fmt.Errorf("%s: %w: no commit contains this file", f.path, ErrNoData)
 		}
 		switch err := im.findKey(f, last, len(w.files) > 0); {
 		case err == nil:
@@ -97,7 +97,7 @@ func (im *importer) choose(w selection, commits []*commit, newest *commit) error
 	}
 	for _, p := range slices.Sorted(maps.Keys(w.keys)) {
 		if !slices.ContainsFunc(all, func(f *dataFile) bool { return f.path == p }) {
-			im.note("the key for %s is not used: no file of that path is taken in", p)
+			im.note("ignored the key for %s: no file with that path is imported", p)
 		}
 	}
 	return nil
@@ -127,12 +127,12 @@ func (im *importer) candidates(w selection, newest *commit) ([]*dataFile, error)
 		case isText(p.path) || isDocument(p.path) || w.keys[p.path] != nil:
 			all = append(all, &dataFile{location: p, key: w.keys[p.path]})
 		case formats.ByFileName(p.path) != nil:
-			im.leaveOut(p.path, "only CSV, TSV, JSON, YAML and TOML files are imported by default; naming it as a FILE takes it in")
+			im.leaveOut(p.path, "only CSV, TSV, JSON, YAML and TOML files are imported by default; to import it, name it as a FILE")
 		}
 	}
 	for _, p := range submodules {
 		if strings.HasPrefix(p, im.git.prefix) {
-			im.leaveOut(p, "it is a submodule, which has a history of its own")
+			im.leaveOut(p, "it is a submodule, which has its own history")
 		}
 	}
 	return all, nil
@@ -141,7 +141,7 @@ func (im *importer) candidates(w selection, newest *commit) ([]*dataFile, error)
 // minNestedRows is how many rows a member of a document needs to be imported without being named.
 const minNestedRows = 10
 
-var errSettings = errors.New("it looks like settings; naming it as a FILE takes it in")
+var errSettings = errors.New("it looks like a configuration file; to import it, name it as a FILE")
 
 // findKey gives a file its key, by a revision, unless it has one.
 func (im *importer) findKey(f *dataFile, revision blob, isAskedFor bool) error {
@@ -185,7 +185,7 @@ func (im *importer) leaveOutGone(commits []*commit) {
 	}
 	for _, p := range slices.Sorted(maps.Keys(gone)) {
 		if !known[p] && isText(p) && strings.HasPrefix(p, im.git.prefix) {
-			im.leaveOut(p, "the newest commit does not have it; naming it as a FILE takes its history in")
+			im.leaveOut(p, "it is not in the latest commit; to import its history, name it as a FILE")
 		}
 	}
 }

@@ -12,9 +12,9 @@ import (
 
 // Why a revision of a file has no content. None of them stops an import.
 var (
-	errLFS     = errors.New("its content is in Git LFS and has not been fetched; git lfs fetch --all in a clone fetches it")
+	errLFS     = errors.New("its content is in Git LFS and has not been fetched; run git lfs fetch --all in a clone")
 	errLink    = errors.New("it is a symbolic link")
-	errMissing = errors.New("git does not have its content; git fsck says more")
+	errMissing = errors.New("git does not have its content; run git fsck for details")
 )
 
 // content returns what a revision of a file holds. An error that does not wrap ErrGit is about that revision

@@ -133,7 +133,7 @@ func (s *source) object(name string) (id string, data []byte, err error) {
 	}
 	size, err := strconv.Atoi(f[2])
 	if err != nil || size < 0 {
-		return "", nil, fmt.Errorf("%w: cat-file prints %q", ErrGit, line)
+		return "", nil, fmt.Errorf("%w: unexpected output from cat-file: %q", ErrGit, line)
 	}
 	data = make([]byte, size+1) // with the line's end
 	if _, err := io.ReadFull(s.answers, data); err != nil {

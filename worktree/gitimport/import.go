@@ -67,7 +67,7 @@ func Import(ctx context.Context, api repo.API, req Request) (*Result, error) {
 	}
 	for i, c := range commits {
 		if err := im.importCommit(c); err != nil {
-			return nil, fmt.Errorf("commit %.8s of git: %w", c.id, err)
+			return nil, fmt.Errorf("git commit %.8s: %w", c.id, err)
 		}
 		if req.Progress != nil {
 			req.Progress(i+1, len(commits))
@@ -88,7 +88,7 @@ func (im *importer) plan(w selection, pointers []gitRef) ([]*commit, error) {
 	}
 	at := slices.IndexFunc(commits, func(c *commit) bool { return c.id == pointers[0].commit })
 	if at < 0 {
-		return nil, fmt.Errorf("%w: rev-list leaves out commit %.8s", ErrGit, pointers[0].commit)
+		return nil, fmt.Errorf("%w: rev-list omitted commit %.8s", ErrGit, pointers[0].commit)
 	}
 	if err := im.git.compare(commits, w.isRelevant); err != nil {
 		return nil, err

@@ -43,11 +43,11 @@ func (im *importer) listRefs(fallback ref.Name) ([]gitRef, error) {
 			return nil, err
 		}
 		if p.commit == "" {
-			im.note("%s is left out: it names no commit", full)
+			im.note("skipped %s: it does not point to a commit", full)
 			continue
 		}
 		if p.name = nameOf(name, p.tag, taken); string(p.name) != name {
-			im.note("%s is called %s here", full, p.name)
+			im.note("imported %s as %s", full, p.name)
 		}
 		if strings.HasPrefix(rest, "*") {
 			checkedOut = p.name
@@ -63,17 +63,17 @@ func (im *importer) listRefs(fallback ref.Name) ([]gitRef, error) {
 	case head != "":
 		all = slices.Insert(all, 0, gitRef{name: nameOf(string(fallback), false, taken), commit: head})
 	case len(remote) > 0:
-		return nil, fmt.Errorf("%w: it has only remote branches; git checkout %s makes a local one", ErrNoData, remote[0])
+		return nil, fmt.Errorf("%w: it has only remote branches; run git checkout %s to create a local one", ErrNoData, remote[0])
 	case len(all) > 0:
 		all = slices.Insert(all, 0, gitRef{name: nameOf(string(fallback), false, taken), commit: all[len(all)-1].commit})
 	default:
 		return nil, fmt.Errorf("%w: it has no commits", ErrNoData)
 	}
 	if len(remote) > 0 {
-		im.note("branches that only a remote has are left out: %s; git checkout %s makes a local one", listFirst(remote), remote[0])
+		im.note("skipped branches that exist only on a remote: %s; run git checkout %s to create a local one", listFirst(remote), remote[0])
 	}
 	if all = mainFirst(all, checkedOut, head); head != "" && head != all[0].commit {
-		im.note("HEAD is on no branch: the files are those of %s; git switch -c NAME makes a branch of HEAD", all[0].name)
+		im.note("HEAD is detached, so the files come from %s; to import HEAD, first run git switch -c NAME", all[0].name)
 	}
 	return all, nil
 }

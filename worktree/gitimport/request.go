@@ -9,7 +9,7 @@ import (
 
 var (
 	// ErrNotEmpty says that a ledger has work of its own already.
-	ErrNotEmpty = problem.New("fromgit.not-empty", "the ledger is not empty")
+	ErrNotEmpty = problem.New("fromgit.not-empty", "the repository is not empty")
 	// ErrNoData says that a git repository has no file that can be a table.
 	ErrNoData = problem.New("fromgit.no-data", "no data files were found")
 )

@@ -105,7 +105,7 @@ func (a Commands) printFigures(s repo.Schedule) {
 	t.Row("block", s.Block.Short()+", height "+cli.Number(s.Height))
 	meeting := ""
 	if s.Meeting > 0 {
-		meeting = ", " + cli.Number(s.Meeting) + " of which meet others"
+		meeting = ", " + cli.Number(s.Meeting) + " of which share rows with others"
 	}
 	t.Row("transactions", cli.Number(s.Transactions)+meeting)
 	if s.Transactions > 0 {

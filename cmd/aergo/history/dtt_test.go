@@ -54,7 +54,7 @@ func TestTreeInText(t *testing.T) {
 	}
 	trees.MarkCritical(&s.Root)
 	const want = `block          00000000, height 3
-transactions   100, 60 of which meet others
+transactions   100, 60 of which share rows with others
 work           1,000 units
 tree           4 leaves, 1 cut, depth 3
 critical path  400 units: at most 2.50 times as fast as one worker

@@ -141,7 +141,7 @@ func (s *shell) handleLine(line string) (leaves bool) {
 			return false
 		default:
 			if strings.HasPrefix(word, ".") {
-				s.printf("There is no command %s; .help lists them\n", word)
+				s.printf("Unknown command %s; .help lists the commands\n", word)
 				return false
 			}
 		}

@@ -149,7 +149,7 @@ func TestCompletion(t *testing.T) {
 
 func TestCommands(t *testing.T) {
 	shown, ran := session{}.play(t, ".tables\r", ".help\r", ".nothing\r")
-	for _, want := range []string{"orders (id, customer, amount)\r\n", "Ctrl-C cancels a statement.\r\n", "There is no command .nothing"} {
+	for _, want := range []string{"orders (id, customer, amount)\r\n", "Ctrl-C cancels a statement.\r\n", "Unknown command .nothing"} {
 		if !strings.Contains(shown, want) {
 			t.Errorf("shows %q, and not %q", shown, want)
 		}

@@ -120,7 +120,7 @@ func TestTheFirstAdoptedAmendmentThatHasItsHeightIsDue(t *testing.T) {
 	n.propose(0, "seats=4")
 	n.adopt(2, "seats=5")
 	n.adopt(0, "seats=99")
-	if c := n.charter(); c.Due != nil || !hasNotice(c, "change 3 is adopted, and waits") {
+	if c := n.charter(); c.Due != nil || !hasNotice(c, "change 3 is adopted, but cannot take effect yet") {
 		t.Fatalf("without votes, above the head, or against the rules: %+v is due; %q", c.Due, c.Notices)
 	}
 
@@ -181,14 +181,14 @@ func TestAGovernorHoldsUpEveryChangeButItsOwnRemoval(t *testing.T) {
 func TestAGovernorWithoutAnAnswerDecidesNothing(t *testing.T) {
 	t.Parallel()
 	for notice, c := range map[string]struct{ engine, source string }{
-		"no such contract":       {},
-		"none of the functions":  {source: `CREATE FUNCTION other() RETURNS BOOLEAN AS RETURN false; END;`},
-		"may_sit names nobody":   {source: `CREATE FUNCTION may_sit(who TEXT) RETURNS BOOLEAN AS RETURN false; END;`},
-		"neither true nor false": {source: `CREATE FUNCTION may_sit(who TEXT) RETURNS INTEGER AS RETURN 0; END;`},
+		"no such contract":           {},
+		"none of the functions":      {source: `CREATE FUNCTION other() RETURNS BOOLEAN AS RETURN false; END;`},
+		"may_sit allows no delegate": {source: `CREATE FUNCTION may_sit(who TEXT) RETURNS BOOLEAN AS RETURN false; END;`},
+		"neither true nor false":     {source: `CREATE FUNCTION may_sit(who TEXT) RETURNS INTEGER AS RETURN 0; END;`},
 		"not for carol": {
 			source: `CREATE FUNCTION may_sit(who TEXT) RETURNS BOOLEAN AS REQUIRE who <> 'carol' ELSE 'not for carol'; RETURN who = 'bob'; END;`,
 		},
-		"nobody but the leader": {
+		"only the leader makes blocks": {
 			directory.Raft, `CREATE FUNCTION may_produce(who TEXT, h INTEGER) RETURNS BOOLEAN AS RETURN who = 'bob'; END;`,
 		},
 	} {

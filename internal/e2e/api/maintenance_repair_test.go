@@ -23,7 +23,7 @@ func TestMendFindsRefsWithSlashes(t *testing.T) {
 
 	w.edit(file, smear)
 	report, err = w.RepairStorage(t.Context())
-	if want := []string{file + ": set to what it was after operation 3"}; err != nil || !slices.Equal(report.Done, want) {
+	if want := []string{file + ": restored to its value after operation 3"}; err != nil || !slices.Equal(report.Done, want) {
 		t.Errorf("with a damaged ref: %q, %v", report.Done, err)
 	}
 	if now := repotest.Branch(t, w.Repo, "ada/prices"); now != made {

@@ -116,7 +116,7 @@ func TestABackupGivesBackPendingWorkAndStashes(t *testing.T) {
 				if givenUp {
 					w.repair("")
 				}
-				w.repair("pools/stash.1: restored whole from the backup", from)
+				w.repair("pools/stash.1: fully restored from the backup", from)
 				w.repair("", from)
 				_, err = w.PopStash(t.Context(), 1)
 				must.Do(t, err)
@@ -136,11 +136,11 @@ func TestAnOlderBackupGivesBackWhatItHas(t *testing.T) {
 			w.put("b")
 			damage(w, "master")
 			if name == "overwritten" { // what came later can still be read
-				w.repair("pools/master: restored whole", from)
+				w.repair("pools/master: fully restored", from)
 				w.want("a", "b")
 				return
 			}
-			w.repair("pools/master: restored in part", from)
+			w.repair("pools/master: partly restored", from)
 			w.want("a")
 		})
 	}
@@ -157,7 +157,7 @@ func TestTheBackupThatHasMostCounts(t *testing.T) {
 	w.edit(w.file("master"), cut)
 	w.repair("with 1 transaction;", older)
 	w.repair("with 2 transactions;", older, newer, older)
-	w.repair("has nothing of what is lost", older)
+	w.repair("has none of the lost changes", older)
 	w.want("a", "b")
 }
 
@@ -185,7 +185,7 @@ func TestABackupDoesNotUndoWhatWasDoneSince(t *testing.T) {
 		must.Do(t, err)
 		w.put("b")
 		w.edit(w.file("master"), cut)
-		w.repair("has nothing of what is lost; aergo backup restore "+from, from)
+		w.repair("has none of the lost changes; run aergo backup restore "+from, from)
 		w.want()
 	})
 	for name, damage := range damages() {
@@ -196,7 +196,7 @@ func TestABackupDoesNotUndoWhatWasDoneSince(t *testing.T) {
 			damage(w, "master")
 			w.repair("")
 			w.put("b")
-			w.repair("not restored, since newer work has taken its place; aergo backup restore", from)
+			w.repair("not restored, because newer changes have replaced it; run aergo backup restore", from)
 			w.want("b")
 		})
 	}
@@ -226,7 +226,7 @@ func TestOnlyASoundBackupOfThisRepositoryCounts(t *testing.T) {
 	pool := string(repotest.ReadFile(t, w.fs, w.file("master")))
 	must.Do(t, os.WriteFile(spoiled, []byte(strings.Replace(string(data), pool, string(smear([]byte(pool))), 1)), 0o644))
 	must.Do(t, w.fs.Remove(w.file("master")))
-	w.repair("has nothing of what is lost", other.backup(), spoiled)
+	w.repair("has none of the lost changes", other.backup(), spoiled)
 	w.want()
 }
 
@@ -238,7 +238,7 @@ func TestABackupGivesBackWhatUndoNeeds(t *testing.T) {
 	repotest.Commit(t, w.Repo, "a")
 	from := w.backup()
 	w.edit(earlier, smear)
-	w.repair(earlier+": restored whole", from)
+	w.repair(earlier+": fully restored", from)
 	_, err := w.Undo(t.Context())
 	must.Do(t, err)
 	w.want("a")

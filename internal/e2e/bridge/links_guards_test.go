@@ -162,7 +162,7 @@ func TestNoTableOfAnEarlierEditionPassesForBuiltIn(t *testing.T) {
 	must.Do(t, err)
 	repotest.Commit(t, r, "A keeper by hand")
 
-	if _, err := r.Upgrade(t.Context(), repo.UpgradeRequest{}); !strings.Contains(fmt.Sprint(err), "passes for") {
+	if _, err := r.Upgrade(t.Context(), repo.UpgradeRequest{}); !strings.Contains(fmt.Sprint(err), "has a name that is reserved") {
 		t.Errorf("the upgrade: %v", err)
 	}
 }

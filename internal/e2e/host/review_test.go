@@ -53,7 +53,7 @@ func TestAProposalFromOpeningToMerge(t *testing.T) {
 
 	// A comment is kept even if its page was stale, and a verdict is not.
 	lea.Wants(200, "Why?", page, url.Values{"kind": {"comment"}, "text": {"Why?"}, "head": {"0000000"}, "table": {"t"}, "row": {"row000"}})
-	lea.Wants(409, "look at it again", proposals+"/1", fields{"kind": "approve", "head": "0000000"})
+	lea.Wants(409, "review it again", proposals+"/1", fields{"kind": "approve", "head": "0000000"})
 	lea.Wants(400, "head is missing", proposals+"/1", fields{"kind": "approve"})
 
 	ben.Wants(409, "0 of 1 approval", proposals+"/1", fields{"kind": "merge", "head": head})

@@ -142,8 +142,8 @@ func (c Cell) String() string {
 		return fmt.Sprintf("row %s is %s in the file and %s in the table", c.Key, c.File, c.Table)
 	}
 	if c.From != "" {
-		return fmt.Sprintf("%s %s went from %s to %s in the table, and perhaps in the file too "+
-			"(aergo add counts that twice, and aergo add --as-is once)", c.Key, c.Field, c.From, c.Table)
+		return fmt.Sprintf("%s %s changed from %s to %s in the table, and perhaps in the file too "+
+			"(aergo add would count the change twice, and aergo add --as-is once)", c.Key, c.Field, c.From, c.Table)
 	}
 	return fmt.Sprintf("%s %s is %q in the file and %q in the table", c.Key, c.Field, c.File, c.Table)
 }
@@ -187,7 +187,7 @@ func (all Cells) FirstFew() (some Cells, more int) {
 }
 
 // ErrDisputed says that cells have changed in the file and in the table.
-var ErrDisputed = problem.New("files.disputed", "cells have changed in the file and in the table")
+var ErrDisputed = problem.New("files.disputed", "the same cells were changed in both the file and the table")
 
 // ConflictError returns the error that the cells of a file are in dispute. It wraps ErrDisputed.
 func (all Cells) ConflictError(file string) error {
