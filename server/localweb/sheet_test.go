@@ -199,7 +199,8 @@ func TestOnlyTheScriptsOfASheetMayAsk(t *testing.T) {
 		return answer.Header.Get("Content-Security-Policy")
 	}
 
-	if plain, live := policy("history"), policy("sheet?table=prices"); strings.Contains(plain, "connect-src") || live != plain+"; connect-src 'self'" {
+	plain, live := policy("history"), policy("sheet?table=prices")
+	if strings.Contains(plain, "connect-src") || live != plain+"; connect-src 'self'" {
 		t.Errorf("the history has the policy %q, and a sheet %q", plain, live)
 	}
 }
