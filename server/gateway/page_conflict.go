@@ -31,6 +31,8 @@ func (v *visit) excludedPage() (answer, error) {
 	}
 	m.Block = id
 
+	formats := Visit{v}.Formats(at)
+
 	// Orders are for the branch that is checked out.
 	home, _ := v.homeBranch()
 	m.Settling = home.Head == id && v.mayEdit()
@@ -40,6 +42,9 @@ func (v *visit) excludedPage() (answer, error) {
 			return errFull
 		}
 		item := txview.ConflictOf(c)
+		if err := item.FormatValues(v.ctx, c, formats); err != nil {
+			return err
+		}
 		if m.Settling {
 			item.Choices = txview.Choices(c)
 		}
@@ -80,6 +85,9 @@ func (v *visit) txPage() (answer, error) {
 		item := verdictItem{Fate: f, Verdict: f.Verdict.String()}
 		if f.Conflict != nil {
 			c := txview.ConflictOf(*f.Conflict)
+			if err := c.FormatValues(v.ctx, *f.Conflict, Visit{v}.Formats(f.Block.String())); err != nil {
+				return answer{}, err
+			}
 			item.Conflict = &c
 		}
 		m.Fates = append(m.Fates, item)

@@ -288,7 +288,7 @@ func TestPagesShowWhatTheyAreFor(t *testing.T) {
 			"Merge spring", "Merged from", "field-changed", "<del>", "<ins>", "counted again", "Show the conflicting values",
 		},
 		"/r/codecs/-/block?rev=master@6":               {"5,000 transactions", `<figure class="icicle"`, "critical path", "All changes"},
-		"/r/codecs/-/diff?from=june-2019":              {"+3", "accounts", "More changes"},
+		"/r/codecs/-/diff?from=june-2019":              {"3 added", "accounts", "More changes"},
 		"/r/codecs/-/diff?from=june-2019&table=codecs": {"ZeroNet site address", "0x0201"},
 		"/r/codecs/-/tree?rev=master@6&workers=4":      {"Contended rows", `<svg class="dtt"`, "accounts/exchange", "4 workers", "side by side"},
 		"/r/codecs/-/tree?rev=master@0":                {"has no transactions"},

@@ -42,6 +42,12 @@ func TestHistoryReadsLikeTheFileAndTheLog(t *testing.T) {
 	merge := repotest.Head(t, r).String()
 	_, err = r.Commit(t.Context(), repo.CommitRequest{AllowEmpty: true})
 	must.Do(t, err)
+	repotest.Checkout(t, r, "sale")
+	repotest.Apply(t, r, `{"op":"put","table":"prices","key":"A2","fields":{"margin":0.25}}`)
+	repotest.Commit(t, r, "A quarter")
+	_, err = r.Merge(t.Context(), repo.MergeRequest{Source: "master", Message: "Catch up"})
+	must.Do(t, err)
+	repotest.Checkout(t, r, "master")
 
 	s, browser := serveTo(t, r), visitor(t)
 	read(t, browser, ask(t, http.MethodGet, s.URL(), ""))
@@ -50,7 +56,8 @@ func TestHistoryReadsLikeTheFileAndTheLog(t *testing.T) {
 			[]string{"<span>ben</span>", `"row-name">Glue<`, `"row-name">Saw<`, ">$9.35<", ">$1,200.50<", ">31.0497237569061%<", ">31.0%<"},
 			[]string{">0.31"},
 		},
-		"diff?from=master@0":       {[]string{"Added the file prices.xlsx", ">14 Feb 2024<", "v bool checked"}, []string{"aergo-files", "504b03"}},
+		"diff?from=master@0":       {[]string{"Added the file prices.xlsx", ">14 Feb 2024<", "new column price"}, []string{"aergo-files", "col."}},
+		"excluded?rev=sale":        {[]string{">33.8%<", ">25.0%<", ">50.0%<"}, nil},
 		"history":                  {[]string{"1 merge that brought nothing new", "Dearer glue"}, []string{merge}},
 		"history?merges=all":       {[]string{merge}, []string{"brought nothing new"}},
 		"row?table=prices&key=A1":  {[]string{`"row-name">Glue<`, ">$9.35<", "<span>ben</span>", "Dearer glue"}, nil},

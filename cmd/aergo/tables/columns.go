@@ -1,106 +1,15 @@
 package tables
 
 import (
-	"cmp"
-	"encoding/json"
-	"fmt"
-	"strings"
-
-	"aergo/cmd/aergo/cli"
 	"aergo/cmd/aergo/ui"
+	"aergo/ops/display"
 	"aergo/repo"
-	"aergo/table"
 )
-
-// columnPrefix begins the fields of a schema that describe a column: [type, position, what else there is to
-// say].
-const columnPrefix = "col."
-
-// column is what a schema says about a column.
-type column struct {
-	typed    string
-	position int
-	name     string
-	dropped  bool
-	counter  bool
-}
 
 // printColumns describes how the columns of a table have changed.
 func (a Commands) printColumns(d repo.Difference) {
 	a.UI.Printf("%s\n", a.UI.Strong("~ "+ui.Clean(d.Table)+": columns"))
 	for _, f := range d.Fields {
-		a.UI.Printf("    %s\n", ui.Clean(describeColumnChange(f)))
+		a.UI.Printf("    %s\n", ui.Clean(display.DescribeSchemaField(f)))
 	}
-}
-
-// describeColumnChange says what has become of a column, or of another field of a schema.
-func describeColumnChange(f repo.FieldDifference) string {
-	first, isColumn := strings.CutPrefix(f.Name, columnPrefix)
-	was, now := columnOf(first, f.Old), columnOf(first, f.New)
-	switch {
-	case f.Name == table.NameField && len(f.New) > 0:
-		return "renamed to " + cli.Plain(f.New)
-	case !isColumn || was == nil && now == nil:
-		if len(f.Old) == 0 {
-			return f.Name + ": " + formatList(f.New)
-		}
-		return fmt.Sprintf("%s: %s, was %s", f.Name, cmp.Or(formatList(f.New), "nothing"), formatList(f.Old))
-	case now == nil || now.dropped && !(was != nil && was.dropped):
-		return "dropped " + first
-	case was == nil || was.dropped && !now.dropped:
-		if now.counter {
-			now.typed += ", counter"
-		}
-		return "new column " + now.name + ", " + now.typed
-	}
-	var changes []string
-	if was.name != now.name {
-		changes = append(changes, "renamed to "+now.name)
-	}
-	if was.typed != now.typed {
-		changes = append(changes, now.typed+" instead of "+was.typed)
-	}
-	if now.counter && !was.counter {
-		changes = append(changes, "now a counter")
-	} else if was.counter && !now.counter {
-		changes = append(changes, "no longer a counter")
-	}
-	if was.position != now.position {
-		changes = append(changes, fmt.Sprintf("column %d instead of %d", now.position+1, was.position+1))
-	}
-	if len(changes) == 0 {
-		changes = append(changes, "type now declared instead of inferred")
-	}
-	return was.name + ": " + strings.Join(changes, ", ")
-}
-
-// columnOf reads what a schema says about a column whose first name was this; nil if it says nothing.
-func columnOf(first string, enc []byte) *column {
-	var parts []json.RawMessage
-	if enc == nil || json.Unmarshal([]byte(cli.Plain(enc)), &parts) != nil || len(parts) < 2 {
-		return nil
-	}
-	c := &column{name: first}
-	var more struct {
-		Name    string `json:"name"`
-		Dropped bool   `json:"dropped"`
-		Counter bool   `json:"counter"`
-	}
-	if json.Unmarshal(parts[0], &c.typed) != nil || json.Unmarshal(parts[1], &c.position) != nil {
-		return nil
-	}
-	if len(parts) > 2 && json.Unmarshal(parts[2], &more) == nil {
-		c.name, c.dropped, c.counter = cmp.Or(more.Name, first), more.Dropped, more.Counter
-	}
-	return c
-}
-
-// formatList is a value as people read it: the names in a list with commas between them.
-func formatList(enc []byte) string {
-	var names []string
-	text := cli.Plain(enc)
-	if json.Unmarshal([]byte(text), &names) != nil {
-		return text
-	}
-	return strings.Join(names, ", ")
 }

@@ -18,8 +18,8 @@ type TableDiff struct {
 	Table   string
 	Columns []string
 	Rows    []RowDiff
-	Schema  []FieldDiff // of the table's schema
-	Wide    bool        // there are more columns than are shown
+	Schema  []string // changes of its columns and rules, in words
+	Wide    bool     // there are more columns than are shown
 	// Notes replace all of the above for an internal table.
 	Notes []Note
 }
@@ -85,7 +85,7 @@ func (s Source) tableDiff(formats *display.Table, list []repo.Difference, maxCol
 	for _, d := range list {
 		if d.Schema {
 			for _, f := range d.Fields {
-				out.Schema = append(out.Schema, FieldDiffOf(display.Format{}, f))
+				out.Schema = append(out.Schema, Line(display.DescribeSchemaField(f)))
 			}
 			continue
 		}

@@ -3,10 +3,12 @@
 package txview
 
 import (
+	"context"
 	"fmt"
 	"strings"
 	"time"
 
+	"aergo/ops/display"
 	"aergo/repo"
 	"aergo/repo/object"
 	"aergo/repo/shape"
@@ -91,6 +93,26 @@ func ConflictOf(c repo.Conflict) Conflict {
 		})
 	}
 	return item
+}
+
+// FormatValues shows the values of a conflict, which ConflictOf has made of c, as their files do.
+func (item Conflict) FormatValues(ctx context.Context, c repo.Conflict, formats *display.Revision) error {
+	for i, dispute := range item.Cells {
+		x := c.Cells[i]
+		t, err := formats.Table(ctx, x.Table)
+		if err != nil {
+			return err
+		}
+		format := t.Column(x.Field).Format(rowkey.Append(nil, x.Key...))
+		texts := format.Contrast(x.Base.Value, x.Ours.Value, x.Theirs.Value)
+		for j, side := range []repo.Version{x.Base, x.Ours, x.Theirs} {
+			isValue := x.Field != "" && side.Known && side.Exists && side.Words == "" && side.Delta == table.Put
+			if isValue && texts[j] != "" {
+				dispute.Sides[j].Cell.Text = cells.Line(texts[j])
+			}
+		}
+	}
+	return nil
 }
 
 // KeyText returns a key as people write it, and nothing for none.
