@@ -157,10 +157,18 @@ func (s *sorter) sortValue(in *segment, row int) []byte {
 // scan makes the order of the whole table.
 func (s *sorter) scan(ctx context.Context) error {
 	s.rowOrder = &rowOrder{}
+	total, err := s.grid.Count(ctx, nil, nil)
+	if err != nil {
+		return err
+	}
+
 	var rows []int
-	err := s.grid.eachSegment(ctx, s.filter.reads, func(in *segment) error {
+	scanned := 0
+	err = s.grid.eachSegment(ctx, s.filter.reads, func(in *segment) error {
 		rows = s.filter.selectRows(rows[:0], in)
-		s.rows, s.data = double(s.rows, len(rows)), double(s.data, in.keys.SizeBytes()+maxSortBytes*len(rows))
+		s.rows = reserve(s.rows, len(rows), scanned, int(total))
+		s.data = reserve(s.data, in.keys.SizeBytes()+maxSortBytes*len(rows), scanned, int(total))
+		scanned += in.keys.Len()
 		for _, row := range rows {
 			s.rows = append(s.rows, s.appendRow(in.keys.At(row), s.sortValue(in, row)))
 		}
@@ -172,12 +180,14 @@ func (s *sorter) scan(ctx context.Context) error {
 	return err
 }
 
-// double makes room for n more elements. It copies less than append, which grows large slices by a quarter.
-func double[T any](list []T, n int) []T {
+// reserve makes room for n more elements in a list that has come of some of a table's rows. It expects the
+// other rows to add as much each, since growing a list of millions step by step costs as much as filling it.
+func reserve[T any](list []T, n, scanned, total int) []T {
 	if cap(list)-len(list) >= n {
 		return list
 	}
-	return slices.Grow(list, max(n, len(list)))
+	expected := len(list) * (total - scanned) / max(scanned, 1)
+	return slices.Grow(list, n+min(expected+expected/8, 32*len(list), max(len(list), maxOrderBytes/16)))
 }
 
 // updateOrder makes the order of that of another state, and of the rows in which the two differ.

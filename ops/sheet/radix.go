@@ -1,6 +1,7 @@
 package sheet
 
 import (
+	"bytes"
 	"cmp"
 	"encoding/binary"
 	"slices"
@@ -27,13 +28,27 @@ func (o *rowOrder) sortByRank(descending bool) {
 	for i := range items {
 		items[i].row = uint32(i)
 	}
-	o.sortFrom(0, items, make([]sortItem, len(items)), descending)
+	o.sortFrom(o.commonPrefix(), items, make([]sortItem, len(items)), descending)
 
 	sorted := make([]span, len(items))
 	for i, item := range items {
 		sorted[i] = o.rows[item.row]
 	}
 	o.rows = sorted
+}
+
+// commonPrefix returns the number of bytes with which all ranks begin, such as "item " in item 1 to item 99.
+func (o *rowOrder) commonPrefix() int {
+	if len(o.rows) == 0 {
+		return 0
+	}
+	prefix := o.rank(o.rows[0])
+	for _, row := range o.rows {
+		for !bytes.HasPrefix(o.rank(row), prefix) {
+			prefix = prefix[:len(prefix)-1]
+		}
+	}
+	return len(prefix)
 }
 
 // sortFrom sorts items whose ranks are equal up to an offset: by the next digits, and each tie by the rest.
