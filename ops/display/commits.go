@@ -66,7 +66,8 @@ func MergeSource(b query.Block) (name string, ok bool) {
 }
 
 // IsRoutineMerge reports whether a merge adds nothing to a history that also lists the merged commits. That
-// is so if it left no conflict, and either applied nothing or only joined two copies of a branch, as sync does.
+// is so if it left no conflict, and either applied nothing or only joined two copies of a branch, as sync
+// does.
 func IsRoutineMerge(b query.Block) bool {
 	from, isDefault := MergeSource(b)
 	if !isDefault || len(b.Parents) < 2 || len(b.Excluded) > 0 {
