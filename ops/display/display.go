@@ -72,16 +72,27 @@ func (r *Revision) readForm(ctx context.Context, name string, t *Table) error {
 		return err
 	}
 
+	// A file's row keeps the name that the table had then. For a renamed table, that is its ID.
+	state, err := r.reader.State(ctx, r.rev)
+	if err != nil {
+		return err
+	}
+	id, err := state.TableID(ctx, name)
+	if err != nil {
+		return err
+	}
+
 	var own, others []trackedFile
 	c := files.Rows(ctx)
 	for ok := c.Seek(nil, nil); ok; ok = c.Next() {
 		file := newTrackedFile(c.Tuple(), c.Stored())
+		isOwn := file.table == name || file.table == id
 		switch {
-		case file.isWorkbook && file.table == name:
+		case file.isWorkbook && isOwn:
 			own = append(own, file)
 		case file.isWorkbook:
 			others = append(others, file)
-		case file.table == name && file.hasLayout:
+		case isOwn && file.hasLayout:
 			f, err := form.FromRow(file.row, func(enc []byte) ([]byte, error) { return r.reader.ReadValue(ctx, enc) })
 			t.useLayout(f.Layout)
 			t.Form = object.Sum(file.row)
@@ -94,9 +105,11 @@ func (r *Revision) readForm(ctx context.Context, name string, t *Table) error {
 		if err != nil {
 			return err
 		}
-		if numbers, ok := tables[name]; ok {
-			t.numbers, t.Form = numbers, object.Sum(file.row)
-			break
+		for _, known := range []string{name, id} {
+			if numbers, ok := tables[known]; ok {
+				t.numbers, t.Form = numbers, object.Sum(file.row)
+				return nil
+			}
 		}
 	}
 	return c.Err()

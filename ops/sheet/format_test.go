@@ -77,6 +77,14 @@ func TestFormatsFollowRenamesAndDetails(t *testing.T) {
 	}
 }
 
+func TestFormatsFollowARenamedTable(t *testing.T) {
+	s := newBookShop(t, "xlsx")
+	_, err := s.r.Execute(t.Context(), repo.ExecuteRequest{SQL: "ALTER TABLE prices RENAME TO goods"}, nil)
+	must.Do(t, err)
+	repotest.Commit(t, s.r, "Rename the table")
+	wantCells(t, s.window("Bo", Request{Table: "goods"}).Rows[0].Shown[2:4], "$9.35|31.0%")
+}
+
 func TestTypingFollowsTheNumberFormat(t *testing.T) {
 	s := newBookShop(t, "xlsx")
 	for _, c := range []struct{ column, typed, want string }{
