@@ -13,12 +13,15 @@ import (
 	"aergo/ops/importer/change"
 	"aergo/repo"
 	"aergo/table"
+	"aergo/table/value"
 )
 
 // Request says how to stage a file.
 type Request struct {
 	Table string   // for a file that is not tracked yet; empty for one of the file's name
 	Key   []string // columns of the key of a table that is not there yet; none to find it
+	// Types states the types of columns of a table that is not there yet. The others are inferred.
+	Types map[string]value.Type
 	// Reading overrides how the file is read; nil keeps the last settings.
 	Reading *ReadSettings
 	// AsIs lets the file win: old values overwrite newer ones, and missing rows are deleted.

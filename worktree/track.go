@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"maps"
 	"path"
 	"slices"
 	"strings"
@@ -83,6 +84,7 @@ func (t *Tree) trackNew(ctx context.Context, p *plan, req Request) error {
 type importedFile struct {
 	data    []byte
 	reading ReadSettings
+	result  repo.ImportResult
 }
 
 // importFile imports a file into its table and tracks it, or only checks that it could.
@@ -115,6 +117,7 @@ func (t *Tree) importFile(ctx context.Context, out *StageResult, req Request, lo
 			once.Types[c.Name] = c.Type
 		}
 	}
+	maps.Copy(once.Types, req.Types)
 	done, err := t.api.Import(ctx, bytes.NewReader(file.data), once)
 	if errors.Is(err, repo.ErrColumns) && out.Made && len(req.Key) == 0 { // rows that were put there have keys already
 		return file, fmt.Errorf("%s: %w", out.Path, ErrKey)
@@ -122,6 +125,7 @@ func (t *Tree) importFile(ctx context.Context, out *StageResult, req Request, lo
 		return file, &ReadError{out.Path, out.Table, err}
 	}
 
+	file.result = done
 	if done.FoundKey != "" {
 		out.Key, out.KeyFound, file.reading.Sheet = []string{done.FoundKey}, true, done.Sheet
 	}

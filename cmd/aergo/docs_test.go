@@ -13,6 +13,7 @@ import (
 	"aergo/cmd/aergo/share"
 	"aergo/cmd/aergo/sqlcommand"
 	"aergo/cmd/aergo/tables"
+	"aergo/cmd/aergo/web"
 	"aergo/server/agent"
 	"aergo/server/audit"
 	"aergo/server/hostbackup"
@@ -118,7 +119,7 @@ func shapes() map[string]any {
 		"pull":                     &merges.PulledJSON{},
 		"push":                     &merges.PushedJSON{},
 		"sql --serve":              &sqlcommand.ServeJSON{},
-		"web":                      &network.WebJSON{},
+		"web":                      &web.ReadyJSON{},
 		"drafts":                   &sheet.Draft{},
 		"drafts commit":            &sheet.CommitResult{},
 		"drafts drop":              &drafts.DroppedJSON{},

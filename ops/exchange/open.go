@@ -1,6 +1,7 @@
 package exchange
 
 import (
+	"encoding/json"
 	"reflect"
 	"slices"
 	"time"
@@ -32,6 +33,17 @@ func (c *OpenCell) IsBetweenRows() bool {
 	return c.Field == "" && len(c.Key) > 0 && c.Ours.Exists && slices.ContainsFunc(c.Others, func(x Claim) bool {
 		return x.Exists && !reflect.DeepEqual(x.Fields, c.Ours.Fields) || slices.ContainsFunc(x.Operations, creates)
 	})
+}
+
+// Fingerprint returns a text that changes whenever a value of the conflict does. It ignores who wrote the
+// values.
+func (c *OpenCell) Fingerprint() string {
+	claims := append([]Claim{{Version: c.Ours}}, c.Others...)
+	for i := range claims {
+		claims[i].By = nil
+	}
+	data, _ := json.Marshal(claims) // claims consist of strings, numbers and bytes
+	return object.Sum(append(data, c.Field...)).String()
 }
 
 // Claim is a value that a branch does not show, or a transaction of which it has nothing.

@@ -34,7 +34,7 @@ func Status(ctx context.Context, r *plumbing.Repository) (query.Status, error) {
 // tryStatus is one attempt at Status.
 func tryStatus(ctx context.Context, r *plumbing.Repository) (query.Status, error) {
 	var st query.Status
-	h, err := r.Refs.Head(ctx)
+	h, err := r.Head(ctx)
 	if err != nil {
 		return st, err
 	}

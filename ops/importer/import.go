@@ -18,6 +18,7 @@ import (
 	"aergo/ops/plumbing"
 	"aergo/ops/query"
 	"aergo/repo/state/key"
+	"aergo/table"
 	"aergo/table/normalize"
 	"aergo/table/value"
 )
@@ -157,9 +158,32 @@ func (im *importer) run(ctx context.Context, c *plumbing.Change, p *branch.Pendi
 		return fmt.Errorf("table %s: %w", t.Name, ErrUnchanged)
 	}
 	if im.req.DryRun {
-		return errDryRun
+		im.out.Sample, err = sampleOf(rows)
+		return cmp.Or(err, errDryRun)
 	}
 	return edit.RefusedRows(im.ingest.Finish(ctx))
+}
+
+// SampleRows is the number of rows that a dry run returns.
+const SampleRows = 8
+
+// sampleOf returns the first rows of a file, as added rows.
+func sampleOf(rows *format.Table) (sample []format.Change, err error) {
+	order := rows.InputOrder()
+	for _, i := range order[:min(len(order), SampleRows)] {
+		err := rows.EachIn(i, i+1, func(_ int, tuple, row []byte) error {
+			c := format.Change{Tuple: slices.Clone(tuple), Added: true}
+			for _, f := range table.FieldList(row) {
+				c.Fields = append(c.Fields, format.FieldChange{Name: f.Name, After: slices.Clone(f.Enc)})
+			}
+			sample = append(sample, c)
+			return nil
+		})
+		if err != nil {
+			return nil, err
+		}
+	}
+	return sample, nil
 }
 
 // compare adds a transaction for each row in which the file and the table differ.

@@ -65,6 +65,8 @@ type Result struct {
 	Notes   []string // what people should know of how the file was read
 	// FoundKey is the detected key of a new table, and Sheet the workbook's sheet on which it was found.
 	FoundKey, Sheet string
+	// Sample has the file's first rows, after a dry run.
+	Sample []format.Change `json:",omitempty"`
 }
 
 // UnknownColumnsError names columns of a file that the table does not have. It matches edit.ErrColumns.

@@ -58,11 +58,28 @@ func (r *Repository) SetAcceptedHeads(ctx context.Context, edits []RefEdit[ref.R
 	})
 }
 
+// OnBranch returns a handle that reads, adds changes and commits as if a branch were checked out, while HEAD
+// stays where it is. A server needs it because its users share one HEAD. The handle must not check out,
+// rename or delete branches.
+func (r *Repository) OnBranch(name ref.Name) *Repository {
+	out := r.WithOptions(r.Opts, r.Config())
+	out.branch = name
+	return out
+}
+
+// Head returns the branch or tag that is checked out for this handle.
+func (r *Repository) Head(ctx context.Context) (ref.Head, error) {
+	if r.branch != "" {
+		return ref.Head{Branch: r.branch}, nil
+	}
+	return r.Refs.Head(ctx)
+}
+
 // CurrentBranch returns the branch that is checked out.
 func (r *Repository) CurrentBranch(ctx context.Context) (ref.Branch, error) {
 	var b ref.Branch
 	err := r.ReadConsistent(ctx, func() error {
-		h, err := r.Refs.Head(ctx)
+		h, err := r.Head(ctx)
 		switch {
 		case err != nil:
 			return err
@@ -96,7 +113,7 @@ func (r *Repository) PreviousHead(ctx context.Context) (ref.Name, error) {
 func (r *Repository) CheckedOut(ctx context.Context) (object.Hash, error) {
 	var at object.Hash
 	err := r.ReadConsistent(ctx, func() error {
-		h, err := r.Refs.Head(ctx)
+		h, err := r.Head(ctx)
 		if err == nil {
 			at, err = r.headOf(ctx, h)
 		}
@@ -141,7 +158,7 @@ func (r *Repository) CheckoutState(ctx context.Context) (CheckoutState, error) {
 	var p CheckoutState
 	err := r.ReadConsistent(ctx, func() (err error) {
 		p = CheckoutState{}
-		p.Head, err = r.Refs.Head(ctx)
+		p.Head, err = r.Head(ctx)
 		if err != nil || p.Head.Tag != "" {
 			return err
 		}

@@ -28,7 +28,8 @@ import (
 // options. It is safe for concurrent use; changes are serialized by Options.Lock.
 type Repository struct {
 	Opts     Options
-	borrowed bool // made by As or Overlay, so Close does nothing
+	borrowed bool     // made by As or Overlay, so Close does nothing
+	branch   ref.Name // stands in for HEAD, if OnBranch has made the handle
 	config   atomic.Pointer[Config]
 	ledger   atomic.Pointer[branch.Ledger] // cached result of Ledger; nil until first use
 

@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"aergo/internal/hint"
+	"aergo/internal/problem"
 	"aergo/ops/edit"
 	"aergo/ops/exchange"
 	"aergo/ops/explain"
@@ -44,7 +45,15 @@ type Request struct {
 	// otherwise the oldest does. The other gets NewKey, or a free key if that is empty.
 	Both   bool   `json:",omitempty"`
 	NewKey string `json:",omitempty"`
+
+	// Seen, if it is not empty, is the Fingerprint of the conflict as the user saw it. A question may stay on
+	// a screen for hours while merges change the cell, and "theirs" would then take a value that the user has
+	// never seen. Such a request fails with ErrChanged.
+	Seen string `json:",omitempty"`
 }
+
+// ErrChanged says that a conflict has other values than the user saw.
+var ErrChanged = problem.New("resolve.changed", "the conflict has changed since it was shown")
 
 // check fails unless the request names exactly one way to decide.
 func (req *Request) check() error {
@@ -161,6 +170,10 @@ func (s *rowResolver) findRow(ctx context.Context) (err error) {
 			"aergo conflicts lists the unresolved conflicts")
 	}
 	s.named, err = explain.Describe(ctx, l, s.at, s.cells)
+	isSeen := func(c exchange.OpenCell) bool { return c.Field == s.Field && c.Fingerprint() == s.Seen }
+	if err == nil && s.Seen != "" && !slices.ContainsFunc(s.named, isSeen) {
+		return fmt.Errorf("%s: %w", s.rowLabel(), ErrChanged)
+	}
 	return err
 }
 

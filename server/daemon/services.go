@@ -13,6 +13,7 @@ import (
 	"aergo/server/review"
 	"aergo/server/search"
 	"aergo/server/sheets"
+	"aergo/server/workspace"
 )
 
 // newServices returns new ones of all services, in the order in which they start.
@@ -22,6 +23,7 @@ func newServices() []service.Service {
 		&quota.Service{},
 		sheets.Service{},
 		review.Service{},
+		workspace.Service{},
 		&provision.Service{},
 		&mirror.Service{},
 		&relayer.Service{},

@@ -67,7 +67,7 @@ func (f pageFrame) Tab(title string) tabLink {
 func mainTabs() []Tab {
 	return []Tab{
 		{Title: "Tables", Page: "overview", Param: "at", Count: countTables},
-		{Title: conflictsTab, Page: "excluded", Param: "rev", Count: countConflicts},
+		{Title: conflictsTab, Page: "excluded", Param: "rev", Count: CountConflicts},
 		{Title: "History", Page: "history", Param: "rev"},
 		{Title: proposalsTab, Shown: func(Visit) bool { return false }}, // reserves the position for a part's tab
 		{Title: "Query", Page: "query", Param: "at"},
@@ -105,7 +105,6 @@ func (v *visit) render(a answer, name string, f pageFrame) (answer, error) {
 
 	body, err := v.g.pages.Render(name, f)
 	a.contentType, a.body = pageType, body
-	a.fetches = f.Bar != nil
 	return a, err
 }
 
@@ -183,8 +182,8 @@ func countTables(v Visit, at branch.Block) int {
 	return len(listedTables(tables))
 }
 
-// countConflicts returns the number that aergo status prints.
-func countConflicts(v Visit, at branch.Block) int {
+// CountConflicts is the Count of a tab of conflicts. It returns the number that aergo status prints.
+func CountConflicts(v Visit, at branch.Block) int {
 	chain, err := v.Repository().Inside().Chain()
 	if err != nil {
 		return 0

@@ -62,7 +62,7 @@ func (v *visit) overviewPage() (answer, error) {
 
 	m := overviewView{Tags: v.tags[:min(len(v.tags), v.g.opts.limits.overview)]}
 	_, hasUpload := v.g.routes[routeKey{name: "upload", page: true, repository: true}]
-	m.CanUpload = hasUpload && v.mayEdit()
+	m.CanUpload = hasUpload && (v.mayEdit() || v.g.opts.Edit == nil && Visit{v}.RequireSignIn() == nil)
 
 	for _, read := range []func(*overviewView) error{v.readTables, v.readReadme, v.readCommits, v.readBranches, v.readLocalWork} {
 		if err := read(&m); err != nil && !isMissingFromClone(err) {

@@ -23,7 +23,7 @@ type Part struct {
 	// Bar returns the data of the controls beside the tabs, on every page of a repository, or nil to show
 	// none. branch is the branch that the page shows, and is empty at a tag or an old commit. Files must
 	// define the template "bar", which finds the data as .Bar, and may define "bar-head" for styles and
-	// scripts. Pages with a bar are not cached, and their scripts may call the API. Only one part has a Bar.
+	// scripts. Pages with a bar are not cached. Only one part has a Bar.
 	Bar func(v Visit, branch ref.Name) any
 	// Files are templates, scripts and styles, as render.New takes them; nil is none. A page defines "main",
 	// and may define "head".
@@ -182,7 +182,7 @@ type Page struct {
 // Render fills a page in, within the layout.
 func (v Visit) Render(p Page) (Answer, error) {
 	a, err := v.v.render(answer{}, p.Template, pageFrame{Title: p.Title, Page: p.Tab, At: p.At, Main: p.Main})
-	return Answer{Type: a.contentType, Body: a.body, fetches: p.Fetches || a.fetches}, err
+	return Answer{Type: a.contentType, Body: a.body, fetches: p.Fetches}, err
 }
 
 // partRoutes are the routes of parts, as the gateway has its own.

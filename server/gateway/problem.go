@@ -45,9 +45,12 @@ var lists = map[string]string{
 	"no-contract": "contracts", "no-function": "contract?name=NAME", "type": "schema?table=TABLE",
 }
 
-// apiHint returns a hint for programs, who have no command line.
+// apiHint returns a hint for programs and browsers, which have no command line.
 func (v *visit) apiHint(k problem.Kind) string {
-	if to := lists[k.Code]; to != "" && !v.route.page && v.name != "" {
+	if v.route.page {
+		return pageHint(k)
+	}
+	if to := lists[k.Code]; to != "" && v.name != "" {
 		return apiPrefix + "repositories/" + v.name + "/-/" + to + " shows what there is"
 	}
 	return k.Hint
@@ -92,7 +95,8 @@ func (v *visit) explainError(err error) errorResponse {
 	default:
 		k := problem.Of(v.ctx, err)
 		p := errorResponse{k.HTTP(), k.Code, err.Error(), v.apiHint(k)}
-		if p.Status >= http.StatusInternalServerError && p.Status != http.StatusServiceUnavailable {
+		isOwner := v.route.page && v.known != "" && v.mayEdit()
+		if p.Status >= http.StatusInternalServerError && p.Status != http.StatusServiceUnavailable && !isOwner {
 			// What went wrong inside is for the log; it may name files.
 			p.Message, p.Hint = "this could not be answered", "the log of the daemon says why"
 		}

@@ -131,11 +131,10 @@ func TestBrowserEditsAndSettles(t *testing.T) {
 		t.Errorf("there are %s pears", got)
 	}
 
-	sees(t, w.lead(chromedp.Click(chromedp.CSS(`nav.tabs a[href$=excluded]`))),
-		"Counted by Bo "+hostileText, "field-changed", "Use the values above")
+	sees(t, w.lead(chromedp.Click(chromedp.CSS(`nav.tabs a[href$=conflicts]`))), "apple / count", "Take theirs")
 	w.picture("web-settle")
-	w.evaluate(`document.querySelector("form.settle input[name=value]").value = "10", ""`)
-	sees(t, w.lead(chromedp.Click(chromedp.CSS(`form.settle button[value=set]`))), "Nothing is excluded")
+	w.evaluate(`document.querySelector("form.choice input[name=value]").value = "10", ""`)
+	sees(t, w.lead(chromedp.Click(chromedp.CSS(`form.choice .inline button`))), "No conflicts")
 	wantCount(t, r, "10")
 
 	// A page of another site has the browser send the same form.

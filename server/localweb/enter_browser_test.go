@@ -26,7 +26,7 @@ func TestBrowserEnterUsesWhatWasTyped(t *testing.T) {
 	open := func(page string) { w.lead(chromedp.Navigate("http://" + s.host() + "/r/shop/-/" + page)) }
 
 	open("excluded")
-	sees(t, w.enter(`form.settle input[name=value]`, "10"), "Nothing is excluded")
+	sees(t, w.enter(`form.choice input[name=value]`, "10"), "No conflicts")
 	wantCount(t, r, "10") // neither the 8 that was here nor the 7 that was excluded
 
 	open("row?table=stock&key=pear")

@@ -31,6 +31,7 @@ import (
 	"aergo/repo/ref"
 	"aergo/server/gateway"
 	"aergo/server/sheets"
+	"aergo/server/workspace"
 )
 
 // Options configure a Server.
@@ -41,9 +42,12 @@ type Options struct {
 	Owner object.Identity
 	// Open opens the repository for one answer. The server closes it.
 	Open func(ctx context.Context) (*repo.Repo, error)
-	// Edit opens it for a change. It is called for one change after the other.
-	Edit func(ctx context.Context, fn func(r repo.API) error) error
-	// Committed is called within Edit when a sheet has moved a branch. It may be nil.
+	// Edit opens it for a change. It is called for one change after the other. If command is not empty, all
+	// that fn does counts as one run of that command, which one undo takes back.
+	Edit func(ctx context.Context, command string, fn func(r repo.API) error) error
+	// Clone has the working files and the remotes.
+	Clone workspace.Clone
+	// Committed is called within Edit when a page has moved a branch or HEAD. It may be nil.
 	Committed func(ctx context.Context, r repo.API)
 	// Guests are the names of others who may read, and edit sheets. They come at GuestsAt, IP or IP:PORT.
 	Guests   []string
@@ -79,7 +83,8 @@ func Listen(opts Options) (*Server, error) {
 	s := &Server{opts: opts, guests: guests, once: newSecret(), session: newSecret()}
 	s.pages, err = gateway.New(gateway.Options{
 		Repositories: singleRepository{opts}, Access: access{s}, Parts: s.parts(), Edit: s.edit,
-		MaxPerClient: 64, // guests may all come through one tunnel
+		Timeout:      5 * time.Minute, // for a sync
+		MaxPerClient: 64,              // guests may all come through one tunnel
 	})
 	if err != nil {
 		return nil, err
@@ -99,9 +104,13 @@ func Listen(opts Options) (*Server, error) {
 
 // edit is a gateway.Editor.
 func (s *Server) edit(ctx context.Context, _ string, fn func(r repo.API) error) error {
+	return s.run(ctx, "", fn)
+}
+
+func (s *Server) run(ctx context.Context, command string, fn func(r repo.API) error) error {
 	s.editing.Lock()
 	defer s.editing.Unlock()
-	return s.opts.Edit(ctx, fn)
+	return s.opts.Edit(ctx, command, fn)
 }
 
 // listen listens on a loopback address. Where all of 127.0.0.0/8 is one, it takes any of them: browsers send

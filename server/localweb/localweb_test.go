@@ -7,12 +7,14 @@ import (
 	"net/http"
 	"net/http/cookiejar"
 	"net/url"
+	"path/filepath"
 	"strings"
 	"testing"
 
 	"aergo/internal/test/must"
 	"aergo/internal/test/repotest"
 	"aergo/repo"
+	"aergo/server/workspace"
 )
 
 // hostileText is what a stranger would like a page to run.
@@ -54,7 +56,8 @@ func serveWithAPI(t *testing.T, r *repo.Repo, api repo.API, guests ...string) *S
 	s, err := Listen(Options{
 		Guests: guests, GuestsAt: "127.0.0.1",
 		Name: "shop", Owner: repotest.Identity("ada"), Open: func(ctx context.Context) (*repo.Repo, error) { return r.As(ctx, opts) },
-		Edit: func(_ context.Context, fn func(repo.API) error) error { return fn(api) },
+		Clone: workspace.Clone{Folder: filepath.Join(t.TempDir(), ".aergo")},
+		Edit:  func(_ context.Context, _ string, fn func(repo.API) error) error { return fn(api) },
 	})
 	must.Do(t, err)
 	ctx, stop := context.WithCancel(context.Background())

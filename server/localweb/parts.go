@@ -9,13 +9,15 @@ import (
 	"aergo/server/gateway/networkpage"
 	"aergo/server/review"
 	"aergo/server/sheets"
+	"aergo/server/workspace"
 )
 
 // parts are the pages that other packages bring, one on each line.
 func (s *Server) parts() []gateway.Part {
 	return []gateway.Part{
 		sheets.Part(sheets.Options{As: s.asOwner, Local: true}),
-		review.Part(gateway.Visit.Edit), // no guest signs as the owner
+		review.Part(s.review),
+		workspace.Part(workspace.Options{As: s.runCommand, Clone: &s.opts.Clone}),
 		networkpage.Part(s.network),
 	}
 }
@@ -32,11 +34,25 @@ func (s *Server) network(v gateway.Visit) (n repo.NetworkInfo, err error) {
 
 // asOwner signs with the owner's key, also for a guest.
 func (s *Server) asOwner(v gateway.Visit, _ string, fn func(*plumbing.Repository, repo.API) error) error {
-	return s.edit(v.Context(), v.Name(), func(api repo.API) error {
-		err := fn(v.Repository().Inside(), api)
+	return s.runCommand(v, "", func(api repo.API) error { return fn(v.Repository().Inside(), api) })
+}
+
+// review acts on a proposal. No guest signs such an act as the owner.
+func (s *Server) review(v gateway.Visit, fn func(repo.API) error) error {
+	return v.Edit(s.thenWriteFiles(v, fn))
+}
+
+// runCommand makes a change with the owner's key. The caller has checked the rights.
+func (s *Server) runCommand(v gateway.Visit, command string, fn func(repo.API) error) error {
+	return s.run(v.Context(), command, s.thenWriteFiles(v, fn))
+}
+
+func (s *Server) thenWriteFiles(v gateway.Visit, fn func(repo.API) error) func(repo.API) error {
+	return func(api repo.API) error {
+		err := fn(api)
 		if err == nil && s.opts.Committed != nil {
 			s.opts.Committed(context.WithoutCancel(v.Context()), api)
 		}
 		return err
-	})
+	}
 }

@@ -33,13 +33,18 @@ func (c openCounter) count(v gateway.Visit, _ branch.Block) int {
 	for _, b := range v.Branches() {
 		heads = fmt.Appendf(heads, " %q %s", b.Name, b.Head)
 	}
+	remote := remoteOf(v)
+	if remote != "" {
+		remotes, _ := v.Repository().Remotes(v.Context()) // remoteOf has just read them
+		heads = fmt.Appendf(heads, " %v", remotes)
+	}
 	key := sha256.Sum256(heads)
 
 	n, isCached := c.counts.Get(key)
 	if isCached {
 		return n
 	}
-	open, err := v.Repository().Proposals(v.Context(), proposal.Query{Limit: maxCounted})
+	open, err := v.Repository().Proposals(v.Context(), proposal.Query{Remote: remote, Limit: maxCounted})
 	if err == nil {
 		c.counts.Add(key, len(open))
 	}

@@ -53,6 +53,16 @@ func hasProposals(v gateway.Visit) bool {
 	return r != nil && editions.Of(r.Inside().Config().Edition).Proposals
 }
 
+// remoteOf returns the remote whose proposals the caller works on, or "" for this repository's own. Only the
+// owner of a clone uses a remote.
+func remoteOf(v gateway.Visit) string {
+	if !v.MayEdit() {
+		return ""
+	}
+	remotes, _ := v.Repository().Remotes(v.Context()) // the Sync page reports the error
+	return proposal.DefaultRemote(remotes, v.Branches())
+}
+
 // readHandler returns the handler of the list, and of each proposal below it. Proposals reveal all branches,
 // so the caller must be allowed to read all.
 func readHandler(
@@ -70,7 +80,7 @@ func readHandler(
 		if err != nil {
 			return gateway.Answer{}, err
 		}
-		d, err := v.Repository().Proposal(v.Context(), "", number)
+		d, err := v.Repository().Proposal(v.Context(), remoteOf(v), number)
 		if err != nil {
 			return gateway.Answer{}, err
 		}
@@ -96,7 +106,7 @@ const listed = 50
 
 // listProposals returns those that the address asks for, and the number before which more come; 0 if none do.
 func listProposals(v gateway.Visit) (all []proposal.Proposal, next uint64, err error) {
-	q := proposal.Query{All: v.Param("all") == "true", Limit: listed + 1}
+	q := proposal.Query{Remote: remoteOf(v), All: v.Param("all") == "true", Limit: listed + 1}
 	if q.Before, err = parseNumber("before", v.Param("before")); err != nil {
 		return nil, 0, err
 	}
@@ -123,7 +133,7 @@ type actRequest struct {
 // do opens a proposal, or acts on the one that the address names.
 func (s server) do(v gateway.Visit, d actRequest) (p proposal.Proposal, err error) {
 	req := proposal.Request{
-		Kind: d.Kind, Head: d.Head, Text: d.Text, From: d.From, Into: d.Into, Title: d.Title,
+		Remote: remoteOf(v), Kind: d.Kind, Head: d.Head, Text: d.Text, From: d.From, Into: d.Into, Title: d.Title,
 		Cell: proposal.Cell{Table: d.Table, Row: d.Row, Field: d.Field},
 	}
 	if req.Number, err = parseNumber("the address", v.Rest()); err != nil {
@@ -131,7 +141,7 @@ func (s server) do(v gateway.Visit, d actRequest) (p proposal.Proposal, err erro
 	}
 
 	switch opens := v.Rest() == ""; {
-	case opens && (d.From == "" || d.Kind != "" && d.Kind != proposal.Open):
+	case opens && (d.From == "" && req.Remote == "" || d.Kind != "" && d.Kind != proposal.Open):
 		return p, usageError("a new proposal needs from, the branch that is to be merged, and no other kind")
 	case opens:
 		req.Kind = proposal.Open

@@ -22,6 +22,7 @@ import (
 	"aergo/cmd/aergo/share"
 	"aergo/cmd/aergo/sqlcommand"
 	"aergo/cmd/aergo/tables"
+	"aergo/cmd/aergo/web"
 )
 
 // welcome is what aergo prints without arguments.
@@ -153,7 +154,7 @@ func versioningFactories(a *cli.App) []commandFactory {
 		{"search", groupRead, t.Search},
 		{"sql", groupRead, func() *cobra.Command { return sqlcommand.Command(a) }},
 		{"export", groupRead, t.Export},
-		{"web", groupRead, n.Web},
+		{"web", groupRead, web.New(a).Web},
 		{"add", groupEdit, t.Add},
 		{"put", groupEdit, t.Put},
 		{"incr", groupEdit, t.Incr},

@@ -13,10 +13,9 @@ import (
 	"aergo/cmd/aergo/cli"
 	"aergo/cmd/aergo/share"
 	"aergo/cmd/aergo/tables"
+	"aergo/cmd/aergo/ui"
 	"aergo/internal/backoff"
 	"aergo/repo"
-	"aergo/repo/ref"
-	"aergo/repo/shape"
 	"aergo/worktree"
 )
 
@@ -149,115 +148,93 @@ func (s *syncer) isQuiet(ctx context.Context, d time.Duration) bool {
 // runRound does all that can be done now. It fails if there is no branch to do it on; all else is a trouble.
 func (s *syncer) runRound(ctx context.Context) error {
 	s.done, s.busy, s.troubles = SyncedJSON{Open: s.done.Open}, false, nil
-	return s.WithRepository(ctx, func(r repo.API) error {
-		st, err := r.Status(ctx)
-		if err == nil && st.Branch == "" {
-			err = repo.ErrDetached
-		}
-		if err != nil {
+	folder, err := s.Find()
+	if err != nil {
+		return err
+	}
+
+	return s.WithRepository(ctx, func(r repo.API) (err error) {
+		round := worktree.SyncRound{API: r, Repository: folder, Message: s.message, Describe: tables.DescribeUncommitted, Listener: s}
+		round.Remote, round.Branch = share.New(s.App).RemoteAndBranch(s.args)
+		if s.troubles, err = round.Run(ctx); err != nil {
 			return err
 		}
-		files := tables.New(s.App)
-		if files.HasUnclaimedEdits() {
-			_ = s.exchange(ctx, r) // the exchange below reports the error
-		}
-		s.done.Taken, s.troubles = files.StageEach(ctx, r)
-		if err = s.commit(ctx, r, st.Pending > 0); err == nil {
-			err = s.exchange(ctx, r)
-		}
-		written, left := files.WriteEach(ctx, r)
-		s.done.Written, s.busy, s.troubles = written, s.busy || len(written) > 0, append(s.troubles, left...)
-		if err != nil {
-			s.troubles = append(s.troubles, err)
-		}
-		s.done.Untracked, _ = files.UntrackedFiles(ctx, r) // the steps above have reported the error
+		s.done.Untracked, _ = tables.New(s.App).UntrackedFiles(ctx, r) // the round has reported the error
 		for i, trouble := range s.troubles {
-			s.troubles[i] = cli.WithCompleted(ctx, r, trouble)
+			s.troubles[i] = cli.WithCompleted(ctx, r, hintOrigin(round.Remote, tables.ExplainFile(trouble)))
 		}
 
-		if st, err = r.Status(ctx); err == nil {
+		st, err := r.Status(ctx)
+		if err == nil {
 			s.done.Open = st.Open
 		}
 		return err
 	})
 }
 
-// commit seals what was pending, and what has been taken in.
-func (s *syncer) commit(ctx context.Context, r repo.API, wasPending bool) error {
-	if !wasPending && len(s.done.Taken) == 0 {
-		return nil
-	}
-	s.busy = true
-	for i := range s.done.Taken {
-		if !s.UI.JSON {
-			if err := tables.New(s.App).PrintTaken(&s.done.Taken[i]); err != nil {
-				return err
-			}
+// Staged implements worktree.SyncListener.
+func (s *syncer) Staged(file *worktree.StageResult) error {
+	if file.Transactions == 0 {
+		for _, note := range file.Notes { // such as that the file gets rows back
+			s.UI.Note("%s: %s", ui.Clean(file.Path), note)
 		}
-	}
-	message := s.message
-	if message == "" {
-		message = tables.DescribeUncommitted(ctx, r, s.done.Taken)
-	}
-	done, err := r.Commit(ctx, repo.CommitRequest{Message: message})
-	if errors.Is(err, repo.ErrNothing) { // another command was faster
 		return nil
 	}
-	if err != nil {
-		return err
-	}
-	committed := cli.CommittedShape(done)
-	if s.done.Committed = &committed; s.UI.JSON {
+
+	s.done.Taken, s.busy = append(s.done.Taken, *file), true
+	if s.UI.JSON {
 		return nil
 	}
-	s.UI.Printf("Committed %s to %s as %s\n", cli.Changes(done.Transactions), done.Branch, done.Block.Short())
-	cli.PrintExclusions(s.UI, done.Excluded, cli.ExclusionRowsMax)
-	return nil
+	return tables.New(s.App).PrintTaken(file)
 }
 
-// exchange pulls, and pushes if the remote lacks something. A repository without remotes is one that others
-// push to.
-func (s *syncer) exchange(ctx context.Context, r repo.API) error {
-	remote, branch := share.New(s.App).RemoteAndBranch(s.args)
-	if remotes, err := r.Remotes(ctx); err != nil || remote == "" && len(remotes) == 0 {
-		return err
+// Committed implements worktree.SyncListener.
+func (s *syncer) Committed(done repo.CommitResult) {
+	committed := cli.CommittedShape(done)
+	s.done.Committed, s.busy = &committed, true
+	if !s.UI.JSON {
+		s.UI.Printf("Committed %s to %s as %s\n", cli.Changes(done.Transactions), done.Branch, done.Block.Short())
+		cli.PrintExclusions(s.UI, done.Excluded, cli.ExclusionRowsMax)
 	}
-	pulled, err := r.Pull(ctx, repo.PullRequest{Remote: remote, Branch: branch})
-	switch {
-	case errors.Is(err, ref.ErrNotFound): // the push makes the branch there
-	case err != nil:
-		return hintOrigin(remote, err)
-	case !pulled.UpToDate:
-		shape.NameFields(ctx, r, pulled.Excluded)
-		merged := mergedShape(pulled.Merged)
-		if s.done.Pulled, s.busy = &merged, true; !s.UI.JSON && !s.UI.IsMuted() {
-			pulled.Open = 0 // the round ends with that
-			if err := s.printMerged(pulled.Merged, mergeReport{what: formatTarget(s.args), action: mergeWords()}); err != nil {
-				return err
-			}
-		}
-	}
-	if err == nil && pulled.Block == pulled.Source {
+}
+
+// Pulled implements worktree.SyncListener.
+func (s *syncer) Pulled(pulled repo.PullResult) error {
+	merged := mergedShape(pulled.Merged)
+	s.done.Pulled, s.busy = &merged, true
+	if s.UI.JSON || s.UI.IsMuted() {
 		return nil
 	}
+	pulled.Open = 0 // the round ends with that
+	return s.printMerged(pulled.Merged, mergeReport{what: formatTarget(s.args), action: mergeWords()})
+}
 
-	pushed, err := r.Push(ctx, repo.PushRequest{Remote: remote, Branch: branch})
-	if err != nil || !pushed.Created && pushed.UpToDate {
-		return hintOrigin(remote, err)
-	}
+// Pushed implements worktree.SyncListener.
+func (s *syncer) Pushed(pushed repo.PushResult) error {
 	if pushed.Left != "" {
 		return pushWaitingError(pushed, formatTarget(s.args))
 	}
 	merged := mergedShape(pushed.Merged)
-	if s.done.Pushed, s.busy = &merged, true; s.UI.JSON || s.UI.IsMuted() {
+	s.done.Pushed, s.busy = &merged, true
+	if s.UI.JSON || s.UI.IsMuted() {
 		return nil
 	}
-	isKnown := pushed.FastForward || len(pushed.Excluded) <= len(pulled.Excluded) // the pull has named what is open
-	if isKnown && !pushed.Created {
+
+	reported := 0 // the pull has named its conflicts
+	if s.done.Pulled != nil {
+		reported = len(s.done.Pulled.Excluded)
+	}
+	if !pushed.Created && (pushed.FastForward || len(pushed.Excluded) <= reported) {
 		s.UI.Printf("Pushed to %s\n", formatTarget(s.args))
 		return nil
 	}
 	return s.printPushed(pushed, formatTarget(s.args), false)
+}
+
+// Written implements worktree.SyncListener.
+func (s *syncer) Written(file *worktree.WriteResult) {
+	s.done.Written, s.busy = append(s.done.Written, file.Path), true
+	tables.New(s.App).NoteWritten(file)
 }
 
 // printRound ends a round that is worth a word. open is how many changes were known to be open before it.

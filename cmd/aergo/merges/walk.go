@@ -107,8 +107,7 @@ func (w *conflictWalk) unlessChanged(c repo.OpenCell, choose func(text string) e
 			if cellID(now) != id {
 				return nil
 			}
-			isSame = sameClaim(repo.Claim{Version: now.Ours}, repo.Claim{Version: c.Ours}) &&
-				slices.EqualFunc(now.Others, c.Others, sameClaim)
+			isSame = now.Fingerprint() == c.Fingerprint()
 			return errEnough
 		})
 		if err != nil && !errors.Is(err, errEnough) {

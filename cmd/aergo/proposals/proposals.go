@@ -2,7 +2,6 @@
 package proposals
 
 import (
-	"cmp"
 	"context"
 	"slices"
 	"strconv"
@@ -49,18 +48,14 @@ func (f *remoteFlags) resolve(ctx context.Context, r repo.API) (string, error) {
 	if err != nil || f.here {
 		return "", err
 	}
-	name := ref.Name(cmp.Or(f.remote, string(repo.DefaultRemote)))
-	isKnown := slices.ContainsFunc(remotes, func(i repo.RemoteInfo) bool { return i.Name == name })
-	if f.remote != "" && !isKnown {
+	if f.remote == "" {
+		branches, _, err := r.Branches(ctx)
+		return proposal.DefaultRemote(remotes, branches), err
+	}
+	if !slices.ContainsFunc(remotes, func(i repo.RemoteInfo) bool { return i.Name == ref.Name(f.remote) }) {
 		return "", cli.Usagef("aergo remote lists them", "there is no remote %q", f.remote)
 	}
-
-	branches, _, err := r.Branches(ctx)
-	hasOwn := slices.ContainsFunc(branches, func(b ref.Branch) bool { return b.Name == proposal.Branch })
-	if err != nil || f.remote == "" && (hasOwn || !isKnown) {
-		return "", err
-	}
-	return string(name), nil
+	return f.remote, nil
 }
 
 // withProposals calls fn with the repository and the remote that has the proposals, from which it has fetched

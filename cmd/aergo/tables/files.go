@@ -8,7 +8,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"aergo/branch/erasure"
 	"aergo/cmd/aergo/cli"
 	"aergo/cmd/aergo/ui"
 	"aergo/format"
@@ -208,34 +207,11 @@ func (a Commands) WriteFiles(ctx context.Context, r repo.API) {
 		if a.CommandName != "erase" && a.CommandName != "pull" {
 			return a.write(ctx, t)
 		}
-		return withErasures(ctx, r, t, func() error { return a.write(ctx, t) })
+		return t.WithErasures(ctx, func() error { return a.write(ctx, t) })
 	})
 	if err != nil {
 		a.UI.Note("could not update the working files: %v", err)
 	}
-}
-
-// withErasures runs write so that it takes erased values out of the working files, and then removes them from
-// what is remembered of those files.
-func withErasures(ctx context.Context, r repo.API, t *worktree.Tree, write func() error) error {
-	tags, err := r.Tags(ctx)
-	if err != nil {
-		return errors.Join(err, write())
-	}
-	var erased []string
-	for _, tag := range tags {
-		if strings.HasPrefix(string(tag.Name), erasure.Prefix) {
-			erased = append(erased, string(tag.Name))
-		}
-	}
-
-	if err := t.NoticeErasures(erased); err != nil {
-		return err
-	}
-	if err := write(); err != nil {
-		return err
-	}
-	return t.PurgeErased(erased)
 }
 
 func (a Commands) write(ctx context.Context, t *worktree.Tree) error {

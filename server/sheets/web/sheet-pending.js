@@ -52,9 +52,10 @@ export class Pending {
     if (!succeeded) return;
 
     message.value = "";
+    document.dispatchEvent(new Event("committed"));
     this.#finish();
     if (done.proposal) status.announce(`${counted(done.rows, "row")} proposed.`, api.page(`proposals/${done.proposal}`));
-    else status.announce(`${counted(done.rows, "row")} committed.`, api.page("block", { rev: done.block }));
+    else status.announce(`${counted(done.rows, "row")} committed${document.getElementById("sync") ? ", not synced yet" : ""}.`, api.page("block", { rev: done.block }));
     if (done.excluded) this.#parts.alert.show(`Someone changed ${counted(done.excluded, "row")} at the same time. Resolve this on the Conflicts tab.`);
     if (done.removed_columns) this.#parts.alert.show(`Someone dropped ${done.removed_columns.join(", ")}, so your edits there were not committed.`);
     if (rows.view.only) this.#parts.view.only("");

@@ -60,3 +60,4 @@ addEventListener("beforeunload", (event) => (rows.isSaving || editor.isOpen) && 
 grid.focus();
 await view.begin();
 rows.watch();
+if (location.hash === "#commit") pending.open();

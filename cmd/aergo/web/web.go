@@ -1,4 +1,5 @@
-package network
+// Package web implements aergo web.
+package web
 
 import (
 	"cmp"
@@ -13,14 +14,23 @@ import (
 	"github.com/spf13/cobra"
 
 	"aergo/cmd/aergo/cli"
+	"aergo/cmd/aergo/share"
+	"aergo/cmd/aergo/tables"
 	"aergo/repo"
 	"aergo/repo/object"
 	"aergo/repo/ref"
 	"aergo/server/localweb"
+	"aergo/server/workspace"
 )
 
-// WebJSON is what aergo web says when it is ready.
-type WebJSON struct {
+// Commands are those of this package in one process.
+type Commands struct{ *cli.App }
+
+// New returns the commands of this package for an app.
+func New(a *cli.App) Commands { return Commands{a} }
+
+// ReadyJSON is what aergo web says when it is ready.
+type ReadyJSON struct {
 	URL        string           `json:"url"` // signs in the first person who opens it
 	Repository string           `json:"repository"`
 	Guests     []localweb.Guest `json:"guests,omitempty"`
@@ -79,10 +89,11 @@ func (a Commands) web(ctx context.Context, o webOptions) error {
 	if err != nil {
 		return err
 	}
-	opts, err := a.servedOptions(path)
+	user, err := a.SilentUser()
 	if err != nil {
 		return err
 	}
+	opts := user.Options(path)
 	signer, err := opts.Keys.Load(ctx, opts.Identity)
 	if err != nil {
 		return err
@@ -105,7 +116,8 @@ func (a Commands) web(ctx context.Context, o webOptions) error {
 			}
 			return repo.OpenDamaged(files, opts)
 		},
-		Edit: a.WithRepository, Committed: writeFiles, Guests: o.guests, GuestsAt: o.listen,
+		Edit: a.edit, Committed: writeFiles, Guests: o.guests, GuestsAt: o.listen,
+		Clone: workspace.Clone{Folder: path, Describe: tables.DescribeUncommitted, Publish: share.New(a.App).Publish},
 	})
 	if errors.Is(err, localweb.ErrGuests) {
 		return cli.Usagef(guestsHint(), "%v", err)
@@ -113,7 +125,7 @@ func (a Commands) web(ctx context.Context, o webOptions) error {
 	if err != nil {
 		return err
 	}
-	out := WebJSON{URL: server.URL(), Repository: filepath.Dir(path), Guests: server.Guests()}
+	out := ReadyJSON{URL: server.URL(), Repository: filepath.Dir(path), Guests: server.Guests()}
 	lines := []string{out.URL}
 	for _, g := range out.Guests {
 		lines = append(lines, g.URL+"  for "+g.Name)
@@ -130,6 +142,15 @@ func (a Commands) web(ctx context.Context, o webOptions) error {
 		}
 	}
 	return server.Serve(ctx)
+}
+
+// edit opens the repository for a change on a page. With a command, the change is recorded as one run of it.
+func (a Commands) edit(ctx context.Context, command string, fn func(repo.API) error) error {
+	app := *a.App
+	if command != "" {
+		app.CommandName, app.Interactive = command, false
+	}
+	return app.WithRepository(ctx, fn)
 }
 
 // browse opens an address in the user's browser: the command in BROWSER, or the one that the system has.

@@ -1,0 +1,22 @@
+package gateway
+
+// Problem is an error as a page shows it.
+type Problem struct {
+	Status  int    `json:"-"`
+	Code    string `json:"code"`
+	Message string `json:"message"`
+	Hint    string `json:"hint"`
+}
+
+// Explain returns an error in the words for a person in a browser.
+func (v Visit) Explain(err error) Problem {
+	page := *v.v
+	page.route.page = true
+	return Problem(page.explainError(err))
+}
+
+// Refresh reads the branches again, for a route that renders a page after it has moved them.
+func (v Visit) Refresh() (err error) {
+	v.v.scope, err = v.v.g.scopeOf(v.v.ctx, v.v.who, v.v.name, v.v.repo)
+	return err
+}

@@ -1,0 +1,100 @@
+package gateway
+
+import (
+	"strings"
+
+	"aergo/internal/problem"
+)
+
+// MentionsCommand reports whether a text tells its reader what to type in a terminal.
+func MentionsCommand(text string) bool {
+	return strings.Contains(" "+text, " aergo ") || strings.Contains(" "+text, " --")
+}
+
+// pageHint returns what a person can do about an error in the browser. The usual hints name commands, and are
+// kept only for errors that need a terminal, such as damage.
+func pageHint(k problem.Kind) string {
+	if k.Hint != "" && !MentionsCommand(k.Hint) {
+		return k.Hint
+	}
+	if hint := hintByID(k.ID); hint != "" {
+		return hint
+	}
+	if hint := hintByCode(k.Code); hint != "" {
+		return hint
+	}
+	return k.Hint
+}
+
+func hintByID(id string) string {
+	switch id {
+	case "files.path":
+		return "rename the file, or save it as XLSX, ODS, CSV or JSON"
+	case "files.disputed":
+		return "change those cells in the file to the table's values, or upload the file and let its values win"
+	case "files.edited":
+		return "commit those edits first, then download the table again"
+	case "files.most-rows":
+		return "if you meant to delete them, upload the file and accept it as it is"
+	case "files.zeros":
+		return "format the column as text in your spreadsheet and type the zeros again, or upload the file and accept it as it is"
+	case "files.form":
+		return "download the table again, and repeat your changes to its layout"
+	case "files.open":
+		return "close the file in your spreadsheet, and sync again"
+	case "files.cut":
+		return "save the file again"
+	case "files.untied":
+		return "move that file out of the repository's folder, and sync again"
+	case "files.key", "format.duplicate":
+		return "choose key columns whose values differ in every row, or correct the file"
+	case "resolve.changed":
+		return "your choice was not applied; look at the present values, and choose again"
+	case "remote.waits":
+		return "ask the repository's owner to merge it, or to give you write access"
+	case "repo.no-repository", "repo.no-remote":
+		return "check the path or address of the remote"
+	case "branch.foreign":
+		return "only a clone can sync with a repository; create a new shared repository instead"
+	case "ref.bad-name":
+		return "use letters, digits, dashes and dots, without spaces"
+	case "proposal.refused":
+		return "open the proposal again to see what it needs"
+	}
+	if strings.HasPrefix(id, "format.") {
+		return "correct the file, or change how it is read"
+	}
+	return ""
+}
+
+func hintByCode(code string) string {
+	switch code {
+	case "protected":
+		return "make the change on a branch of your own, and propose it"
+	case "not-permitted", "denied":
+		return "ask an administrator of the repository for access"
+	case "no-table":
+		return "the Tables tab lists the tables"
+	case "no-row":
+		return "search the table for the row"
+	case "no-revision":
+		return "the History tab lists the commits, and Branches the branches"
+	case "not-found":
+		return "check the address, or go back"
+	case "exists":
+		return "choose another name"
+	case "nothing", "unchanged":
+		return "nothing was changed; reload the page to see the present state"
+	case "conflict", "ambiguous", "refused":
+		return "nothing was changed; correct the cells that are named, and try again"
+	case "columns", "type", "bad-name", "bad-address":
+		return "correct the input, and try again"
+	case "unreachable", "cut", "timeout":
+		return "check your connection and the remote's address, and try again"
+	case "read-only":
+		return "switch to a branch first"
+	case "busy":
+		return "try again in a moment"
+	}
+	return ""
+}

@@ -1,0 +1,178 @@
+package workspace
+
+import (
+	"slices"
+
+	"aergo/ops/plumbing"
+	"aergo/ops/proposal"
+	"aergo/ops/query"
+	"aergo/ops/sheet"
+	"aergo/repo"
+	"aergo/repo/object"
+	"aergo/repo/ref"
+	"aergo/server/gateway"
+	"aergo/worktree"
+)
+
+// bar is the data of the controls beside the tabs. A control whose data cannot be read is left out, since
+// the error page has a bar too.
+type bar struct {
+	Branch    ref.Name // that the page shows; empty at a tag or an old commit
+	Branches  []ref.Name
+	IsOwner   bool
+	IsCurrent bool // the branch is checked out
+	MayChange bool // tables and columns, on this branch
+	MayBranch bool
+
+	Draft       []*sheet.Change // the caller's
+	Uncommitted int             // edited working files and changes from the command line; only for the owner
+	Remote      *remoteStatus   // nil without a remote, and for all but the owner
+}
+
+// maxListedBranches bounds the menu. The page of branches has all.
+const maxListedBranches = 12
+
+func (s *server) bar(v gateway.Visit, name ref.Name) any {
+	m := &bar{Branch: name, IsOwner: s.isOwner(v), IsCurrent: isCurrent(v, name)}
+	for _, b := range v.ListedBranches() {
+		if b.Name != name && len(m.Branches) < maxListedBranches {
+			m.Branches = append(m.Branches, b.Name)
+		}
+	}
+	b, err := findBranch(v, string(name)) // at an old commit, the branch that pages begin with
+	if err != nil || v.RequireSignIn() != nil {
+		return m
+	}
+
+	m.MayChange = checkRight(v, Change, b) == nil
+	m.MayBranch = mayBranch(v)
+	m.Draft, _ = s.draftOf(v, b.Name)
+	if m.IsOwner {
+		m.Uncommitted = s.countUncommitted(v)
+		m.Remote, _ = readRemote(v)
+	}
+	return m
+}
+
+// mayBranch reports whether the caller may create any branch. All who may propose can use their own name.
+func mayBranch(v gateway.Visit) bool {
+	return v.RequireSignIn() == nil && v.Allow(Change, ref.Name(v.Who().Name)) == nil
+}
+
+// draftOf returns the changes in the caller's draft.
+func (s *server) draftOf(v gateway.Visit, name ref.Name) ([]*sheet.Change, error) {
+	session, err := sheet.Open(v.Context(), v.Repository().Inside(), &s.sheets, sheet.Viewer{Branch: name, Who: v.Who()})
+	if err != nil {
+		return nil, err
+	}
+	drafts, err := session.Drafts(v.Context())
+	if i := slices.IndexFunc(drafts, func(d sheet.Draft) bool { return d.Mine }); i >= 0 {
+		return drafts[i].Changes, err
+	}
+	return nil, err
+}
+
+// countUncommitted reads no working file, so it also counts a file that was saved without an edit.
+func (s *server) countUncommitted(v gateway.Visit) (n int) {
+	now, err := v.Repository().Inside().CheckoutState(v.Context())
+	if err == nil && now.Pending != nil {
+		n = int(min(now.Pending.Count(), 1<<30))
+	}
+	_ = s.withFiles(v, func(t *worktree.Tree) error {
+		n += len(t.Touched())
+		return nil
+	})
+	return n
+}
+
+func (s *server) withFiles(v gateway.Visit, fn func(t *worktree.Tree) error) error {
+	t, err := worktree.Open(v.Repository(), s.Clone.Folder, "aergo web")
+	if err != nil {
+		return err
+	}
+	defer t.Close()
+	return fn(t)
+}
+
+// remoteStatus compares the current branch with origin, as of the last fetch.
+type remoteStatus struct {
+	repo.RemoteInfo
+	Branch        ref.Name
+	HasProposals  bool // the proposals are origin's
+	IsNew         bool // origin has no branch of that name
+	Ahead, Behind int  // counted up to query.DistanceBlocks
+
+	visit    gateway.Visit
+	unsynced []repo.Block // newest first
+}
+
+// readRemote returns nil if there is no origin, or a tag is checked out.
+func readRemote(v gateway.Visit) (*remoteStatus, error) {
+	remotes, err := v.Repository().Remotes(v.Context())
+	i := slices.IndexFunc(remotes, func(r repo.RemoteInfo) bool { return r.Name == repo.DefaultRemote })
+	if i < 0 {
+		return nil, err
+	}
+	current, err := v.Repository().Inside().CurrentBranch(v.Context())
+	if err != nil {
+		return nil, err
+	}
+
+	m := &remoteStatus{RemoteInfo: remotes[i], Branch: current.Name, visit: v}
+	m.HasProposals = proposal.DefaultRemote(remotes, v.Branches()) != ""
+	theirs, ok := m.head(current.Name)
+	m.IsNew = !ok
+	if m.IsNew {
+		theirs, _ = m.head(plumbing.DefaultBranch)
+	}
+	if theirs == current.Head {
+		return m, nil
+	}
+
+	if m.unsynced, err = commitsBetween(v, theirs, current.Head); err != nil {
+		return nil, err
+	}
+	m.Ahead = len(m.unsynced)
+	if !m.IsNew {
+		incoming, err := commitsBetween(v, current.Head, theirs)
+		m.Behind = len(incoming)
+		return m, err
+	}
+	return m, nil
+}
+
+func (m *remoteStatus) head(name ref.Name) (object.Hash, bool) {
+	for _, b := range m.Branches {
+		if b.Name == name {
+			return b.Head, true
+		}
+	}
+	return object.Hash{}, false
+}
+
+// commitsBetween returns the newest commits of head that without does not have. without may be zero.
+func commitsBetween(v gateway.Visit, without, head object.Hash) (commits []repo.Block, err error) {
+	req := repo.LogRequest{Rev: head.String(), Limit: query.DistanceBlocks}
+	if !without.IsZero() {
+		req.Without = without.String()
+	}
+	err = v.Repository().SearchLog(v.Context(), req, func(b repo.Block) error {
+		commits = append(commits, b)
+		return nil
+	})
+	return commits, err
+}
+
+// Unsynced returns the commits that the next sync pushes, newest first.
+func (m *remoteStatus) Unsynced() []repo.Block { return m.unsynced }
+
+// IsLocal reports whether a commit of the current branch is on no branch of origin.
+func (m *remoteStatus) IsLocal(commit object.Hash) bool {
+	if !slices.ContainsFunc(m.unsynced, func(b repo.Block) bool { return b.ID == commit }) {
+		return false
+	}
+	return !slices.ContainsFunc(m.Branches, func(b ref.RemoteBranch) bool {
+		has, _ := m.visit.Repository().Inside().IsAncestor(m.visit.Context(), commit, b.Head)
+		return has
+	})
+}

@@ -1,0 +1,125 @@
+package workspace
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"sync"
+
+	"aergo/ops/plumbing"
+	"aergo/repo"
+	"aergo/repo/object"
+	"aergo/repo/ref"
+	"aergo/server/gateway"
+)
+
+// findBranch returns a branch that the caller may read; for an empty name, the branch that pages begin with.
+func findBranch(v gateway.Visit, name string) (ref.Branch, error) {
+	b, ok := v.Branch(name)
+	if !ok || b.Name == plumbing.ProposalsBranch {
+		return b, gateway.NewError(http.StatusNotFound, "no-revision", "there is no such branch", "choose one from the list of branches")
+	}
+	return b, nil
+}
+
+// isOwner reports whether the caller owns the clone, and so may use its remotes, working files and HEAD.
+func (s *server) isOwner(v gateway.Visit) bool { return s.Clone != nil && v.MayEdit() }
+
+func (s *server) checkOwner(v gateway.Visit) error {
+	if s.isOwner(v) {
+		return nil
+	}
+	return gateway.NewError(http.StatusForbidden, "not-permitted",
+		"only the owner of a clone can do this, on their own computer", "ask the person who started aergo web")
+}
+
+// isCurrent reports whether a branch is checked out.
+func isCurrent(v gateway.Visit, name ref.Name) bool {
+	head, err := v.Repository().Inside().Head(v.Context())
+	return err == nil && head.Branch == name
+}
+
+// checkRight returns an error unless the caller has a right on a branch, and the branch takes direct changes.
+func checkRight(v gateway.Visit, action gateway.Action, b ref.Branch) error {
+	if err := v.RequireSignIn(); err != nil {
+		return err
+	}
+	if err := v.Allow(action, b.Name); err != nil {
+		return err
+	}
+	l, err := v.Repository().Inside().Ledger(v.Context())
+	if err != nil {
+		return err
+	}
+	return plumbing.CheckUnprotected(l.Directory, b)
+}
+
+// change calls fn with an API that signs for the caller, and whose current branch is b.
+func (s *server) change(v gateway.Visit, action gateway.Action, b ref.Branch, command string, fn func(repo.API) error) error {
+	if err := checkRight(v, action, b); err != nil {
+		return err
+	}
+
+	// A daemon's users share the uncommitted changes of a branch, so their changes must not interleave.
+	lock, _ := s.locks.LoadOrStore(v.Name(), new(sync.Mutex))
+	lock.(*sync.Mutex).Lock()
+	defer lock.(*sync.Mutex).Unlock()
+
+	return s.As(v, command, func(api repo.API) error {
+		if r, ok := api.(*repo.Repo); ok {
+			return fn(repo.Over(r.Inside().OnBranch(b.Name)))
+		}
+
+		// Another process or a network makes the change, and knows only the branch that is checked out.
+		_, current, err := api.Branches(v.Context())
+		if err != nil {
+			return err
+		}
+		if current != b.Name {
+			return gateway.NewError(http.StatusConflict, "not-checked-out",
+				fmt.Sprintf("branch %s is not checked out", b.Name), "switch to it first, or change it in a clone")
+		}
+		return fn(api)
+	})
+}
+
+// checkClean refuses a branch with uncommitted changes, which a page's commit would include under its own
+// message and signature.
+func checkClean(st repo.Status) error {
+	if st.Pending == 0 {
+		return nil
+	}
+	return gateway.NewError(http.StatusConflict, "pending", fmt.Sprintf("%s has uncommitted changes from the command line", st.Branch),
+		"commit them first, and try again")
+}
+
+// commitChanges commits the changes that stage makes, on a branch that has no others. If either step fails,
+// it discards them. It returns the zero hash if stage has changed nothing.
+func commitChanges(ctx context.Context, api repo.API, stage func() (message string, err error)) (object.Hash, error) {
+	st, err := api.Status(ctx)
+	if err == nil {
+		err = checkClean(st)
+	}
+	if err != nil {
+		return object.Hash{}, err
+	}
+
+	commit, err := stageAndCommit(ctx, api, stage)
+	if err != nil {
+		_, failed := api.Restore(context.WithoutCancel(ctx), repo.RestoreRequest{})
+		if failed != nil && !errors.Is(failed, repo.ErrNothing) {
+			err = errors.Join(err, failed)
+		}
+	}
+	return commit, err
+}
+
+func stageAndCommit(ctx context.Context, api repo.API, stage func() (message string, err error)) (object.Hash, error) {
+	message, err := stage()
+	if err != nil {
+		return object.Hash{}, err
+	}
+	done, err := api.Commit(ctx, repo.CommitRequest{Message: message})
+	return done.Block, plumbing.Ignore(err, repo.ErrNothing)
+}

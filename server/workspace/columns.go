@@ -1,0 +1,175 @@
+package workspace
+
+import (
+	"fmt"
+	"net/http"
+	"net/url"
+	"slices"
+
+	"aergo/format/keyless"
+	"aergo/ops/sheet"
+	"aergo/repo"
+	"aergo/repo/object"
+	"aergo/repo/ref"
+	"aergo/server/gateway"
+	"aergo/table"
+	"aergo/table/value"
+)
+
+// typeChoice is a type in a menu.
+type typeChoice struct{ Name, Title string }
+
+// typeChoices returns the types that people choose from.
+func typeChoices() []typeChoice {
+	return []typeChoice{
+		{"text", "Text"}, {"integer", "Whole number"}, {"decimal", "Decimal number"}, {"bool", "Check box"}, {"date", "Date"},
+		{"time", "Time"}, {"timestamp", "Date and time"}, {"list", "List"}, {"any", "Any value"},
+	}
+}
+
+type columnsView struct {
+	notice
+	Table   string
+	Branch  ref.Name
+	Columns []columnItem
+	Types   []typeChoice
+	// ReadOnly says why the caller cannot change the columns, and is nil if they can.
+	ReadOnly *gateway.Problem
+}
+
+type columnItem struct {
+	table.Column
+	Escaped string // the name for a hidden field, in which a browser would rewrite line breaks
+	IsKey   bool
+	// Choice is the column's type. IsRare says that the menu lacks it.
+	Choice typeChoice
+	IsRare bool
+}
+
+// readSchema returns the branch and the schema of the table that the address names.
+func readSchema(v gateway.Visit) (ref.Branch, *table.Schema, error) {
+	name, err := v.RequireParam("table")
+	if err != nil {
+		return ref.Branch{}, nil, err
+	}
+	b, err := findBranch(v, v.Param("branch"))
+	if err != nil {
+		return b, nil, err
+	}
+	if err := checkTableName(name); err != nil {
+		return b, nil, err
+	}
+
+	tables, err := v.Repository().Tables(v.Context(), b.Head.String())
+	if err != nil {
+		return b, nil, err
+	}
+	if !slices.ContainsFunc(tables, func(t repo.Table) bool { return t.Name == name }) {
+		return b, nil, fmt.Errorf("%q: %w", name, repo.ErrNoTable)
+	}
+	schema, err := v.Repository().Schema(v.Context(), name, b.Head.String())
+	return b, schema.Copy(), err
+}
+
+func checkTableName(name string) error {
+	if sheet.IsReserved(name) {
+		return gateway.NewError(http.StatusForbidden, "not-permitted", fmt.Sprintf("the table name %q is reserved for aergo", name),
+			"use a name that does not start with aergo")
+	}
+	return nil
+}
+
+func (s *server) columnsPage(v gateway.Visit, n notice) (gateway.Answer, error) {
+	b, schema, err := readSchema(v)
+	if err != nil {
+		return gateway.Answer{}, err
+	}
+
+	m := columnsView{notice: n, Table: v.Param("table"), Branch: b.Name, Types: typeChoices()}
+	if err := checkRight(v, Change, b); err != nil {
+		m.ReadOnly = new(v.Explain(err))
+	}
+	for _, c := range schema.Columns {
+		if c.Name == keyless.Column {
+			continue
+		}
+		item := columnItem{Column: c, Escaped: url.QueryEscape(c.Name), IsKey: slices.Contains(schema.Key, c.Name)}
+		item.Choice, item.IsRare = typeChoice{c.Type.String(), c.Type.String()}, true
+		if i := slices.IndexFunc(m.Types, func(t typeChoice) bool { return t.Name == c.Type.String() }); i >= 0 {
+			item.Choice, item.IsRare = m.Types[i], false
+		}
+		m.Columns = append(m.Columns, item)
+	}
+	return v.Render(gateway.Page{Template: "columns", Title: "Columns of " + m.Table, Tab: "overview", At: string(b.Name), Main: m})
+}
+
+func (s *server) changeColumn(v gateway.Visit) (gateway.Answer, error) {
+	b, _, err := readSchema(v)
+	if err != nil {
+		return gateway.Answer{}, err
+	}
+
+	var commit object.Hash
+	err = s.change(v, Change, b, "schema", func(api repo.API) (err error) {
+		commit, err = commitChanges(v.Context(), api, func() (string, error) {
+			schema, err := api.Schema(v.Context(), v.Param("table"), "")
+			if err != nil {
+				return "", err
+			}
+			req, message, err := parseColumnChange(v, schema.Copy())
+			if err == nil {
+				_, err = api.ChangeSchema(v.Context(), req)
+			}
+			return message, err
+		})
+		return err
+	})
+	return gateway.SeeOther(gateway.Link(v.Name(), "columns", "table", v.Param("table"), "branch", b.Name, "done", optional(commit))), err
+}
+
+// optional returns a hash for an address, and nothing for the zero hash.
+func optional(h object.Hash) string {
+	if h.IsZero() {
+		return ""
+	}
+	return h.String()
+}
+
+// parseColumnChange returns the change that the form asks for, and its commit message.
+func parseColumnChange(v gateway.Visit, schema *table.Schema) (req repo.SchemaChange, message string, err error) {
+	req.Table = v.Param("table")
+	action := field(v, "do")
+	column, err := url.QueryUnescape(field(v, "column"))
+	if _, exists := schema.Column(column); action != "add" && (err != nil || !exists) {
+		return req, "", gateway.NewError(http.StatusConflict, "changed", fmt.Sprintf("%s has no column %q", req.Table, column),
+			"someone may have renamed or dropped it; look at the list again")
+	}
+
+	var name string
+	if action == "add" || action == "rename" {
+		if name, err = nameField(v, "name"); err != nil {
+			return req, "", err
+		}
+		if _, taken := schema.Column(name); taken { // adding it would change its type instead
+			return req, "", gateway.NewError(http.StatusConflict, "exists", fmt.Sprintf("%s already has a column %q", req.Table, name),
+				"choose another name")
+		}
+	}
+	t, badType := value.ParseType(field(v, "type"))
+
+	switch {
+	case action == "add" && badType == nil:
+		req.Columns = []table.Column{{Name: name, Type: t}}
+		return req, fmt.Sprintf("Add column %s to %s", name, req.Table), nil
+	case action == "type" && badType == nil:
+		req.Columns = []table.Column{{Name: column, Type: t}}
+		return req, fmt.Sprintf("Change the type of column %s of %s to %s", column, req.Table, t), nil
+	case action == "rename":
+		req.Rename = []repo.ColumnRename{{From: column, To: name}}
+		return req, fmt.Sprintf("Rename column %s of %s to %s", column, req.Table, name), nil
+	case action == "drop":
+		req.Drop = []string{column}
+		return req, fmt.Sprintf("Drop column %s of %s", column, req.Table), nil
+	}
+	return req, "", errBadForm
+}

@@ -1,0 +1,100 @@
+package workspace
+
+import (
+	"errors"
+	"slices"
+
+	"aergo/ops/sheet"
+	"aergo/repo"
+	"aergo/repo/ref"
+	"aergo/server/gateway"
+	"aergo/worktree"
+)
+
+type commitView struct {
+	notice
+	Branch  ref.Name
+	Draft   []*sheet.Change
+	Files   []worktree.FileStatus // edited working files
+	Pending uint64                // changes from the command line
+	Tables  []string              // that those change
+	Message string
+}
+
+func (s *server) commitPage(v gateway.Visit, n notice) (gateway.Answer, error) {
+	b, err := findBranch(v, v.Param("branch"))
+	if err == nil {
+		err = v.RequireSignIn()
+	}
+	if err != nil {
+		return gateway.Answer{}, err
+	}
+
+	m := commitView{notice: n, Branch: b.Name, Message: field(v, "message")}
+	if m.Draft, err = s.draftOf(v, b.Name); err != nil {
+		return gateway.Answer{}, err
+	}
+	if s.isOwner(v) && isCurrent(v, b.Name) {
+		if err := s.readUncommitted(v, &m); err != nil {
+			return gateway.Answer{}, err
+		}
+	}
+	return v.Render(gateway.Page{Template: "commit", Title: "Commit", At: string(b.Name), Main: m})
+}
+
+var errEnough = errors.New("enough")
+
+// maxReadChanges bounds the uncommitted rows that are read to name their tables.
+const maxReadChanges = 10_000
+
+func (s *server) readUncommitted(v gateway.Visit, m *commitView) error {
+	st, err := v.Repository().Status(v.Context())
+	if err != nil {
+		return err
+	}
+	m.Pending = st.Pending
+
+	rows := 0
+	err = v.Repository().Diff(v.Context(), "", "", "", func(d repo.Difference) error {
+		if !sheet.IsReserved(d.Table) && !slices.Contains(m.Tables, d.Table) {
+			m.Tables = append(m.Tables, d.Table)
+		}
+		if rows++; rows == maxReadChanges {
+			return errEnough
+		}
+		return nil
+	})
+	if err != nil && !errors.Is(err, errEnough) && !errors.Is(err, repo.ErrStale) { // a commit reports stale changes
+		return err
+	}
+
+	return s.withFiles(v, func(t *worktree.Tree) error {
+		all, err := t.Status(v.Context())
+		m.Files = slices.DeleteFunc(all, func(f worktree.FileStatus) bool { return !f.IsUsable() })
+		return err
+	})
+}
+
+// commit commits the edits in working files and the changes from the command line, like aergo commit -a. A
+// draft is committed in its sheet.
+func (s *server) commit(v gateway.Visit) (gateway.Answer, error) {
+	b, err := findBranch(v, v.Param("branch"))
+	if err == nil {
+		err = s.checkOwner(v)
+	}
+	if err == nil {
+		err = checkRight(v, Change, b)
+	}
+	if err != nil {
+		return gateway.Answer{}, err
+	}
+
+	report, err := s.runRound(v, b.Name, "commit")
+	if err != nil {
+		return gateway.Answer{}, err
+	}
+	if len(report.Problems) > 0 {
+		return s.commitPage(v, report.notice)
+	}
+	return gateway.SeeOther(gateway.Link(v.Name(), "commit", "branch", b.Name, "done", optional(report.commit))), nil
+}

@@ -1,0 +1,79 @@
+package workspace
+
+import (
+	"cmp"
+	"errors"
+	"slices"
+	"strconv"
+
+	"aergo/ops/query"
+	"aergo/repo"
+	"aergo/repo/object"
+	"aergo/repo/ref"
+	"aergo/server/gateway"
+	"aergo/server/sheets"
+)
+
+// conflictsPerPage bounds a page.
+const conflictsPerPage = 30
+
+type conflictsView struct {
+	notice
+	Rev        string
+	Branch     ref.Name // empty at a tag or an old commit
+	Block      object.Hash
+	Conflicts  []conflict
+	Skip, Next int
+	MayResolve bool
+	ReadOnly   *gateway.Problem // why the caller cannot resolve conflicts on the branch
+}
+
+func (s *server) conflictsPage(v gateway.Visit, n notice) (gateway.Answer, error) {
+	m := conflictsView{notice: n, Rev: v.Param("rev")}
+	at, err := v.Block(m.Rev)
+	if err != nil {
+		return gateway.Answer{}, err
+	}
+	m.Block = at.ID
+	if m.Skip, err = strconv.Atoi(cmp.Or(v.Param("skip"), "0")); err != nil || m.Skip < 0 {
+		return gateway.Answer{}, usageError("skip must be a number, 0 or more", "leave it out for the first page")
+	}
+	if b, err := findBranch(v, m.Rev); err == nil {
+		m.Branch, m.MayResolve = b.Name, true
+		if err := checkRight(v, sheets.Decide, b); err != nil {
+			m.ReadOnly, m.MayResolve = new(v.Explain(err)), false
+		}
+	}
+
+	var open []repo.OpenCell
+	seen := 0
+	err = v.Repository().OpenCells(v.Context(), repo.OpenCellsRequest{At: at.ID.String()}, func(c repo.OpenCell) error {
+		if len(open) == conflictsPerPage {
+			m.Next = seen
+			return errEnough
+		}
+		seen++
+		if seen > m.Skip {
+			open = append(open, c)
+		}
+		return nil
+	})
+	if err != nil && !errors.Is(err, errEnough) {
+		return gateway.Answer{}, err
+	}
+
+	formats := s.formats.At(query.NewReader(v.Repository().Inside()), at.ID.String())
+	for c := range slices.Values(open) {
+		item, err := describeConflict(v, formats, at.ID, &c)
+		if err != nil {
+			return gateway.Answer{}, err
+		}
+		m.Conflicts = append(m.Conflicts, item)
+	}
+	return v.Render(gateway.Page{Template: "conflicts", Title: "Conflicts", At: m.Rev, Main: m})
+}
+
+// redirectExcluded serves the address that the page of conflicts had when it listed transactions.
+func redirectExcluded(v gateway.Visit) (gateway.Answer, error) {
+	return gateway.SeeOther(gateway.Link(v.Name(), "conflicts", "rev", v.Param("rev"))), nil
+}

@@ -1,0 +1,115 @@
+package workspace
+
+import (
+	"fmt"
+	"net/http"
+	"strings"
+	"unicode"
+	"unicode/utf8"
+
+	"aergo/repo"
+	"aergo/server/gateway"
+)
+
+// form is a page whose forms post to its own address. If a post fails, the page is shown again with the
+// error on top, so that the user can correct the input where they are.
+type form struct {
+	name   string
+	params []string
+	show   func(v gateway.Visit, n notice) (gateway.Answer, error)
+	post   func(v gateway.Visit) (gateway.Answer, error)
+}
+
+// notice is the outcome of the last form, at the top of a page.
+type notice struct {
+	Problems []gateway.Problem
+	Commit   *repo.Block // that the form has made
+	Lines    []string    // other results
+}
+
+// maxFormBytes bounds the fields of a form, in all.
+const maxFormBytes = 64 << 10
+
+func (f form) routes() []gateway.Route {
+	return []gateway.Route{
+		{Name: f.name, Page: true, Params: f.params, Handle: f.handleGet},
+		{Name: f.name, Page: true, Post: true, Params: f.params, Handle: f.handlePost},
+	}
+}
+
+func (f form) handleGet(v gateway.Visit) (gateway.Answer, error) {
+	var n notice
+	if done := v.Param("done"); done != "" {
+		n.Commit = findCommit(v, done)
+	}
+	return f.show(v, n)
+}
+
+// findCommit returns a commit that the caller may read, or nil. It may have been undone since.
+func findCommit(v gateway.Visit, rev string) *repo.Block {
+	b, err := v.Block(rev)
+	if err != nil {
+		return nil
+	}
+	commit, err := v.Repository().Show(v.Context(), b.ID.String())
+	if err != nil {
+		return nil
+	}
+	return &commit
+}
+
+func (f form) handlePost(v gateway.Visit) (gateway.Answer, error) {
+	if err := checkForm(v); err != nil {
+		return gateway.Answer{}, err
+	}
+	a, err := f.post(v)
+	if err == nil {
+		return a, nil
+	}
+
+	p := v.Explain(err)
+	if p.Status == http.StatusUnauthorized || p.Code == "bug" { // the gateway asks for a token, or logs the error
+		return a, err
+	}
+	a, failed := f.show(v, notice{Problems: []gateway.Problem{p}})
+	if failed != nil {
+		return a, err
+	}
+	a.Status = p.Status
+	return a, nil
+}
+
+func checkForm(v gateway.Visit) error {
+	size := 0
+	for _, values := range v.Request().PostForm {
+		for _, text := range values {
+			if !utf8.ValidString(text) {
+				return usageError("the form is not valid UTF-8", "reload the page, and try again")
+			}
+			size += len(text)
+		}
+	}
+	if size > maxFormBytes {
+		return gateway.NewError(http.StatusRequestEntityTooLarge, "too-large",
+			fmt.Sprintf("the form has more than %d KiB of text", maxFormBytes>>10), "go back, and shorten the text")
+	}
+	return nil
+}
+
+// field returns a field of the posted form.
+func field(v gateway.Visit, name string) string { return v.Request().PostForm.Get(name) }
+
+// nameField returns a field that holds one line, without the spaces around it.
+func nameField(v gateway.Visit, name string) (string, error) {
+	text := strings.TrimSpace(field(v, name))
+	if text == "" || strings.ContainsFunc(text, unicode.IsControl) {
+		return "", usageError("the "+name+" is empty, or is not one line of text", "type it again")
+	}
+	return text, nil
+}
+
+func usageError(message, hint string) error {
+	return gateway.NewError(http.StatusBadRequest, "usage", message, hint)
+}
+
+var errBadForm = usageError("the form is incomplete", "reload the page, and try again")

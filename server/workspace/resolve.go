@@ -1,0 +1,151 @@
+package workspace
+
+import (
+	"encoding/base64"
+	"encoding/hex"
+	"encoding/json"
+	"fmt"
+	"strings"
+
+	"aergo/ops/sheet"
+	"aergo/repo"
+	"aergo/repo/object"
+	"aergo/repo/ref"
+	rowkey "aergo/repo/state/key"
+	"aergo/server/gateway"
+	"aergo/server/gateway/htmlform"
+	"aergo/server/sheets"
+	"aergo/table/keytext"
+)
+
+// conflictID names a conflict in a form, with the values that the page showed.
+type conflictID struct {
+	Table string // empty for a transaction that waits without a cell
+	Tuple []byte // the encoded key; empty for a schema
+	Field string
+	Seen  string // see repo.ResolveRequest
+}
+
+func idOf(c *repo.OpenCell) conflictID {
+	return conflictID{c.Table, rowkey.Append(nil, c.Key...), c.Field, c.Fingerprint()}
+}
+
+// String returns the ID for a hidden field, in which a browser would rewrite the line breaks of names.
+func (id conflictID) String() string {
+	data, _ := json.Marshal(id) // it has only strings and bytes
+	return base64.RawURLEncoding.EncodeToString(data)
+}
+
+func parseConflictID(text string) (id conflictID, err error) {
+	data, err := base64.RawURLEncoding.DecodeString(text)
+	if err != nil || json.Unmarshal(data, &id) != nil || id.Seen == "" {
+		return id, errBadForm
+	}
+	return id, nil
+}
+
+// The choices that are not the ID of a transaction.
+const (
+	chooseOurs   = "ours"
+	chooseTheirs = "theirs"
+	chooseBoth   = "both"
+	chooseTyped  = "typed"
+)
+
+func (s *server) resolve(v gateway.Visit) (gateway.Answer, error) {
+	b, err := findBranch(v, v.Param("rev"))
+	if err != nil {
+		return gateway.Answer{}, err
+	}
+	id, err := parseConflictID(field(v, "conflict"))
+	if err != nil {
+		return gateway.Answer{}, err
+	}
+
+	var commit object.Hash
+	err = s.change(v, sheets.Decide, b, "resolve", func(api repo.API) error {
+		if id.Table == "" {
+			commit, err = s.resolveTransaction(v, api)
+			return err
+		}
+		req, err := s.parseChoice(v, b.Name, id)
+		if err != nil {
+			return err
+		}
+		done, err := api.Decide(v.Context(), req)
+		commit = done.Block
+		return err
+	})
+	return gateway.SeeOther(gateway.Link(v.Name(), "conflicts", "rev", b.Name, "skip", v.Param("skip"), "done", commit)), err
+}
+
+func (s *server) parseChoice(v gateway.Visit, name ref.Name, id conflictID) (req repo.ResolveRequest, err error) {
+	req = repo.ResolveRequest{Table: id.Table, Schema: len(id.Tuple) == 0, Field: id.Field, RowOnly: id.Field == "", Seen: id.Seen}
+	subject := "the columns of " + id.Table
+	if !req.Schema {
+		key, err := rowkey.Decode(id.Tuple)
+		if err != nil {
+			return req, errBadForm
+		}
+		req.Key = keytext.Format(key)
+		subject = strings.TrimSpace(id.Table + "/" + req.Key + " " + id.Field)
+	}
+	req.Message = s.signedMessage(v, "Resolve "+subject)
+
+	switch choice := field(v, "choice"); choice {
+	case "":
+		err = errBadForm
+	case chooseOurs:
+		req.Side = object.ModeOurs
+	case chooseTheirs:
+		req.Side = object.ModeTheirs
+	case chooseBoth:
+		req.Both, req.NewKey = true, strings.TrimSpace(field(v, "key"))
+	case chooseTyped:
+		err = s.parseTyped(v, name, id, &req)
+	default:
+		req.Of = choice
+	}
+	return req, err
+}
+
+// signedMessage names a guest in a message, since the owner's key signs for guests.
+func (s *server) signedMessage(v gateway.Visit, message string) string {
+	if s.Clone == nil || s.isOwner(v) {
+		return message
+	}
+	return fmt.Sprintf("%s, as %s has chosen", message, v.Who().Name)
+}
+
+// parseTyped reads a new value as the sheet does, in the notation of the table's file.
+func (s *server) parseTyped(v gateway.Visit, name ref.Name, id conflictID, req *repo.ResolveRequest) error {
+	if req.Schema || id.Field == "" {
+		return errBadForm
+	}
+	session, err := sheet.Open(v.Context(), v.Repository().Inside().OnBranch(name), &s.sheets, sheet.Viewer{Branch: name, Who: v.Who()})
+	if err != nil {
+		return err
+	}
+	typed := sheet.Decision{Row: hex.EncodeToString(id.Tuple), Column: id.Field, Text: htmlform.PostedText(field(v, "value"))}
+	parsed, err := session.Request(v.Context(), id.Table, typed)
+	req.Set = parsed.Set
+	return err
+}
+
+// resolveTransaction applies or discards a transaction that waits though no cell is in its way. Transactions
+// never change, so the page cannot have shown another.
+func (s *server) resolveTransaction(v gateway.Visit, api repo.API) (object.Hash, error) {
+	var done repo.MergeResult
+	var err error
+	switch tx := field(v, "tx"); {
+	case tx == "":
+		err = errBadForm
+	case field(v, "choice") == chooseOurs:
+		done, err = api.DropExcluded(v.Context(), tx, s.signedMessage(v, "Discard a waiting change"))
+	case field(v, "choice") == tx:
+		done, err = api.ReplayExcluded(v.Context(), tx, s.signedMessage(v, "Apply a waiting change"))
+	default:
+		err = errBadForm
+	}
+	return done.Block, err
+}

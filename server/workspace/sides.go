@@ -1,0 +1,198 @@
+package workspace
+
+import (
+	"cmp"
+	"reflect"
+	"slices"
+	"strings"
+
+	"aergo/ops/display"
+	"aergo/ops/sheet"
+	"aergo/repo"
+	"aergo/repo/object"
+	"aergo/repo/shape"
+	rowkey "aergo/repo/state/key"
+	"aergo/server/gateway"
+	"aergo/server/gateway/cells"
+	"aergo/server/gateway/txview"
+	"aergo/table"
+	"aergo/table/value"
+)
+
+// conflict is an open cell in words.
+type conflict struct {
+	ID                      conflictID
+	Table, Key, Name, Field string
+	Summary                 string
+	Sides                   []side // the branch's own comes first
+	Tx                      string // that waits, if there is no table
+	IsSchema                bool
+	MayKeepBoth, MayType    bool
+}
+
+// side is one way to resolve a conflict.
+type side struct {
+	Choice     string
+	Text       string // a value
+	Words      string // a description, in place of a value
+	Fields     []sideField
+	Operations []txview.Operation // of a transaction that waits
+	Tx         string             // its ID
+	By         *repo.Writer
+}
+
+// sideField is a field of a whole row.
+type sideField struct{ Name, Text string }
+
+// Bounds of one conflict on the page.
+const (
+	maxSides      = 12
+	maxSideFields = 30
+)
+
+func describeConflict(v gateway.Visit, formats *display.Revision, at object.Hash, c *repo.OpenCell) (conflict, error) {
+	item := conflict{
+		ID: idOf(c), Table: c.Table, Key: txview.KeyText(c.Key), Name: c.Name, Field: c.Field, Summary: c.Summary,
+		IsSchema: c.Table != "" && len(c.Key) == 0, MayKeepBoth: c.IsBetweenRows(),
+	}
+	item.MayType = len(c.Key) > 0 && c.Field != "" && !sheet.IsReserved(c.Table)
+	d := sideWriter{cell: c, formats: &display.Table{}}
+	if c.Table != "" {
+		var err error
+		if d.formats, err = formats.Table(v.Context(), c.Table); err != nil {
+			return item, err
+		}
+		d.schema, _ = v.Repository().Schema(v.Context(), c.Table, at.String()) // the table may have been dropped
+	}
+
+	others := distinctClaims(c.Others)
+	item.Sides = []side{d.describe(repo.Claim{Version: c.Ours}, chooseOurs)}
+	for _, x := range others[:min(len(others), maxSides)] {
+		choice := chooseTheirs
+		if x.By != nil && (len(others) > 1 || c.Table == "") {
+			choice = shape.TxID(x.By.Transaction)
+		}
+		item.Sides = append(item.Sides, d.describe(x, choice))
+	}
+
+	switch {
+	case c.Table == "":
+		item.Sides[0] = side{Choice: chooseOurs, Words: "Discard the change"}
+		item.Tx = item.Sides[1].Tx
+	case item.MayKeepBoth:
+		item.Summary = "Different rows were added with the same key."
+	case c.Field == "" && !item.IsSchema && !others[0].Waits:
+		item.Summary = "One side deleted the row, and the other edited it."
+	}
+	return item, nil
+}
+
+// distinctClaims lists a value once, though several people have written it.
+func distinctClaims(all []repo.Claim) (out []repo.Claim) {
+	for _, x := range all {
+		isSame := func(other repo.Claim) bool {
+			other.By = x.By
+			return reflect.DeepEqual(other, x)
+		}
+		if !slices.ContainsFunc(out, isSame) {
+			out = append(out, x)
+		}
+	}
+	return out
+}
+
+// sideWriter puts the sides of one conflict into words.
+type sideWriter struct {
+	cell    *repo.OpenCell
+	formats *display.Table
+	schema  *table.Schema
+}
+
+func (w sideWriter) describe(x repo.Claim, choice string) side {
+	out, field := side{Choice: choice, By: x.By}, w.cell.Field
+	switch {
+	case x.Waits:
+		out.Words, out.Operations = "Apply the whole change", txview.Operations(x.Operations)
+		if x.By != nil {
+			out.Tx = shape.TxID(x.By.Transaction)
+		}
+	case !x.Known:
+		out.Words = "A value that this clone does not have"
+	case x.Words != "":
+		out.Words = x.Words
+	case len(w.cell.Key) == 0:
+		out.Words = w.describeSchema(x.Version)
+	case field == "" && !x.Exists:
+		out.Words = "Row deleted"
+	case field == "" && len(x.Edited) > 0:
+		out.Words, out.Fields = "Row edited", w.fields(x.Edited)
+	case field == "":
+		out.Fields = w.fields(x.Fields)
+	default:
+		out.Text = w.text(field, x.Value)
+	}
+	if out.Text+out.Words == "" && len(out.Fields) == 0 {
+		out.Words = "Empty"
+	}
+	return out
+}
+
+// text returns a value in its file's format, without rounding: two sides must not look alike.
+func (w sideWriter) text(column string, enc []byte) string {
+	if cellText(enc) == "" {
+		return ""
+	}
+	return cells.Lines(w.formats.Column(column).Format(rowkey.Append(nil, w.cell.Key...)).Exact(enc))
+}
+
+func (w sideWriter) fields(all []value.Field) (out []sideField) {
+	for _, f := range all[:min(len(all), maxSideFields)] {
+		out = append(out, sideField{f.Name, cells.Line(w.text(f.Name, f.Enc))})
+	}
+	if len(all) > maxSideFields {
+		out = append(out, sideField{"…", "more columns"})
+	}
+	return out
+}
+
+// describeSchema says what the table is like if a value of its schema is chosen.
+func (w sideWriter) describeSchema(x repo.Version) string {
+	field, text := w.cell.Field, cellText(x.Value)
+	part, id, _ := table.SplitPartField(field)
+	name := id
+	if c, ok := w.schema.For(id); ok {
+		name = c.Name
+	}
+
+	switch {
+	case part == table.DroppedPart && text == "true":
+		return "Drop the column " + name
+	case part == table.DroppedPart:
+		return "Keep the column " + name
+	case part == table.NamePart:
+		return "Name the column " + cmp.Or(text, id)
+	case part == table.TypePart && text == "":
+		return "Give " + name + " its first type"
+	case part == table.TypePart:
+		typeName, _, _ := strings.Cut(text, " ")
+		return "Give " + name + " the type " + typeName
+	case part == table.CounterPart && text == "true":
+		return "Make " + name + " a counter"
+	case part == table.CounterPart:
+		return "Make " + name + " a plain number"
+	case field == table.DroppedField && text == "true":
+		return "Drop the table"
+	case field == table.DroppedField:
+		return "Keep the table"
+	case field == table.NameField:
+		return "Name the table " + cmp.Or(text, "as before")
+	case field == "":
+		return "This side's columns and rules"
+	case text == "":
+		return "Do without " + table.DescribeSchemaField(field)
+	}
+	if c, ok := table.ParseColumn(field, x.Value); ok {
+		return "Have the column " + c.Name + ", of type " + c.Type.String()
+	}
+	return "Set " + table.DescribeSchemaField(field) + " to " + text
+}

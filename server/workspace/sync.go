@@ -1,0 +1,206 @@
+package workspace
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"path/filepath"
+	"strings"
+
+	"aergo/ops/remote"
+	"aergo/repo"
+	"aergo/repo/object"
+	"aergo/repo/ref"
+	"aergo/repo/words"
+	"aergo/server/gateway"
+	"aergo/worktree"
+)
+
+type syncView struct {
+	notice
+	Address    string // of a remote that could not be added
+	IsNew      bool   // that remote was to be created
+	MayPropose bool   // the push was refused, and a proposal may be accepted
+}
+
+func (s *server) syncPage(v gateway.Visit, n notice) (gateway.Answer, error) {
+	if err := s.checkOwner(v); err != nil {
+		return gateway.Answer{}, err
+	}
+	m := syncView{notice: n, Address: field(v, "address"), IsNew: field(v, "do") != "connect"}
+	for _, p := range n.Problems {
+		m.MayPropose = m.MayPropose || p.Code == "protected" && field(v, "do") == "sync"
+	}
+	return v.Render(gateway.Page{Template: "sync", Title: "Sync", Main: m})
+}
+
+func (s *server) sync(v gateway.Visit) (gateway.Answer, error) {
+	if err := s.checkOwner(v); err != nil {
+		return gateway.Answer{}, err
+	}
+
+	var err error
+	switch field(v, "do") {
+	case "sync":
+		return s.syncBranch(v)
+	case "fetch":
+		err = s.As(v, "fetch", func(api repo.API) error {
+			_, err := api.Fetch(v.Context(), "", "")
+			return err
+		})
+	case "connect", "publish":
+		err = s.addRemote(v)
+	default:
+		err = errBadForm
+	}
+	return gateway.SeeOther(gateway.Link(v.Name(), "sync")), err
+}
+
+func (s *server) syncBranch(v gateway.Visit) (gateway.Answer, error) {
+	report, err := s.runRound(v, ref.Name(field(v, "branch")), "sync")
+	if err != nil {
+		return gateway.Answer{}, err
+	}
+	if len(report.Lines)+len(report.Problems) == 0 {
+		report.Lines = []string{"Already up to date."}
+	}
+	if err := v.Refresh(); err != nil {
+		return gateway.Answer{}, err
+	}
+	return s.syncPage(v, report.notice)
+}
+
+// runRound runs the command sync, or commit, on the branch that the page showed.
+func (s *server) runRound(v gateway.Visit, shown ref.Name, command string) (*syncReport, error) {
+	report := &syncReport{}
+	err := s.As(v, command, func(api repo.API) error {
+		_, current, err := api.Branches(v.Context())
+		if err != nil {
+			return err
+		}
+		if current != shown {
+			return gateway.NewError(http.StatusConflict, "changed", "another branch has been checked out since the page was shown",
+				"check the branch's name, and try again")
+		}
+
+		round := worktree.SyncRound{
+			API: api, Repository: s.Clone.Folder, Message: strings.TrimSpace(field(v, "message")), Describe: s.Clone.Describe,
+			Listener: report, IsOffline: command == "commit",
+		}
+		problems, err := round.Run(v.Context())
+
+		// A pull brings one branch, but the pages also list origin's other branches and its proposals.
+		if err == nil && !round.IsOffline && len(s.remoteBranches(v)) > 0 {
+			if _, failed := api.Fetch(v.Context(), "", ""); failed != nil && len(problems) == 0 {
+				problems = append(problems, failed)
+			}
+		}
+		for _, p := range problems {
+			report.Problems = append(report.Problems, v.Explain(p))
+		}
+		return err
+	})
+	return report, err
+}
+
+// syncReport puts the steps of a round into words. It implements worktree.SyncListener.
+type syncReport struct {
+	notice
+	commit object.Hash
+}
+
+func (r *syncReport) add(format string, args ...any) {
+	r.Lines = append(r.Lines, fmt.Sprintf(format, args...))
+}
+
+func (r *syncReport) addNotes(file string, notes []string) {
+	for _, note := range withoutCommands(notes) {
+		r.add("%s: %s.", file, note)
+	}
+}
+
+func (r *syncReport) Staged(file *worktree.StageResult) error {
+	if file.Transactions > 0 {
+		r.add("Read your edits to %s.", file.Path)
+	}
+	r.addNotes(file.Path, file.Notes)
+	return nil
+}
+
+func (r *syncReport) Committed(done repo.CommitResult) {
+	r.commit = done.Block
+	r.add("Committed %s to %s.", countChanges(done.Transactions), done.Branch)
+}
+
+func (r *syncReport) Pulled(repo.PullResult) error {
+	r.add("Pulled the new commits from origin.")
+	return nil
+}
+
+func (r *syncReport) Pushed(done repo.PushResult) error {
+	if done.Left != "" {
+		return fmt.Errorf("%w %s: it waits in origin as %s, because you may not sign merges there", remote.ErrWaits, done.Branch, done.Left)
+	}
+	r.add("Pushed your commits to origin.")
+	return nil
+}
+
+func (r *syncReport) Written(file *worktree.WriteResult) {
+	if file.Rows > 0 || file.Created || file.Rearranged {
+		r.add("Updated %s.", file.Path)
+	}
+	if file.Dropped != nil {
+		r.add("%s: %v.", file.Path, file.Dropped)
+	}
+	if n := len(file.Disputed); n > 0 {
+		r.add("%s keeps your edits in %s that others also changed.", file.Path, words.Count(int64(n), "cell", ""))
+	}
+	r.addNotes(file.Path, file.Notes)
+}
+
+func countChanges(n uint64) string { return words.Count(int64(min(n, 1<<62)), "change", "") }
+
+// withoutCommands returns notes without the clauses that tell a terminal's user what to type.
+func withoutCommands(notes []string) (out []string) {
+	for _, note := range notes {
+		var clauses []string
+		for clause := range strings.SplitSeq(note, "; ") {
+			if !gateway.MentionsCommand(clause) {
+				clauses = append(clauses, clause)
+			}
+		}
+		if len(clauses) > 0 {
+			out = append(out, strings.Join(clauses, "; "))
+		}
+	}
+	return out
+}
+
+// addRemote makes an existing repository the remote origin, or creates one.
+func (s *server) addRemote(v gateway.Visit) error {
+	address, err := nameField(v, "address")
+	if err != nil {
+		return err
+	}
+	// The page does not show the folder to which a relative path would be relative.
+	if !strings.Contains(address, "://") && !filepath.IsAbs(address) {
+		return usageError(fmt.Sprintf("%q is neither a folder's full path nor an address", address),
+			"write it like /mnt/team/prices or https://tables.example.org/prices")
+	}
+	if field(v, "do") == "publish" {
+		return s.Clone.Publish(v.Context(), address)
+	}
+
+	return s.As(v, "remote", func(api repo.API) error {
+		if err := api.AddRemote(v.Context(), repo.DefaultRemote, address); err != nil {
+			return err
+		}
+		_, err := api.Fetch(v.Context(), "", "")
+		if err != nil { // the page has no way to correct a remote's address
+			_, failed := api.RemoveRemote(context.WithoutCancel(v.Context()), repo.DefaultRemote)
+			err = errors.Join(err, failed)
+		}
+		return err
+	})
+}

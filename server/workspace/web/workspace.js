@@ -1,0 +1,51 @@
+// The controls beside the tabs, and dropping a file on any page. The forms work without this script.
+
+import { leaveFile } from "./handover.js";
+
+function closeMenus(except) {
+  for (const menu of document.querySelectorAll(".branch-menu[open]")) menu.open = menu.contains(except);
+}
+document.addEventListener("click", (event) => closeMenus(event.target));
+document.addEventListener("keydown", (event) => event.key === "Escape" && closeMenus(null));
+
+// A slow form shows that it is at work, and is sent only once.
+document.addEventListener("submit", (event) => {
+  const form = event.target;
+  if (!form.dataset.busy) return;
+  if (form.ariaBusy) return event.preventDefault();
+  form.ariaBusy = "true";
+  form.querySelector("button").textContent = form.dataset.busy;
+});
+addEventListener("pageshow", (event) => event.persisted && document.querySelector("form[aria-busy]") && location.reload());
+
+// A sheet commits without loading a page, which outdates the counts in the header.
+document.addEventListener("committed", async () => {
+  const answer = await fetch(location.href);
+  const page = new DOMParser().parseFromString(await answer.text(), "text/html");
+  for (const selector of [".bar", ".tabs > div"]) {
+    const fresh = answer.ok && page.querySelector(selector);
+    if (fresh) document.querySelector(selector).replaceChildren(...fresh.childNodes);
+  }
+});
+
+const uploadPage = document.querySelector("[data-upload]")?.dataset.upload;
+if (uploadPage) {
+  const hasFiles = (event) => event.dataTransfer?.types.includes("Files");
+  const highlight = (isOn) => document.body.classList.toggle("dropping", isOn);
+  document.addEventListener("dragover", (event) => hasFiles(event) && (event.preventDefault(), highlight(true)));
+  document.addEventListener("dragleave", () => highlight(false));
+  document.addEventListener("drop", async (event) => {
+    if (!hasFiles(event)) return;
+    event.preventDefault();
+    highlight(false);
+
+    const input = document.querySelector(".dropzone input");
+    if (input) {
+      input.files = event.dataTransfer.files;
+      input.dispatchEvent(new Event("change"));
+      return;
+    }
+    await leaveFile(event.dataTransfer.files[0]).catch(() => {}); // then the page asks for the file
+    location.assign(uploadPage + "#dropped");
+  });
+}

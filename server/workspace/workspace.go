@@ -1,0 +1,100 @@
+// Package workspace adds the pages of a working day to a gateway: uploading and downloading files, changing
+// columns, branches, commits and reverts, syncing, and resolving conflicts. API.md in server/gateway
+// documents the routes.
+//
+// The package holds no key. Every change goes through server.change, which checks the caller's rights, and
+// is committed before the page answers. Only the owner of a clone, in aergo web, may touch its remotes, its
+// working files and its HEAD: see Clone.
+package workspace
+
+import (
+	"context"
+	"embed"
+	"sync"
+
+	"aergo/ops/display"
+	"aergo/ops/sheet"
+	"aergo/repo"
+	"aergo/server/daemon/service"
+	"aergo/server/gateway"
+	"aergo/worktree"
+)
+
+//go:embed web
+var files embed.FS
+
+// Change is the right to upload files, change columns, create branches, merge and revert. The gateway's
+// Access is asked for it with a branch.
+const Change gateway.Action = "change tables and branches"
+
+// Options configure the pages.
+type Options struct {
+	// As calls fn with the repository as it signs for the caller. command names the change in the operation
+	// log.
+	As func(v gateway.Visit, command string, fn func(repo.API) error) error
+	// Clone is nil on a daemon.
+	Clone *Clone
+}
+
+// Clone describes a repository on its owner's machine. Its owner is the caller for whom Visit.MayEdit holds.
+type Clone struct {
+	// Folder is the repository's own folder, beside the working files.
+	Folder string
+	// Describe writes the message of a commit for which the owner has given none.
+	Describe func(ctx context.Context, api repo.API, staged []worktree.StageResult) string
+	// Publish creates a repository from this one, in a folder or on a host, and makes it the remote origin.
+	Publish func(ctx context.Context, address string) error
+}
+
+type server struct {
+	Options
+	sheets    sheet.Cache
+	formats   display.Cache
+	locks     sync.Map      // of *sync.Mutex, by repository
+	transfers chan struct{} // a semaphore for uploads and downloads, which hold whole files in memory
+}
+
+// maxTransfers is the number of uploads and downloads that are converted at a time.
+const maxTransfers = 2
+
+// Part returns the pages and the routes.
+func Part(opts Options) gateway.Part {
+	s := &server{Options: opts, transfers: make(chan struct{}, maxTransfers)}
+	download := []string{"table", "at", "format"}
+	routes := []gateway.Route{
+		{Name: "upload", Page: true, Params: []string{"table", "branch"}, Handle: s.uploadPage},
+		{Name: "download", Page: true, Params: download, Handle: s.download},
+		{Name: "table-file", Params: download, Handle: s.download},
+		{Name: "table-file", Post: true, Params: uploadParams, Handle: s.upload},
+		{Name: "excluded", Page: true, Params: []string{"rev", "cursor"}, Handle: redirectExcluded},
+	}
+	for _, f := range []form{
+		{"conflicts", []string{"rev", "skip", "done"}, s.conflictsPage, s.resolve},
+		{"columns", []string{"table", "branch", "done"}, s.columnsPage, s.changeColumn},
+		{"branches", []string{"branch"}, s.branchesPage, s.changeBranch},
+		{"revert", []string{"rev", "branch"}, s.revertPage, s.revert},
+		{"commit", []string{"branch", "done"}, s.commitPage, s.commit},
+		{"sync", nil, s.syncPage, s.sync},
+	} {
+		routes = append(routes, f.routes()...)
+	}
+
+	return gateway.Part{
+		Files: files, Routes: routes, Bar: s.bar,
+		Tabs: []gateway.Tab{
+			{Title: "Conflicts", Page: "conflicts", Param: "rev", Count: gateway.CountConflicts},
+			{Title: "Branches", Page: "branches"},
+		},
+	}
+}
+
+// Service adds the pages to a daemon. To change anything there, a caller needs a key that the daemon holds.
+type Service struct{}
+
+// Start implements service.Service.
+func (Service) Start(host service.Host) error {
+	host.Show(Part(Options{As: func(v gateway.Visit, command string, fn func(repo.API) error) error {
+		return host.UseAPIAs(v.Context(), v.Who(), v.Name(), command, func(_ *repo.Repo, api repo.API) error { return fn(api) })
+	}}))
+	return nil
+}

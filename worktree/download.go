@@ -1,0 +1,163 @@
+package worktree
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"iter"
+	"os"
+	"path"
+	"path/filepath"
+	"slices"
+
+	"aergo/branch"
+	"aergo/format/form"
+	"aergo/format/workbook"
+	"aergo/ops/importer"
+	"aergo/repo"
+	"aergo/repo/oplog"
+	"aergo/table"
+)
+
+// A browser has no working files. Its downloads and uploads go through a scratch tree: a temporary folder
+// that is treated like a new clone at some commit. So a download is the file that a clone gets, and an upload
+// has the effect of saving the file in that clone and adding it.
+
+// File is a table as a file.
+type File struct {
+	Name   string // without a folder
+	Data   []byte
+	Tables []string // all tables that the file holds
+}
+
+// Download returns a table at a commit in its own format and layout. If a format is given that is not the
+// table's own, or if the table has no working file, the file is a plain one; the default is then CSV.
+func Download(ctx context.Context, api repo.API, tableName string, at branch.Block, formatName string) (file File, err error) {
+	then := snapshot{api, at}
+	name, err := findFile(ctx, then, tableName)
+	if err != nil {
+		return file, err
+	}
+	if name == "" || formatName != "" && formatName != formatOf(name) {
+		return plainDownload(ctx, then, tableName, cmp.Or(formatName, "csv"))
+	}
+
+	err = withScratch(func(repository string) error {
+		return withTree(then, repository, func(t *Tree) error {
+			if err := t.writeOnly(ctx, name); err != nil {
+				return err
+			}
+			file = File{Name: path.Base(name), Tables: t.tablesOf(t.withOtherTables(name))}
+			file.Data, err = t.read(name)
+			return err
+		})
+	})
+	return file, err
+}
+
+func plainDownload(ctx context.Context, api repo.API, tableName, formatName string) (File, error) {
+	file := File{Name: tableName + "." + formatName, Tables: []string{tableName}}
+	shown, err := importer.Open(ctx, api, tableName, "")
+	if err == nil {
+		file.Data, _, err = shown.Show(ctx, formatName, form.Form{})
+	}
+	return file, err
+}
+
+// findFile returns the path of the tracked file that holds a table, or "" if there is none.
+func findFile(ctx context.Context, api repo.API, tableName string) (string, error) {
+	t := &Tree{api: api}
+	tracked, err := t.trackedFiles(ctx)
+	if err != nil {
+		return "", err
+	}
+	names := slices.DeleteFunc(sortedPaths(tracked), func(name string) bool { return formatOf(name) == "" })
+	if i := slices.IndexFunc(names, func(name string) bool { return tracked[name] == tableName }); i >= 0 {
+		return names[i], nil
+	}
+
+	for _, name := range names {
+		if !isWorkbook(name) {
+			continue
+		}
+		f, err := t.formOf(ctx, name)
+		if err != nil {
+			return "", err
+		}
+		m, _ := f.Manifest(formatOf(name)) // a workbook without a readable form has no other tables
+		if slices.ContainsFunc(m.Tables, func(s workbook.TableSheet) bool { return s.Table == tableName }) {
+			return name, nil
+		}
+	}
+	return "", nil
+}
+
+// withScratch calls fn with the path of an empty repository folder, inside a temporary folder.
+func withScratch(fn func(repository string) error) error {
+	folder, err := os.MkdirTemp("", "aergo-files-")
+	if err != nil {
+		return err
+	}
+	repository := filepath.Join(folder, ".aergo")
+	if err = os.Mkdir(repository, 0o700); err == nil {
+		err = fn(repository)
+	}
+	return errors.Join(err, os.RemoveAll(folder))
+}
+
+func withTree(api repo.API, repository string, fn func(t *Tree) error) error {
+	t, err := Open(api, repository, "aergo web")
+	if err != nil {
+		return err
+	}
+	return errors.Join(fn(t), t.Close())
+}
+
+// writeOnly is Write for one tracked file.
+func (t *Tree) writeOnly(ctx context.Context, name string) error {
+	return t.update(ctx, func() error {
+		tracked, err := t.trackedFiles(ctx)
+		if err != nil {
+			return err
+		}
+		layouts, err := importer.ReadLayouts(ctx, t.api)
+		if err != nil {
+			return err
+		}
+		if err := t.writeTables(ctx, name, tracked[name], layouts)[0].Left; err != nil {
+			return fmt.Errorf("%s: %w", name, err)
+		}
+		return nil
+	})
+}
+
+// snapshot shows a Tree the repository as a new clone at a commit would have it. It serves only for writing
+// files.
+type snapshot struct {
+	repo.API
+	at branch.Block
+}
+
+func (s snapshot) revision(rev string) string { return cmp.Or(rev, s.at.ID.String()) }
+
+func (s snapshot) Rows(ctx context.Context, tableName, at string, fn func(repo.Row) error) error {
+	return s.API.Rows(ctx, tableName, s.revision(at), fn)
+}
+
+func (s snapshot) Schema(ctx context.Context, tableName, at string) (*table.Schema, error) {
+	return s.API.Schema(ctx, tableName, s.revision(at))
+}
+
+func (s snapshot) Diff(ctx context.Context, from, to, tableName string, fn func(repo.Difference) error) error {
+	return s.API.Diff(ctx, s.revision(from), s.revision(to), tableName, fn)
+}
+
+func (s snapshot) Status(ctx context.Context) (repo.Status, error) {
+	st, err := s.API.Status(ctx)
+	return repo.Status{Head: s.at.ID, Height: s.at.Height, Outdated: st.Outdated}, err
+}
+
+func (snapshot) Operations(context.Context) iter.Seq2[oplog.Entry, error] {
+	return func(func(oplog.Entry, error) bool) {}
+}

@@ -1,0 +1,209 @@
+package worktree
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+
+	"aergo/branch/erasure"
+	"aergo/repo"
+	"aergo/repo/ref"
+	"aergo/repo/shape"
+)
+
+// SyncRound commits the edits in working files and all other uncommitted changes, pulls, pushes, and updates
+// the files. It is the work of aergo sync and of the browser's Sync button.
+type SyncRound struct {
+	API        repo.API
+	Repository string   // the repository's own folder
+	Remote     string   // empty for origin
+	Branch     ref.Name // of the remote; empty for the name of the current branch
+	// Message is the commit message. If it is empty, Describe writes one.
+	Message  string
+	Describe func(ctx context.Context, api repo.API, staged []StageResult) string
+	Listener SyncListener
+	// IsOffline leaves out the pull and the push.
+	IsOffline bool
+
+	problems []error
+}
+
+// SyncListener is told of each step of a round that had an effect. An error counts as a failure of the step.
+type SyncListener interface {
+	// Staged is also called for a file that has only notes, and no transactions.
+	Staged(file *StageResult) error
+	Committed(done repo.CommitResult)
+	Pulled(done repo.PullResult) error
+	// Pushed is also called for a push that waits in a shared folder; see PushResult.Left.
+	Pushed(done repo.PushResult) error
+	Written(file *WriteResult)
+}
+
+// Run does all that can be done now. It fails if no branch is checked out. Other failures are problems, which
+// do not hold up the remaining files and steps.
+func (s *SyncRound) Run(ctx context.Context) (problems []error, err error) {
+	st, err := s.API.Status(ctx)
+	if err == nil && st.Branch == "" {
+		err = repo.ErrDetached
+	}
+	if err != nil {
+		return nil, err
+	}
+
+	// Another clone may have counted the edits of such a file already, which only a pull shows. The steps
+	// below report the errors.
+	s.problems = nil
+	mustPull := false
+	_ = s.withTree(func(t *Tree) error {
+		mustPull = t.HasUnclaimedEdits()
+		return nil
+	})
+	if mustPull {
+		_ = s.exchange(ctx)
+	}
+
+	var staged []StageResult
+	s.report(s.withTree(func(t *Tree) (err error) {
+		staged, err = s.stageEach(ctx, t)
+		return err
+	}))
+	if st.Pending > 0 || len(staged) > 0 {
+		err = s.commit(ctx, staged)
+	}
+	if err == nil {
+		err = s.exchange(ctx)
+	}
+	s.report(s.withTree(func(t *Tree) error {
+		return t.WithErasures(ctx, func() error { return s.writeEach(ctx, t) })
+	}))
+	s.report(err)
+	return s.problems, nil
+}
+
+func (s *SyncRound) report(problem error) {
+	if problem != nil {
+		s.problems = append(s.problems, problem)
+	}
+}
+
+// withTree opens the working files anew for each step, since a Tree caches its comparisons with the tables.
+func (s *SyncRound) withTree(fn func(t *Tree) error) error {
+	t, err := Open(s.API, s.Repository, "aergo sync")
+	if err != nil {
+		return err
+	}
+	t.Unattended = true
+	return errors.Join(fn(t), t.Close())
+}
+
+// stageEach stages the edited files one by one, and returns the files that made transactions.
+func (s *SyncRound) stageEach(ctx context.Context, t *Tree) (staged []StageResult, err error) {
+	edited, err := t.Status(ctx)
+	for i := range edited {
+		e := &edited[i]
+		if !e.IsUsable() { // writeEach reports a file without a table, or of another clone
+			continue
+		}
+		var done []StageResult
+		err := t.CheckWhole(e)
+		if err == nil {
+			done, err = t.Stage(ctx, []string{e.Path}, Request{Unasked: true, Unattended: true})
+		}
+		if err != nil {
+			if !errors.Is(err, ErrOwned) {
+				s.report(err)
+			}
+			continue
+		}
+
+		if done[0].Transactions > 0 {
+			staged = append(staged, done[0])
+		}
+		s.report(s.Listener.Staged(&done[0]))
+	}
+	return staged, err
+}
+
+func (s *SyncRound) commit(ctx context.Context, staged []StageResult) error {
+	message := s.Message
+	if message == "" {
+		message = s.Describe(ctx, s.API, staged)
+	}
+	done, err := s.API.Commit(ctx, repo.CommitRequest{Message: message})
+	if errors.Is(err, repo.ErrNothing) { // another command was faster
+		return nil
+	}
+	if err == nil {
+		s.Listener.Committed(done)
+	}
+	return err
+}
+
+// exchange pulls, and pushes if the remote lacks something. A repository without remotes is one that others
+// push to.
+func (s *SyncRound) exchange(ctx context.Context) error {
+	if s.IsOffline {
+		return nil
+	}
+	if remotes, err := s.API.Remotes(ctx); err != nil || s.Remote == "" && len(remotes) == 0 {
+		return err
+	}
+
+	pulled, err := s.API.Pull(ctx, repo.PullRequest{Remote: s.Remote, Branch: s.Branch})
+	switch {
+	case errors.Is(err, ref.ErrNotFound): // the push creates the branch there
+	case err != nil:
+		return err
+	case !pulled.UpToDate:
+		shape.NameFields(ctx, s.API, pulled.Excluded)
+		if err := s.Listener.Pulled(pulled); err != nil {
+			return err
+		}
+	}
+	if err == nil && pulled.Block == pulled.Source {
+		return nil
+	}
+
+	pushed, err := s.API.Push(ctx, repo.PushRequest{Remote: s.Remote, Branch: s.Branch})
+	if err != nil || !pushed.Created && pushed.UpToDate {
+		return err
+	}
+	return s.Listener.Pushed(pushed)
+}
+
+func (s *SyncRound) writeEach(ctx context.Context, t *Tree) error {
+	done, err := t.WriteAndMark(ctx)
+	for i := range done {
+		f := &done[i]
+		if f.Left != nil {
+			s.report(fmt.Errorf("%s was not updated: %w", f.Path, f.Left))
+		} else {
+			s.Listener.Written(f)
+		}
+	}
+	return err
+}
+
+// WithErasures runs write so that it takes erased values out of the working files, and then removes them from
+// the stored history of those files.
+func (t *Tree) WithErasures(ctx context.Context, write func() error) error {
+	tags, err := t.api.Tags(ctx)
+	if err != nil {
+		return errors.Join(err, write())
+	}
+	var erased []string
+	for _, tag := range tags {
+		if strings.HasPrefix(string(tag.Name), erasure.Prefix) {
+			erased = append(erased, string(tag.Name))
+		}
+	}
+
+	if err := t.NoticeErasures(erased); err != nil {
+		return err
+	}
+	if err := write(); err != nil {
+		return err
+	}
+	return t.PurgeErased(erased)
+}

@@ -1,0 +1,287 @@
+package worktree
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"path"
+	"strings"
+	"time"
+	"unicode"
+
+	"aergo/format"
+	"aergo/internal/problem"
+	"aergo/ops/importer"
+	"aergo/repo"
+	"aergo/table/value"
+)
+
+// ErrEdited is wrapped when a file is uploaded while the table's working file has edits of its own. The
+// upload may be a copy of that file, whose edits of counters would then count twice.
+var ErrEdited = problem.New("files.edited", "the working file has uncommitted edits")
+
+// Upload is a file that creates or updates a table.
+type Upload struct {
+	Name string // without a folder
+	Data []byte
+	// Table is the table's name. The default is the table of the tracked file with that name, or else the
+	// file's name.
+	Table string
+
+	// These are for a new table.
+	Key     []string
+	Types   map[string]value.Type
+	Reading ReadSettings
+
+	// Base is the commit at which the file was downloaded. Only the edits since then count, so the changes
+	// that others have made meanwhile are kept. If it is empty, the table gets the file's rows.
+	Base string
+	// Force accepts a file that has lost most rows or the zeros of its keys, and lets it win disputed cells.
+	Force bool
+}
+
+// UploadResult describes the effect of an upload.
+type UploadResult struct {
+	// Tables has an entry for each table in the file. Made is set if the upload creates it.
+	Tables  []StageResult
+	Columns []format.Column // of a new table, after a preview
+	// Sample has the first changes of the table that the upload names, after a preview.
+	Sample []format.Change
+}
+
+// UploadPlan is an upload with the file and table that it belongs to.
+type UploadPlan struct {
+	Upload
+	IsNew bool // the table does not exist
+	// IsInPlace says that the upload is a file in the repository's own folder. It is staged there, as by
+	// aergo add.
+	IsInPlace bool
+
+	path       string // of the working file; empty if the rows are imported without one
+	repository string
+}
+
+// PlanUpload finds the table and the working file of an upload. repository is the repository's own folder if
+// the current branch has working files there, and otherwise empty.
+func PlanUpload(ctx context.Context, api repo.API, repository string, u Upload) (*UploadPlan, error) {
+	if err := checkUploadName(u.Name); err != nil {
+		return nil, err
+	}
+	tracked, err := (&Tree{api: api}).trackedFiles(ctx)
+	if err != nil {
+		return nil, err
+	}
+	p := &UploadPlan{Upload: u, repository: repository}
+	p.Table = cmp.Or(u.Table, tracked[u.Name])
+	for _, name := range sortedPaths(tracked) {
+		if p.Table == "" && path.Base(name) == u.Name {
+			p.Table = tracked[name]
+		}
+	}
+	p.Table = cmp.Or(p.Table, tableNameOf(u.Name))
+
+	if p.IsNew, err = isMissing(ctx, api, p.Table); err != nil {
+		return nil, err
+	}
+	if !p.IsNew {
+		p.path, err = findFile(ctx, api, p.Table)
+	} else if tracked[u.Name] == "" || tracked[u.Name] == p.Table {
+		p.path = u.Name
+	}
+	if formatOf(p.path) != formatOf(u.Name) {
+		p.path = ""
+	}
+	if err != nil || repository == "" {
+		return p, err
+	}
+	return p, withTree(api, repository, func(t *Tree) error { return p.compareWithFolder(ctx, t) })
+}
+
+func checkUploadName(name string) error {
+	switch {
+	case formatOf(name) == "":
+		return fmt.Errorf("%q: %w: only CSV, TSV, JSON, JSON lines, YAML, TOML, XLSX and ODS files are", name, ErrPath)
+	case strings.ContainsAny(name, "/"+forbiddenInPaths), strings.HasPrefix(name, "."), strings.ContainsFunc(name, unicode.IsControl):
+		return fmt.Errorf("%q: %w: its name must not start with a dot, or contain a slash or a colon", name, ErrPath)
+	}
+	return nil
+}
+
+func isMissing(ctx context.Context, api repo.API, tableName string) (bool, error) {
+	tables, err := api.Tables(ctx, "")
+	for _, t := range tables {
+		if t.Name == tableName {
+			return false, err
+		}
+	}
+	return true, err
+}
+
+// compareWithFolder finds out whether the upload is the working file itself, or would collide with it.
+func (p *UploadPlan) compareWithFolder(ctx context.Context, t *Tree) error {
+	if t.record.None {
+		return nil
+	}
+	if p.path != "" && t.checkPath(p.path) == nil {
+		data, err := t.read(p.path)
+		if err != nil && !errors.Is(err, fs.ErrNotExist) {
+			return err
+		}
+		p.IsInPlace = err == nil && bytes.Equal(data, p.Data) && (p.IsNew || t.record.Files[p.path] != nil)
+		if p.IsNew && err == nil && !p.IsInPlace {
+			return fmt.Errorf("%s: %w: the repository's folder has another file of that name", p.path, ErrPath)
+		}
+	}
+	if p.IsNew || p.IsInPlace {
+		return nil
+	}
+
+	edited, err := t.Status(ctx)
+	for i := range edited {
+		e := &edited[i]
+		if e.Table == p.Table && e.IsUsable() && !e.Respelled {
+			return fmt.Errorf("%s: %w", pathOf(e.Path), ErrEdited)
+		}
+	}
+	return err
+}
+
+// Preview returns what Stage would do, and changes no table.
+func (p *UploadPlan) Preview(ctx context.Context, api repo.API) (UploadResult, error) {
+	if p.path == "" {
+		return p.importRows(ctx, api, true)
+	}
+	return p.withFile(ctx, api, p.previewIn)
+}
+
+// Stage turns the upload into uncommitted changes. If it fails, some of them may be there.
+func (p *UploadPlan) Stage(ctx context.Context, api repo.API) (UploadResult, error) {
+	if p.path == "" {
+		return p.importRows(ctx, api, false)
+	}
+	return p.withFile(ctx, api, func(ctx context.Context, t *Tree) (out UploadResult, err error) {
+		out.Tables, err = t.Stage(ctx, p.names(t), p.request())
+		return out, err
+	})
+}
+
+// withFile calls fn with a tree in which the upload is the working file.
+func (p *UploadPlan) withFile(
+	ctx context.Context, api repo.API, fn func(context.Context, *Tree) (UploadResult, error),
+) (out UploadResult, err error) {
+	use := func(t *Tree) (err error) {
+		out, err = fn(ctx, t)
+		if p.Force && errors.Is(err, ErrDisputed) { // the first attempt only reports the disputed cells
+			out, err = fn(ctx, t)
+		}
+		return err
+	}
+	if p.IsInPlace {
+		err = withTree(api, p.repository, use)
+		return out, err
+	}
+
+	base, err := api.Resolve(ctx, cmp.Or(p.Base, "HEAD"))
+	if err != nil {
+		return out, err
+	}
+	err = withScratch(func(repository string) error {
+		err := withTree(snapshot{api, base}, repository, func(t *Tree) error { return p.saveIn(ctx, t) })
+		if err != nil {
+			return err
+		}
+		return withTree(api, repository, use)
+	})
+	return out, err
+}
+
+// saveIn writes the working file of a scratch tree, and saves the upload over it.
+func (p *UploadPlan) saveIn(ctx context.Context, t *Tree) error {
+	if !p.IsNew {
+		if err := t.writeOnly(ctx, p.path); err != nil {
+			return err
+		}
+	}
+	if err := t.root.WriteFile(p.path, p.Data, 0o600); err != nil {
+		return err
+	}
+	// A file with the recorded size and time would count as unchanged.
+	return t.root.Chtimes(p.path, time.Time{}, time.Unix(1, 0))
+}
+
+func (p *UploadPlan) names(t *Tree) []string {
+	if p.IsNew {
+		return []string{p.path}
+	}
+	return t.withOtherTables(p.path)
+}
+
+func (p *UploadPlan) request() Request {
+	if p.IsNew {
+		return Request{Table: p.Table, Key: p.Key, Types: p.Types, Reading: &p.Reading}
+	}
+	return Request{AsIs: p.Force, Unasked: !p.Force}
+}
+
+// errPreviewed keeps a preview from being recorded.
+var errPreviewed = errors.New("previewed")
+
+func (p *UploadPlan) previewIn(ctx context.Context, t *Tree) (out UploadResult, err error) {
+	if p.IsNew {
+		out.Tables = []StageResult{{Path: p.path, Tied: true}}
+		file, err := t.importFile(ctx, &out.Tables[0], p.request(), true)
+		out.Columns, out.Sample = file.result.Columns, file.result.Sample
+		return out, err
+	}
+
+	err = t.update(ctx, func() error {
+		plans, err := t.planAll(ctx, p.names(t), p.request())
+		for i := range plans {
+			out.Tables = append(out.Tables, plans[i].StageResult)
+			if e := plans[i].edits; e != nil && plans[i].Table == p.Table {
+				changes := e.UnderNewNames(e.Changes)
+				out.Sample = changes[:min(len(changes), importer.SampleRows)]
+			}
+		}
+		return cmp.Or(err, errPreviewed)
+	})
+	if errors.Is(err, errPreviewed) {
+		err = nil
+	}
+	return out, err
+}
+
+// importRows imports the rows of an upload that is not in the format of the table's working file, or whose
+// name another table's file has.
+func (p *UploadPlan) importRows(ctx context.Context, api repo.API, isDryRun bool) (UploadResult, error) {
+	reading := p.Reading
+	reading.Format = formatOf(p.Name)
+	req := reading.Request()
+	req.Table, req.AddColumns, req.DeleteMissing, req.DryRun = p.Table, true, true, isDryRun
+	if p.IsNew {
+		req.Key, req.Types = p.Key, p.Types
+	}
+
+	var done repo.ImportResult
+	var err error
+	if p.IsNew || p.Base == "" {
+		done, err = api.Import(ctx, bytes.NewReader(p.Data), req)
+	} else {
+		done, err = importer.RunSince(ctx, api, p.Name, p.Data, p.Base, req)
+	}
+
+	out := UploadResult{Tables: []StageResult{{
+		Path: p.Name, Table: p.Table, Made: p.IsNew, Added: done.Added, Changed: done.Changed, Removed: done.Removed,
+		Transactions: done.Transactions, Notes: done.Notes,
+	}}}
+	if p.IsNew {
+		out.Tables[0].Key, out.Columns, out.Sample = p.Key, done.Columns, done.Sample
+	}
+	if done.FoundKey != "" {
+		out.Tables[0].Key = []string{done.FoundKey}
+	}
+	return out, err
+}
