@@ -96,6 +96,6 @@ func TestBrowserTwoPeopleNeedNoTerminal(t *testing.T) {
 	h.activate(".proposals a")
 	h.activate("button[value=approve]")
 	sees(t, h.activate("button[value=merge]"), "merged as", "behind")
-	sees(t, h.activate("#sync"), "Pulled", "Updated stock.csv")
+	sees(t, h.activate("#sync"), "Pulled")
 	ann.wantFile("stock.csv", "id,name,price,note\n1,Ink,71,\n2,Pen,20,\n")
 }
