@@ -119,7 +119,7 @@ func TestDirectoryBlocksThatDoNotHold(t *testing.T) {
 	}{
 		{"cites something else", "neither a branch nor a Directory", w.ada, func(d *draft) { d.header.Directory = other }},
 		{"parent that is not there", "not found", w.ada, func(d *draft) { d.header.Parent, d.header.Directory = other, other }},
-		{"parent on a branch", "block of a branch", w.ada, func(d *draft) { d.header.Parent, d.header.Directory = w.root.ID, w.root.ID }},
+		{"parent on a branch", "belongs to a branch", w.ada, func(d *draft) { d.header.Parent, d.header.Directory = w.root.ID, w.root.ID }},
 		{"absorbs", "can only merge the Directory", w.ada, func(d *draft) { d.header.Absorbed = w.root.ID }},
 		{"producer", "not the Directory's delegate", w.ben, func(d *draft) { d.header.Producer = w.ben.Identity }},
 		{"delegates", "delegates", w.ada, func(d *draft) { d.header.Delegates = other }},
@@ -181,20 +181,21 @@ func TestWhatMayNotEnterADirectory(t *testing.T) {
 		{"by who may write branches only", "may not change the Directory", w.onDirectory(w.ben, genesis, sound)},
 		{"by a stranger", "may not change the Directory", w.onDirectory(person("mallory"), genesis, sound)},
 		{"another table", "no such table", w.onDirectory(w.ada, genesis, change(func(s *table.Spec) { s.Table = "t" }))},
-		{"a schema", "no row", w.onDirectory(w.ada, genesis, table.Spec{Code: table.Define, Table: "grants"})},
-		{"another field", "no field", w.onDirectory(w.ada, genesis, change(func(s *table.Spec) { s.Fields = append(s.Fields, num("n", 1)) }))},
+		{"a schema", "not a row", w.onDirectory(w.ada, genesis, table.Spec{Code: table.Define, Table: "grants"})},
+		{"another field", "unknown field", w.onDirectory(w.ada, genesis, change(func(s *table.Spec) { s.Fields = append(s.Fields, num("n", 1)) }))},
 		{
-			"no permission", "no such permission",
+			"no permission", "unknown permission",
 			w.onDirectory(w.ada, genesis, change(func(s *table.Spec) { s.Fields = []value.Field{text("may", "fly")} })),
 		},
 		{"a key of another shape", "parts", w.onDirectory(w.ada, genesis, change(func(s *table.Spec) { s.Key = s.Key[:1] }))},
 		{
 			"a key that is no text",
-			"no text", w.onDirectory(w.ada, genesis, change(func(s *table.Spec) { s.Key = []rowkey.Component{rowkey.Int(1), rowkey.Int(2)} })),
+			"not text", w.onDirectory(w.ada, genesis,
+				change(func(s *table.Spec) { s.Key = []rowkey.Component{rowkey.Int(1), rowkey.Int(2)} })),
 		},
 		{
 			"a field of another type",
-			"another type", w.onDirectory(w.ada, genesis, change(func(s *table.Spec) { s.Fields = []value.Field{num("may", 1)} })),
+			"wrong type", w.onDirectory(w.ada, genesis, change(func(s *table.Spec) { s.Fields = []value.Field{num("may", 1)} })),
 		},
 	} {
 		err := w.Validate(t.Context(), test.block)

@@ -58,8 +58,8 @@ func TestEditionsThatAreRefused(t *testing.T) {
 		{"with something behind it", FaultEdition, "edition", edition(1, 1)},
 		{"edition 0", FaultEdition, "names edition 0", edition(0)},
 		{"not critical", FaultExtensionForm, "not critical", []object.Extension{{ID: object.ExtensionEdition, Data: []byte{1}}}},
-		{"later", FaultLater, "made by a later version", edition(Edition + 1)},
-		{"later, with what it brings", FaultLater, "made by a later version", later},
+		{"later", FaultLater, "created by a newer version", edition(Edition + 1)},
+		{"later, with what it brings", FaultLater, "created by a newer version", later},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			d := w.open(w.ours)

@@ -175,7 +175,7 @@ func TestFoundingsThatBreakARuleAreRefused(t *testing.T) {
 		}},
 		{"with transactions", "cannot have transactions", work, func(d *draft) { d.header.Extensions = b.open(first).header.Extensions }},
 		{"with an order", "cannot have transactions", first, func(d *draft) { d.body.Orders = []object.Hash{order} }},
-		{"does not compile", "not a resolver", first, but(func(f *FoundingRecord) { f.Logic.Source = []byte("ours +") })},
+		{"does not compile", "invalid resolver", first, but(func(f *FoundingRecord) { f.Logic.Source = []byte("ours +") })},
 		{"too long", "founding", first, but(func(f *FoundingRecord) { f.Logic.Source = []byte("ours" + strings.Repeat(" ", MaxLogicBytes)) })},
 		{"name too long", "founding", first, but(func(f *FoundingRecord) { f.Logic.Name = strings.Repeat("n", founding.MaxNameBytes+1) })},
 		{"branch name too long", "founding", first, but(func(f *FoundingRecord) { f.Name = strings.Repeat("n", object.MaxNameBytes+1) })},

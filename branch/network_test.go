@@ -79,9 +79,9 @@ func TestOwnRowsOfADirectory(t *testing.T) {
 		{"a grant to him", "do not belong to cleo", cleo, []table.Spec{with(own("grants", "cleo", "*"), text("may", "admin"))}},
 		{"a setting", "do not belong to cleo", cleo, []table.Spec{with(own("settings", "seats"), num("value", 9))}},
 		{"a schema", "do not belong to cleo", cleo, []table.Spec{{Code: table.Define, Table: "votes"}}},
-		{"more than he has", "stakes 6, and has 5", cleo, []table.Spec{vote("cleo", 6)}},
-		{"for nobody", "no candidate", cleo, []table.Spec{with(own("votes", "cleo"), text("for", "cleo"))}},
-		{"a client's candidacy", "no server", cleo, []table.Spec{with(own("candidates", "cleo"), anchor)}},
+		{"more than he has", "stakes 6 tokens, but has only 5", cleo, []table.Spec{vote("cleo", 6)}},
+		{"for nobody", "not a candidate", cleo, []table.Spec{with(own("votes", "cleo"), text("for", "cleo"))}},
+		{"a client's candidacy", "not a registered server", cleo, []table.Spec{with(own("candidates", "cleo"), anchor)}},
 		{"a stranger's vote", no, person("mallory"), []table.Spec{vote("mallory", 0)}},
 	} {
 		err := w.Validate(t.Context(), w.onDirectory(test.by, genesis, test.specs...))
@@ -203,7 +203,8 @@ func TestSealDirectory(t *testing.T) {
 	block, refused := seal(w.ben)
 	must.Do(t, w.Validate(t.Context(), block))
 	for i, says := range []string{
-		"", "do not belong to cleo", "stakes 5, and has 4", "", "conflicts with a change made in the meantime", "the Directory already has it",
+		"", "do not belong to cleo", "stakes 5 tokens, but has only 4", "", "conflicts with a change made in the meantime",
+		"the Directory already has it",
 	} {
 		if says == "" {
 			must.Do(t, refused[i])

@@ -164,13 +164,13 @@ func TestHeadersOfResolvedBlocks(t *testing.T) {
 // is refused, both with the place in the rules.
 func TestResolversThatGiveNoAnswer(t *testing.T) {
 	for _, test := range []struct{ name, source, says string }{
-		{"fails", "\non t.n: fail('ask');", "line 2, column 9: on t.n: the rule gives up: ask"},
+		{"fails", "\non t.n: fail('ask');", "line 2, column 9: on t.n: the rule reported a failure: ask"},
 		{
 			"loops", "\non *: WITH RECURSIVE c(x) AS (SELECT 1 UNION ALL SELECT x + 1 FROM c) SELECT count(*) FROM c;",
-			"line 2, column 7: on *: out of steps",
+			"line 2, column 7: on *: too many steps",
 		},
-		{"answers nonsense", "\non *: 'x';", `line 2, column 7: on *: not an answer: text "x"`},
-		{"answers what the column does not take", "\non t.n: decimal_add(ours, '0.5');", "line 2, column 9: on t.n: not an answer"},
+		{"answers nonsense", "\non *: 'x';", `line 2, column 7: on *: invalid result: got text "x"`},
+		{"answers what the column does not take", "\non t.n: decimal_add(ours, '0.5');", "line 2, column 9: on t.n: invalid result"},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			m := simple(t, test.source)

@@ -52,7 +52,7 @@ func (a *Attestation) Verify(lineage, branch object.Hash, verifier Verifier) err
 func (c *Certificate) Verify(lineage object.Hash, delegates []key.Public, verifier Verifier) error {
 	quorum, known := QuorumOf(c.Delegates, delegates)
 	if !known {
-		return fmt.Errorf("certificate of %s: %w: of other delegates", c.ID.Short(), ErrInvalid)
+		return fmt.Errorf("certificate of %s: %w: it is from a different set of delegates", c.ID.Short(), ErrInvalid)
 	}
 	if len(c.Signed) < quorum {
 		return fmt.Errorf("certificate of %s: %w: %d signatures, want %d", c.ID.Short(), ErrInvalid, len(c.Signed), quorum)
@@ -65,7 +65,7 @@ func (c *Certificate) Verify(lineage object.Hash, delegates []key.Public, verifi
 			next++
 		}
 		if next == len(delegates) {
-			return fmt.Errorf("certificate of %s: %w: %s is no delegate or out of order", c.ID.Short(), ErrInvalid, s.Key.Short())
+			return fmt.Errorf("certificate of %s: %w: %s is not a delegate, or is out of order", c.ID.Short(), ErrInvalid, s.Key.Short())
 		}
 		next++
 		if err := verifier.Verify(s.Key, DomainCertificate, lineage, hash, s.Signature); err != nil {
@@ -142,7 +142,7 @@ func (l LightClient) Accept(raw []byte, c *Certificate, keys []key.Public, read 
 	}
 	if object.Sum(raw) != c.ID || h.Height != c.Height || h.Branch != c.Branch || h.Delegates != c.Delegates ||
 		h.Lineage != l.Lineage || h.Branch != l.Branch || h.Delegates != l.Delegates || h.Height <= l.Height {
-		return l, fmt.Errorf("header %s: %w: not what its certificate or the chain so far calls for", c.ID.Short(), ErrInvalid)
+		return l, fmt.Errorf("header %s: %w: it does not match its certificate or the preceding chain", c.ID.Short(), ErrInvalid)
 	}
 
 	if err := c.Verify(l.Lineage, keys, verifier); err != nil {

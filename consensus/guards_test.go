@@ -78,7 +78,7 @@ func TestStateBelongsToItsChain(t *testing.T) {
 	must.Do(t, g.DecodeState(data, 5, read))
 
 	for name, other := range map[string]consensus.Genesis{"another lineage": {Branch: g.Branch}, "another branch": {Lineage: g.Lineage}} {
-		wantRefusal(t, name, other.DecodeState(data, 5, read), consensus.ErrInvalid, "of another chain")
+		wantRefusal(t, name, other.DecodeState(data, 5, read), consensus.ErrInvalid, "it belongs to another chain")
 	}
 	_, _, err := consensus.StateOf(g.BeginState(4, object.Hash{3}, 4))
 	wantRefusal(t, "too few elements", err, object.ErrMalformed, "state of 4 elements")
@@ -117,6 +117,6 @@ func TestCertificateMustDescribeItsHeader(t *testing.T) {
 		"branch":    func(b *consensus.Block) { b.Branch[0]++ },
 		"delegates": func(b *consensus.Block) { b.Delegates[0]++ },
 	} {
-		wantRefusal(t, name, accept(change), consensus.ErrInvalid, "not what its certificate")
+		wantRefusal(t, name, accept(change), consensus.ErrInvalid, "does not match its certificate")
 	}
 }

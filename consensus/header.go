@@ -58,7 +58,7 @@ func NewBlock(read HeaderDecoder, raw []byte, seal key.Signature, body []byte) (
 		return nil, err
 	}
 	if h.Operations != HashBody(body) {
-		return nil, fmt.Errorf("%w: body is not the one that the header names", object.ErrMalformed)
+		return nil, fmt.Errorf("%w: the body does not match the header", object.ErrMalformed)
 	}
 	return &Block{Header: *h, ID: object.Sum(raw), Raw: raw, Seal: seal, Body: body}, nil
 }

@@ -91,7 +91,7 @@ func (g Genesis) DecodeState(data []byte, items int, read func(*object.Reader)) 
 	}
 
 	if lineage != g.Lineage || branch != g.Branch {
-		return fmt.Errorf("state: %w: of another chain", ErrInvalid)
+		return fmt.Errorf("state: %w: it belongs to another chain", ErrInvalid)
 	}
 	return nil
 }

@@ -13,7 +13,7 @@ import (
 )
 
 // ErrOnlyHeaders says that a witness of Bitcoin is asked for rows or messages.
-var ErrOnlyHeaders = problem.New("witness.headers", "the witnesses of Bitcoin sign only headers")
+var ErrOnlyHeaders = problem.New("witness.headers", "witnesses of Bitcoin can sign only block headers")
 
 // chain is a node of Bitcoin as a subject. A statement says that some headers are of its best chain.
 type chain struct {

@@ -23,7 +23,7 @@ func IsDatabase(address string) bool {
 
 func open(address string) (*sqlsource.Database, error) {
 	if !IsDatabase(address) {
-		return nil, fmt.Errorf("%w has an address like sqlite:PATH or postgres://USER@HOST/DATABASE", ErrDatabase)
+		return nil, fmt.Errorf("%w needs an address like sqlite:PATH or postgres://USER@HOST/DATABASE", ErrDatabase)
 	}
 	db, err := sqlsource.Open(strings.TrimPrefix(address, SQLite), "")
 	if err != nil {

@@ -61,7 +61,7 @@ func (d database) table(ctx context.Context, name string) (*lang.Table, error) {
 		}
 		column := &t.Columns[t.ColumnIndex(c["name"].Text())]
 		if column.Type = keyType(c["type"].Text()); column.Type == "" {
-			return nil, fmt.Errorf("table %q of the database: %w: its key is not made of integers and texts", name, ErrValue)
+			return nil, fmt.Errorf("table %q of the database: %w: its key must consist of integer and text columns", name, ErrValue)
 		}
 		t.Key = append(t.Key, column.Name)
 	}
@@ -110,7 +110,7 @@ func checkKey(t *lang.Table, key []lang.Value) error {
 		}
 	}
 	if !fits {
-		return fmt.Errorf("%s is no key of %s (%s): %w", link.KeyOf(key), t.Name, strings.Join(t.Key, ", "), ErrValue)
+		return fmt.Errorf("%s is not a valid key of %s (%s): %w", link.KeyOf(key), t.Name, strings.Join(t.Key, ", "), ErrValue)
 	}
 	return nil
 }

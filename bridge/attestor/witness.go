@@ -28,7 +28,7 @@ import (
 )
 
 // ErrNoWitness says that the votes of an identity do not count for a link.
-var ErrNoWitness = problem.New("witness.none", "no witness")
+var ErrNoWitness = problem.New("witness.none", "not a witness")
 
 // Request says what a witness is to look at, besides what others have proposed.
 type Request struct {
@@ -119,7 +119,7 @@ func (r *round) load(ctx context.Context, name string) (err error) {
 		return fmt.Errorf("%s: %w: %s", name, links.ErrFrozen, r.link.Frozen)
 	}
 	if r.trust, err = witness.TrustOf(r.link); err != nil {
-		return fmt.Errorf("%s is %w of link %s, which has none", r.client.Options.Identity, ErrNoWitness, name)
+		return fmt.Errorf("%s is %w of link %s, which has no witnesses", r.client.Options.Identity, ErrNoWitness, name)
 	}
 
 	if r.trust.Registry != "" {

@@ -23,7 +23,7 @@ import (
 )
 
 // ErrNode says that a node cannot be asked, or has no answer.
-var ErrNode = problem.New("witness.node", "the node of Bitcoin")
+var ErrNode = problem.New("witness.node", "the Bitcoin node")
 
 const (
 	maxAnswerBytes = 16 << 20 // a block has 4 MB, in twice as many digits
@@ -45,7 +45,7 @@ func New(address string) (*Node, error) {
 	rest, isNode := strings.CutPrefix(address, Prefix)
 	u, err := url.Parse(rest) // whose error would repeat the password
 	if err != nil || !isNode || u.Scheme != "http" && u.Scheme != "https" {
-		return nil, fmt.Errorf("%w has an address like bitcoin:http://HOST:PORT", ErrNode)
+		return nil, fmt.Errorf("%w needs an address like bitcoin:http://HOST:PORT", ErrNode)
 	}
 
 	stay := func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }
@@ -70,7 +70,7 @@ func (n *Node) Header(ctx context.Context, height uint64) (block.Header, error) 
 		return block.Header{}, err
 	}
 	if len(b) != block.HeaderBytes {
-		return block.Header{}, n.failure("has a header of %d bytes", len(b))
+		return block.Header{}, n.failure("returned an invalid header of %d bytes", len(b))
 	}
 	return block.Header(b), nil
 }
@@ -92,7 +92,7 @@ func (n *Node) find(ctx context.Context, id block.Hash) (*transaction, error) {
 		return nil, err
 	}
 	if where.BlockHash == "" {
-		return nil, fmt.Errorf("transaction %s is not mined: %w", id, links.ErrTooEarly)
+		return nil, fmt.Errorf("transaction %s is not mined yet: %w", id, links.ErrTooEarly)
 	}
 	if err := n.call(ctx, &where, "getblockheader", where.BlockHash, true); err != nil {
 		return nil, err
@@ -105,7 +105,7 @@ func (n *Node) find(ctx context.Context, id block.Hash) (*transaction, error) {
 	header, all, err := block.Parse(b)
 	at := slices.IndexFunc(all, func(t block.Transaction) bool { return t.ID() == id })
 	if err != nil || at < 0 {
-		return nil, n.failure("sends no block with transaction %s", id)
+		return nil, n.failure("returned no block with transaction %s", id)
 	}
 	return &transaction{bitcoin.Entry{Header: header, Height: where.Height}, block.Include(all, at), len(all[at].Outputs)}, nil
 }
@@ -128,7 +128,7 @@ func (n *Node) call(ctx context.Context, result any, method string, params ...an
 	}
 	response, err := n.client.Do(request)
 	if err != nil {
-		return n.failure("does not answer: %w", errors.Unwrap(err)) // without its URL
+		return n.failure("is not responding: %w", errors.Unwrap(err)) // without its URL
 	}
 	defer func() { _ = response.Body.Close() }()
 
@@ -138,11 +138,11 @@ func (n *Node) call(ctx context.Context, result any, method string, params ...an
 	}{Result: result}
 	switch err := json.NewDecoder(io.LimitReader(response.Body, maxAnswerBytes)).Decode(&reply); {
 	case response.StatusCode == http.StatusUnauthorized:
-		return n.failure("refuses the user or the password")
+		return n.failure("rejected the user name or password")
 	case reply.Error != nil:
-		return n.failure("answers %s with %q", method, reply.Error.Message)
+		return n.failure("answered %s with the error %q", method, reply.Error.Message)
 	case err != nil || response.StatusCode != http.StatusOK:
-		return n.failure("sends no valid answer (%q)", response.Status)
+		return n.failure("returned an invalid response (%q)", response.Status)
 	}
 	return nil
 }

@@ -16,7 +16,7 @@ import (
 )
 
 // ErrNoTransaction says that something else is to be quoted than transactions by their ids.
-var ErrNoTransaction = problem.New("witness.transaction", "of Bitcoin only outputs are quoted, by the id of their transaction")
+var ErrNoTransaction = problem.New("witness.transaction", "a Bitcoin link can quote only outputs, by transaction ID")
 
 // Discover fills in the kind, the lineage and the trust of a link, trusting the node. The link starts at the
 // last block that is deep enough and begins a difficulty period.
@@ -56,7 +56,7 @@ func Dial(ctx context.Context, c *links.Client, l *link.Link) (*Source, error) {
 	}
 	genesis, err := node.Header(ctx, 0)
 	if err == nil && genesis.Hash().Reversed() != l.Lineage {
-		err = fmt.Errorf("the node has another chain than link %s: %w", l.Name, links.ErrUntrusted)
+		err = fmt.Errorf("the node follows a different chain than link %s: %w", l.Name, links.ErrUntrusted)
 	}
 	return &Source{Node: node, client: c, link: l, block: l.Block, found: map[string]*transaction{}}, err
 }
@@ -197,7 +197,7 @@ func (s *Source) Keys(ctx context.Context, table string, words ...string) (keys 
 
 	best, err := s.Height(ctx)
 	if err == nil && best < last.Height+s.link.Depth {
-		err = fmt.Errorf("the transaction is at height %d, and counts from height %d on: %w",
+		err = fmt.Errorf("the transaction is at height %d, and is not confirmed until height %d: %w",
 			last.Height, last.Height+s.link.Depth, links.ErrTooEarly)
 	}
 	s.block = last.Block()

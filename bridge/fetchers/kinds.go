@@ -27,8 +27,8 @@ func Client(api repo.API, opts repo.Options) *links.Client {
 }
 
 // ErrWitnessed says that a link has no proofs to fetch. It is also an errors.ErrUnsupported.
-var ErrWitnessed = problem.New("witness.needed", "its rows come by witnesses")
+var ErrWitnessed = problem.New("witness.needed", "only its witnesses can add rows")
 
 func openWitnessed(_ context.Context, _ *links.Client, l *link.Link) (links.Source, error) {
-	return nil, fmt.Errorf("link %s is to a database: %w%.0w", l.Name, ErrWitnessed, errors.ErrUnsupported) // which prints nothing
+	return nil, fmt.Errorf("link %s points to a database: %w%.0w", l.Name, ErrWitnessed, errors.ErrUnsupported) // which prints nothing
 }

@@ -40,7 +40,7 @@ func DiscoverFromProof(l *link.Link, wanted link.Trust, p *lightclient.Proof) er
 		return err
 	}
 	if l.Branch = string(p.Name); l.Branch == "" {
-		return fmt.Errorf("%s: %w: the proof is of a block that was made on no branch of its ledger", l.Name, ErrUntrusted)
+		return fmt.Errorf("%s: %w: the proof's block is on no branch of its ledger", l.Name, ErrUntrusted)
 	}
 	return s.discover(l, wanted)
 }
@@ -59,7 +59,7 @@ func (c *Client) QuoteProof(ctx context.Context, name string, p *lightclient.Pro
 	}
 	facts, err := s.proof.Open(s.block.id, s.block.Header)
 	if err != nil || facts.Table.Key == nil {
-		return QuoteResult{}, fmt.Errorf("%w: it shows no call, and no row of a table that states a key", lightclient.ErrUnproven)
+		return QuoteResult{}, fmt.Errorf("%w: it contains neither a call nor a row of a table with a declared key", lightclient.ErrUnproven)
 	}
 
 	out := QuoteResult{Link: name, Table: facts.Table.Name, Block: facts.Block, Neighbours: neighbours(p.State, p.Table, s.proof.Keys)}
@@ -95,17 +95,18 @@ func (c *Client) linkProof(ctx context.Context, l *link.Link, s *Ledger) (_ []by
 	defer func() { err = errors.Join(err, source.Close()) }()
 	now, ok := source.(*Ledger)
 	if !ok {
-		return nil, fmt.Errorf("link %s: %w: it leads to no repository", l.Name, errors.ErrUnsupported)
+		return nil, fmt.Errorf("link %s: %w: it does not point to a repository", l.Name, errors.ErrUnsupported)
 	}
 
 	if now.block.Height < s.block.Height {
-		return nil, fmt.Errorf("%s: %w: the proof is of height %d", l.Name, ErrTooEarly, s.block.Height)
+		return nil, fmt.Errorf("%s: %w: the proof is for height %d", l.Name, ErrTooEarly, s.block.Height)
 	}
 	if err := now.downTo(ctx, s.block.Height); err != nil {
 		return nil, err
 	}
 	if now.block.id != s.block.id {
-		return nil, fmt.Errorf("%w: branch %s of %s does not have block %s", lightclient.ErrUnproven, l.Branch, l.Name, s.block.id.Short())
+		return nil, fmt.Errorf("%w: branch %s of %s does not contain block %s",
+			lightclient.ErrUnproven, l.Branch, l.Name, s.block.id.Short())
 	}
 	now.proof.Contents = s.proof.Contents
 	return now.encode(&now.proof), nil

@@ -16,7 +16,7 @@ import (
 )
 
 // ErrUntrusted says that another repository is not the one that a link trusts.
-var ErrUntrusted = problem.New("links.untrusted", "not whom the link trusts")
+var ErrUntrusted = problem.New("links.untrusted", "not the ledger that the link trusts")
 
 // Ledger is the Source of a link of the kind link.Aergo or via.Name.
 type Ledger struct {
@@ -106,7 +106,7 @@ func dialLedger(ctx context.Context, c *Client, l *link.Link, t link.Trust) (s *
 func (s *Ledger) askDelegates(ctx context.Context, l *link.Link, a repo.Attestation) (err error) {
 	tree := a.Finality.Tree
 	if tree == nil {
-		return fmt.Errorf("%w: it shows no tree of branches", lightclient.ErrUnproven)
+		return fmt.Errorf("%w: it does not include the list of branches", lightclient.ErrUnproven)
 	}
 	if l.Branch == "" {
 		l.Branch = string(tree.Default)
@@ -145,7 +145,7 @@ func (s *Ledger) askOwner(ctx context.Context, l *link.Link) error {
 	b := refs.Branches[at]
 	for s.head, err = s.header(ctx, b.Head); err == nil && s.head.Branch != b.ID; s.head, err = s.header(ctx, s.head.Parent) {
 		if s.head.id == b.Root || s.head.Parent.IsZero() {
-			return fmt.Errorf("%s: %w: its owner has made no block on branch %s", l.Name, ErrTooEarly, l.Branch)
+			return fmt.Errorf("%s: %w: its owner has not committed to branch %s", l.Name, ErrTooEarly, l.Branch)
 		}
 	}
 	if err != nil {
@@ -170,7 +170,7 @@ func (s *Ledger) check(l *link.Link, t link.Trust) error {
 
 	switch f := s.proof.Finality; {
 	case s.head.Lineage != l.Lineage:
-		return untrusted("the repository at its address is of lineage %s, not of %s", s.head.Lineage.Short(), l.Lineage.Short())
+		return untrusted("the repository at its address has lineage %s, not %s", s.head.Lineage.Short(), l.Lineage.Short())
 	case f != nil && f.Height() <= t.Changed:
 		return fmt.Errorf("%s: %w: the node at its address is behind", l.Name, ErrTooEarly)
 	case f != nil && t.Changed == 0 && !t.Delegates.IsZero() && f.Claim().Delegates != t.Delegates:
@@ -180,13 +180,13 @@ func (s *Ledger) check(l *link.Link, t link.Trust) error {
 			return untrusted("%v", err)
 		}
 	case t.Key.IsZero():
-		return untrusted("no delegates vouch for the repository at its address")
+		return untrusted("the repository at its address is not run by delegates")
 	case t.Key != s.head.Producer.Key:
-		return untrusted("its blocks are made by the key %x, not by %s", s.head.Producer.Key[:4], t.Key.Short())
+		return untrusted("its commits are signed by the key %x, not by %s", s.head.Producer.Key[:4], t.Key.Short())
 	}
 
 	if t.Branch != s.branch() {
-		return untrusted("branch %s is another one than was linked", l.Branch)
+		return untrusted("branch %s was replaced after it was linked", l.Branch)
 	}
 	return nil
 }
@@ -224,7 +224,7 @@ func (s *Ledger) descend(ctx context.Context, l *link.Link, nowMillis uint64) (e
 	isYoung := func() bool { return l.DelayMillis > 0 && s.block.TimeMillis+l.DelayMillis > nowMillis }
 	for s.block.id != l.ID && (uint64(len(s.proof.Headers)) <= l.Depth || isYoung()) {
 		if s.block.Parent.IsZero() {
-			return fmt.Errorf("%s: %w: it stands at height %d", l.Name, ErrTooEarly, s.head.Height)
+			return fmt.Errorf("%s: %w: it is only at height %d", l.Name, ErrTooEarly, s.head.Height)
 		}
 		if s.block, err = s.header(ctx, s.block.Parent); err != nil {
 			return err
@@ -346,7 +346,7 @@ func (s *Ledger) Prove(ctx context.Context, table string, keys ...[]lang.Value) 
 }
 
 func tooLarge(proof []byte) error {
-	return fmt.Errorf("%w: %d bytes, and at most %d fit into a call", ErrTooLarge, len(proof), link.MaxProofBytes)
+	return fmt.Errorf("%w: it has %d bytes, and the limit is %d", ErrTooLarge, len(proof), link.MaxProofBytes)
 }
 
 // Close implements Source.

@@ -13,7 +13,7 @@ import (
 )
 
 // ErrDropped says that a link would keep a block that its ledger does not have any more.
-var ErrDropped = problem.New("links.dropped", "the other ledger has dropped that block")
+var ErrDropped = problem.New("links.dropped", "the other ledger no longer has that block")
 
 // Resume resumes a link from a height, and marks the quotes above it as dropped. wanted is as for Discover;
 // its zero value keeps the link's trust. It returns the link as it is stored.
@@ -39,7 +39,7 @@ func (c *Client) Resume(ctx context.Context, l *link.Link, height uint64, wanted
 			return nil, err
 		}
 		if err == nil && height > kept && height <= l.Height {
-			return nil, fmt.Errorf("height %d of %s: %w; what is quoted up to height %d still holds", height, l.Name, ErrDropped, kept)
+			return nil, fmt.Errorf("height %d of %s: %w; quotes up to height %d are still valid", height, l.Name, ErrDropped, kept)
 		}
 	}
 	return c.start(ctx, fmt.Sprintf("Resume link %s from height %d", l.Name, height), call, &next)

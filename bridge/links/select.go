@@ -13,7 +13,7 @@ import (
 )
 
 // ErrSelect is wrapped when a query does not identify the rows to quote.
-var ErrSelect = problem.New("links.select", "the query names no rows")
+var ErrSelect = problem.New("links.select", "the query does not identify rows to quote")
 
 // ChooseByQuery returns the Choice of the rows of a table whose keys a query returns. The query is about the
 // tables of the other ledger, and runs here, in a repository that supplies only the SQL engine.
@@ -21,7 +21,7 @@ func ChooseByQuery(ctx context.Context, in *repo.Repo, table, sql string) Choice
 	return func(source Source) (map[string][][]lang.Value, error) {
 		s, ok := source.(*Ledger)
 		if !ok {
-			return nil, fmt.Errorf("%w: only another repository can be asked in SQL", ErrSelect)
+			return nil, fmt.Errorf("%w: only a link to a repository can be queried with SQL", ErrSelect)
 		}
 		t, err := s.Table(ctx, table)
 		if err != nil {
@@ -68,7 +68,7 @@ func keyPositions(t *lang.Table, head repo.QueryRow) (places []int, err error) {
 	for _, column := range t.Key {
 		at := slices.Index(names, column)
 		if at < 0 {
-			return nil, fmt.Errorf("%w: its answer lacks %s, which is in the key of %s", ErrSelect, column, t.Name)
+			return nil, fmt.Errorf("%w: its result lacks %s, which is a key column of %s", ErrSelect, column, t.Name)
 		}
 		places = append(places, at)
 	}

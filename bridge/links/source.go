@@ -19,7 +19,7 @@ var (
 	// ErrFrozen says that a link takes no proofs until it is resumed.
 	ErrFrozen = problem.New("links.frozen", "link is frozen")
 	// ErrContradicted is wrapped by every *Contradiction.
-	ErrContradicted = problem.New("links.contradicted", "contradicts what was followed")
+	ErrContradicted = problem.New("links.contradicted", "contradicts the history that the link has followed")
 	// ErrNoAddress says that nobody has said where the ledger of a link is.
 	ErrNoAddress = problem.New("links.no-address", "the link has no address")
 	// ErrTooEarly says that the other ledger has no block yet that the link may follow.
@@ -65,7 +65,7 @@ func (c *Client) Open(ctx context.Context, l *link.Link) (Source, error) {
 	}
 	open := c.Kinds[l.Kind]
 	if open == nil {
-		return nil, fmt.Errorf("link %s: %w: proofs of the kind %s are not fetched, but handed in", l.Name, errors.ErrUnsupported, l.Kind)
+		return nil, fmt.Errorf("link %s: %w: proofs of kind %s cannot be fetched, and must be supplied", l.Name, errors.ErrUnsupported, l.Kind)
 	}
 	return open(ctx, c, l)
 }

@@ -23,7 +23,7 @@ import (
 )
 
 // ErrNoKey says that a table states no key, so that its rows cannot be quoted.
-var ErrNoKey = problem.New("links.no-key", "it states no key")
+var ErrNoKey = problem.New("links.no-key", "it has no declared key")
 
 // State is the state of another repository after a block. It fetches what is read of it.
 type State struct{ tree state.Tree }
@@ -167,7 +167,7 @@ func (s State) Contents(ctx context.Context, name string, keys ...[]lang.Value) 
 		return p, err
 	}
 	if len(keys) > link.MaxRows || len(keys)*len(t.Columns) > link.MaxCells {
-		return p, fmt.Errorf("%w: it is about %d rows and %d cells at most", ErrTooLarge, link.MaxRows, link.MaxCells)
+		return p, fmt.Errorf("%w: a proof can cover at most %d rows and %d cells", ErrTooLarge, link.MaxRows, link.MaxCells)
 	}
 
 	p.Keys, p.State, err = s.prove(ctx, name, keys)

@@ -22,8 +22,8 @@ func adviseUpgrade(err error, calls []Call) error {
 		name, now := openProof(link.Ledger{}, proof)
 		_, refusal := openProof(link.Ledger{RefusesParts: true}, proof)
 		if now == nil && refusal != nil && strings.Contains(err.Error(), refusal.Error()) {
-			return hint.With(fmt.Errorf("%w: the schema of %s needs edition 3, and this repository is older", err, name),
-				"its owner, or each of its delegates, types aergo upgrade in this repository")
+			return hint.With(fmt.Errorf("%w: the schema of %s needs edition 3, but this repository uses an older edition", err, name),
+				"this repository's owner, or each of its delegates, must run aergo upgrade")
 		}
 	}
 	return err

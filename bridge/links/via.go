@@ -87,7 +87,7 @@ func (c *Client) walk(ctx context.Context, r via.Route) (*provenRoute, error) {
 func (w *provenRoute) addHop(ctx context.Context, from Source, name string) error {
 	s, ok := from.(*Ledger)
 	if !ok {
-		return fmt.Errorf("link %s: %w: it leads to no repository", w.last().Name, errors.ErrUnsupported)
+		return fmt.Errorf("link %s: %w: it does not point to a repository", w.last().Name, errors.ErrUnsupported)
 	}
 
 	var next *link.Link
@@ -102,7 +102,7 @@ func (w *provenRoute) addHop(ctx context.Context, from Source, name string) erro
 	case next == nil:
 		return fmt.Errorf("%q of %s at height %d: %w", name, w.last().Name, s.block.Height, ErrNoLink)
 	case next.State.IsZero():
-		return fmt.Errorf("%s: %w: %s has followed none with a state", name, ErrTooEarly, w.last().Name)
+		return fmt.Errorf("%s: %w: %s has not followed a block of it yet", name, ErrTooEarly, w.last().Name)
 	}
 
 	proof, err := s.Prove(ctx, link.Table, key)

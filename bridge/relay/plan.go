@@ -16,8 +16,8 @@ import (
 
 // Why a message is stuck, besides the words of a refusal and what keeps a link from being opened.
 var (
-	ErrRests      = errors.New("the deadline has passed, and the target has made no block since that would prove it")
-	ErrNoLinkBack = errors.New("the target takes no messages from this ledger")
+	ErrRests      = errors.New("the deadline has passed, but the target has no newer block to prove it")
+	ErrNoLinkBack = errors.New("the target does not accept messages from this ledger")
 )
 
 // plan is what one round does for a ledger.
@@ -92,7 +92,7 @@ func (p *plan) addLink(ctx context.Context, name string, onlyLooks bool) (err er
 
 	from, ok := source.(Reader)
 	if !ok {
-		return fmt.Errorf("link %s: %w: its kind carries no messages", name, errors.ErrUnsupported)
+		return fmt.Errorf("link %s: %w: this kind of link cannot carry messages", name, errors.ErrUnsupported)
 	}
 	if err := p.addOutgoing(ctx, l, from); err != nil {
 		return err
@@ -195,7 +195,7 @@ func (p *plan) explain(ctx context.Context, from Reader, s *step, lastTime int) 
 	theirs, err := read(ctx, from, link.Table)
 	switch at := slices.IndexFunc(theirs, func(r message.Row) bool { return r.Text("lineage") == p.lineage }); {
 	case at < 0:
-		s.Trouble = fmt.Errorf("%w: it has no link to it", ErrNoLinkBack)
+		s.Trouble = fmt.Errorf("%w: it has no link back to this ledger", ErrNoLinkBack)
 	case theirs[at].Text("frozen") != "":
 		s.Trouble = fmt.Errorf("%w: its link %.32q is frozen", ErrNoLinkBack, theirs[at].Text("name"))
 	default:

@@ -21,7 +21,7 @@ import (
 )
 
 // ErrStuck is for callers that want to fail if a relay has reported trouble.
-var ErrStuck = problem.New("relay.stuck", "messages or links that are stuck")
+var ErrStuck = problem.New("relay.stuck", "some messages or links are stuck")
 
 // Reader is a links.Source whose rows can be read. Links of other kinds carry no messages.
 type Reader interface {

@@ -105,7 +105,7 @@ func (s *source) copyContracts(ctx context.Context, to repo.API) error {
 			_, err = to.Apply(ctx, "split", [][]table.Spec{{spec}})
 		}
 		if errors.Is(err, table.ErrRowExists) {
-			return refuse("give the rows to a new ledger", "there is a contract %s there already", name)
+			return refuse("move the rows to a new ledger instead", "it already has a contract %s", name)
 		}
 		if err != nil {
 			return err

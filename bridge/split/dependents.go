@@ -23,10 +23,10 @@ func (s *source) findDependents(ctx context.Context) error {
 		case err != nil || r.Kind == rule.HandedOver || r.Kind == rule.Referenced:
 			continue
 		case r.Kind == lang.RuleReferences:
-			s.note("the rule that %s stays behind, as the rows that it names may be in another ledger", r.Describe(s.schema))
+			s.note("the rule that %s is not copied, because the rows that it refers to may be in another ledger", r.Describe(s.schema))
 			continue
 		case r.Kind == lang.RuleUnique:
-			s.note("the rule %s holds within each ledger, and no longer among them", r.Describe(s.schema))
+			s.note("the rule %s now applies within each ledger, but not across them", r.Describe(s.schema))
 		}
 		s.rules = append(s.rules, r)
 	}
@@ -66,12 +66,12 @@ func (s *source) findContract(ctx context.Context, name string) error {
 	switch set := rule.Of(s.table, s.schema); {
 	case others == "":
 		s.contracts = append(s.contracts, name)
-		s.note("contract %s comes along, and sees the rows of its own ledger alone", name)
+		s.note("contract %s is copied, and sees only the rows of its own ledger", name)
 	case set != nil && set.By == name:
-		return refuse("aergo contract show "+name+" shows what belongs together",
-			"contract %s has closed %s, and cannot come along: it also needs %s", name, s.table, others)
+		return refuse("run aergo contract show "+name+" to see what it depends on",
+			"contract %s has closed table %s, but cannot be copied with it: it also needs %s", name, s.table, others)
 	default:
-		s.note("contract %s stays behind: it also needs %s", name, others)
+		s.note("contract %s is not copied: it also needs %s", name, others)
 	}
 	return nil
 }
@@ -80,7 +80,7 @@ func (s *source) findContract(ctx context.Context, name string) error {
 func needsOf(c *repo.Contract) (needs []string, err error) {
 	language, ok := languages.Of(repo.NewEdition).ByNumber(c.Language)
 	if !ok {
-		return nil, fmt.Errorf("there is no language %d", c.Language)
+		return nil, fmt.Errorf("unknown contract language %d", c.Language)
 	}
 	p, err := language.Compile(string(c.Source))
 	if err != nil {
@@ -98,7 +98,7 @@ func needsOf(c *repo.Contract) (needs []string, err error) {
 			needs = append(needs, "contract "+out.Contract)
 		}
 		if f.CallsAny {
-			needs = append(needs, "the contracts that its callers name")
+			needs = append(needs, "the contracts that its callers pass as arguments")
 		}
 	}
 	if p, ok := p.(*aergosql.Program); ok { // which asks for the columns of each table that it reads

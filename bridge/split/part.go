@@ -27,14 +27,14 @@ func parseSelection(text string, typ value.Type) (s selection, err error) {
 			s.to, err = parseValue(to, typ)
 		}
 		if err == nil && (from+to == "" || !isBelow(s.from, s.to)) {
-			err = fmt.Errorf("%s is no range from a lower to a higher value", text)
+			err = fmt.Errorf("%s is not a range from a lower to a higher value", text)
 		}
 		return s, err
 	}
 
 	records, err := csv.NewReader(strings.NewReader(text)).ReadAll()
 	if err != nil || len(records) != 1 {
-		return s, fmt.Errorf("%q is no list of values", text)
+		return s, fmt.Errorf("%q is not a list of values", text)
 	}
 	for _, word := range records[0] {
 		v, err := parseValue(word, typ)
@@ -56,7 +56,7 @@ func parseValue(word string, typ value.Type) (lang.Value, error) {
 
 	enc, err := value.ParsePlain(nil, typ, []byte(word))
 	if err != nil || typ == value.TypeList || typ == value.TypeFile {
-		return lang.Value{}, fmt.Errorf("%q is no %s by which rows can be told apart", word, typ)
+		return lang.Value{}, fmt.Errorf("%q is not a valid %s value to split by", word, typ)
 	}
 	return lang.Of(enc)
 }

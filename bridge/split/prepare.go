@@ -24,8 +24,8 @@ const Parent = "parent"
 func (j *job) prepare(ctx context.Context, p *Part) (err error) {
 	p.ledger, err = j.Open(ctx, p.Address, p.Before == "")
 	if errors.Is(err, repo.ErrNoRepository) && p.Before != "" {
-		return refuse("if it is lost, aergo export "+j.Table+" --at "+p.from.at[:8]+" has the rows",
-			"its rows are on their way, and there is no repository at %s", p.Address)
+		return refuse("if that repository is lost, run aergo export "+j.Table+" --at "+p.from.at[:8]+" to recover the rows",
+			"its rows were already handed over, but there is no repository at %s", p.Address)
 	}
 	if err != nil {
 		return err
@@ -39,7 +39,7 @@ func (j *job) prepare(ctx context.Context, p *Part) (err error) {
 		return err
 	}
 	if h.State != "" && h.Digest != p.digest {
-		return refuse("give the rows to a new ledger", "it has got other rows of %s before", j.Table)
+		return refuse("move the rows to a new ledger instead", "it has already received other rows of %s", j.Table)
 	}
 	if h.State == "" {
 		if err := j.checkTargetEmpty(ctx, p); err != nil {
@@ -92,7 +92,7 @@ func (j *job) linkBack(ctx context.Context, p *Part) error {
 		return err
 	}
 	if status.Height+status.Pending > 0 || !now.Upstream.IsZero() || p.Before != "" {
-		return refuse("name a folder without a repository", "there is a repository at %s, which this one has not made", p.Address)
+		return refuse("choose a folder without a repository", "%s already has a repository that this split did not create", p.Address)
 	}
 
 	if err := copyPeople(ctx, &old, &now, p.ledger.API); err != nil {
@@ -123,11 +123,11 @@ func (j *job) linkForth(ctx context.Context, p *Part) error {
 	case err != nil:
 		return err
 	case l.Lineage != met.Lineage:
-		return refuse("aergo link shows where it leads", "there is a link of that name to another ledger")
+		return refuse("run aergo link to see where it points", "a link with that name already points to another ledger")
 	case l.Frozen != "":
-		return refuse("when that is over, the same command goes on", "its link %s: %s", link.IsFrozen, l.Frozen)
+		return refuse("resume the link, then run this command again", "its link %s: %s", link.IsFrozen, l.Frozen)
 	case j.Index != "" && l.By != "contract:"+j.Index:
-		j.Notes = append(j.Notes, fmt.Sprintf("%s was linked before, so %s does not list it", p.Name, j.Index))
+		j.Notes = append(j.Notes, fmt.Sprintf("%s was already linked, so %s does not list it", p.Name, j.Index))
 	}
 	return nil
 }
@@ -160,7 +160,7 @@ func (j *job) checkTargetEmpty(ctx context.Context, p *Part) error {
 		return err
 	}
 	if slices.ContainsFunc(tables, func(t repo.Table) bool { return t.Name == j.Table }) {
-		return refuse("aergo log there shows the block that has made it", "it has a table %s already", j.Table)
+		return refuse("run aergo log there to see which commit created it", "it already has a table %s", j.Table)
 	}
 
 	status, err := api.Status(ctx)
@@ -184,7 +184,7 @@ func checkPending(ctx context.Context, api repo.API, isWritten func(table string
 		return nil
 	})
 	if err == nil && (!isBegun || isOther) {
-		err = refuse("aergo commit keeps them, and aergo stash puts them aside", "there are pending transactions")
+		err = refuse("run aergo commit to keep them, or aergo stash to set them aside", "there are uncommitted changes")
 	}
 	return err
 }
@@ -213,7 +213,7 @@ func (j *job) fill(ctx context.Context, p *Part) error {
 		return nil
 	})
 	if err == nil && d.Sum() != p.digest {
-		err = refuse("write long lists anew that have been added to; nothing has left", "the rows would not be the same there")
+		err = refuse("use aergo put to rewrite long lists that were appended to; no rows were moved", "the copied rows would differ from the originals")
 	}
 	return err
 }

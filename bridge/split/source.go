@@ -50,13 +50,13 @@ func sourceAt(ctx context.Context, api repo.API, req *Request, block object.Hash
 	t := relation.Of(s.table, s.schema)
 	switch set := rule.Of(s.table, s.schema); {
 	case s.table == vm.ContractTable || set != nil && vm.New().IsBuiltin(set.By):
-		return nil, refuse("aergo ls shows the other tables", "table %s %s, and stays where it is", s.table, vm.BuiltIn)
+		return nil, refuse("run aergo ls to see the other tables", "table %s %s, and cannot be split", s.table, vm.BuiltIn)
 	case t == nil:
-		return nil, refuse("aergo schema TABLE --key COLUMN states one", "table %s states no key", s.table)
+		return nil, refuse("declare one with aergo schema TABLE --key COLUMN", "table %s has no declared key", s.table)
 	case s.by == "":
 		s.by = t.Key[0]
 	case t.Table.ColumnIndex(s.by) < 0:
-		return nil, refuse("aergo schema TABLE shows the columns", "table %s has no column %q", s.table, s.by)
+		return nil, refuse("run aergo schema TABLE to see the columns", "table %s has no column %q", s.table, s.by)
 	}
 	return s, s.findDependents(ctx)
 }
@@ -75,10 +75,10 @@ func (s *source) read(into []Target) (parts []*Part, err error) {
 		}
 		for j, other := range into[:i] {
 			if other.Name == to.Name {
-				return nil, refuse("write all its values behind one --into", "there are two ledgers called %s", to.Name)
+				return nil, refuse("list all its values in one --into", "two ledgers are named %s", to.Name)
 			}
 			if selections[j].overlaps(selections[i]) {
-				return nil, refuse("a range has its first value, and not its last", "a row could belong to both %s and %s", other.Name, to.Name)
+				return nil, refuse("a range FROM..TO includes FROM but not TO", "a row could belong to both %s and %s", other.Name, to.Name)
 			}
 		}
 		parts = append(parts, &Part{Target: to, isRange: len(selections[i].values) == 0})
@@ -109,7 +109,7 @@ func (s *source) eachRow(ctx context.Context, parts []*Part, fn func(*Part, repo
 	for i, p := range parts {
 		var err error
 		if conditions[i], err = rule.NewHandover(t, p.Name, p.Condition); err != nil {
-			return refuse("aergo schema TABLE shows the types of the columns", "%s: %v", p.Name, err)
+			return refuse("run aergo schema TABLE to see the column types", "%s: %v", p.Name, err)
 		}
 	}
 
@@ -119,7 +119,7 @@ func (s *source) eachRow(ctx context.Context, parts []*Part, fn func(*Part, repo
 			switch takes, err := conditions[i].Matches(seen); {
 			case err != nil:
 				return refuse("give the row another value, or split by another column",
-					"row %s of %s: it cannot be told whether %s: %v", keyOf(row), s.table, p.Condition, err)
+					"row %s of %s: cannot evaluate %s: %v", keyOf(row), s.table, p.Condition, err)
 			case takes:
 				return fn(p, row)
 			}
@@ -140,8 +140,8 @@ func (s *source) measure(ctx context.Context, parts []*Part) error {
 	}
 	err = s.eachRow(ctx, parts, func(p *Part, row repo.Row) error {
 		if by := named[string(row.Tuple)]; by != "" {
-			return refuse("aergo schema "+by+" shows the rule, and --drop-rule takes it away",
-				"rows of %s refer to row %s of %s, which would leave", by, keyOf(row), s.table)
+			return refuse("run aergo schema "+by+" to see the rule, and add --drop-rule to remove it",
+				"rows of %s refer to row %s of %s, which would be moved", by, keyOf(row), s.table)
 		}
 		digests[p].Add(row.Tuple, row.Data)
 		return nil
@@ -152,7 +152,7 @@ func (s *source) measure(ctx context.Context, parts []*Part) error {
 
 	for _, p := range parts {
 		if p.Count, p.digest = digests[p].Rows, digests[p].Sum(); p.Count == 0 && !p.isRange {
-			return refuse("aergo ls TABLE shows the rows", "no row of %s has %s", s.table, p.Condition)
+			return refuse("run aergo ls TABLE to see the rows", "no row of %s matches %s", s.table, p.Condition)
 		}
 	}
 	return nil

@@ -118,7 +118,7 @@ type incompleteError struct{ error }
 
 func (s incompleteError) Unwrap() error { return s.error }
 func (incompleteError) Hint() string {
-	return "the rows are on their way, and the same command ends the split"
+	return "the rows were already handed over; run the same command again to finish the split"
 }
 
 func wrapIncomplete(err error) error {
@@ -186,7 +186,7 @@ func (j *job) status(ctx context.Context) (status repo.Status, err error) {
 		return status, err
 	}
 	if !d.Upstream.IsZero() && len(remotes) > 0 {
-		return status, refuse("run it in the repository that aergo remote names", "this is a clone, whose origin would keep the rows")
+		return status, refuse("run it in the origin; aergo remote shows its address", "this is a clone, and its origin would keep the rows")
 	}
 
 	if !j.DryRun {
@@ -200,14 +200,14 @@ func (j *job) status(ctx context.Context) (status repo.Status, err error) {
 // resume notes how far the handover of a part has come, and where its rows are read.
 func (j *job) resume(ctx context.Context, p *Part, now *source) error {
 	if err := link.CheckName(p.Name); err != nil {
-		return refuse("the folder's name is that of the link", "%s: %v", p.Name, err)
+		return refuse("choose another folder name, since it becomes the link's name", "%s: %v", p.Name, err)
 	}
 	h, err := handoverOf(ctx, j.old, j.Table, p.Name)
 	switch p.from = now; {
 	case err != nil || h.State == "":
 		return err
 	case h.State == handover.Received || h.Condition != p.Condition:
-		return refuse("aergo ls "+handover.Table+" shows which", "other rows of %s have gone between this ledger and %s before", j.Table, p.Name)
+		return refuse("run aergo ls "+handover.Table+" to see which rows", "other rows of %s were already moved between this ledger and %s", j.Table, p.Name)
 	}
 
 	if p.Before, p.Count, p.digest = h.State, h.Rows, h.Digest; h.State == handover.Sent {
@@ -238,7 +238,8 @@ func (j *job) handOver(ctx context.Context) error {
 
 	err := j.old.Submit(ctx, "Hand rows of "+j.Table+" over to "+strings.Join(names, ", "), calls...)
 	if err != nil && strings.Contains(err.Error(), handover.HaveChanged) {
-		return refuse("run the same command while nobody changes them", "rows of %s have changed while they were copied", j.Table)
+		return refuse("run the same command again while nobody is changing them", "rows of %s changed while they were being copied",
+			j.Table)
 	}
 	return err
 }

@@ -24,7 +24,7 @@ import (
 )
 
 // ErrTooLarge is wrapped when a result exceeds its limit.
-var ErrTooLarge = errors.New("the answer is too large")
+var ErrTooLarge = errors.New("the query's result is too large")
 
 // Database is a pool of connections. It is safe for concurrent use.
 type Database struct {
@@ -48,7 +48,7 @@ func Open(address, password string) (*Database, error) {
 
 	u, err := url.Parse(address) // whose error would repeat the password
 	if err != nil || u.Scheme != "postgres" && u.Scheme != "postgresql" {
-		return nil, errors.New("a database is the path of an SQLite file, or postgres://USER@HOST/DATABASE")
+		return nil, errors.New("a database must be the path of an SQLite file, or postgres://USER@HOST/DATABASE")
 	}
 	config, err := pq.NewConfig(address)
 	if err != nil {

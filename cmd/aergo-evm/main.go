@@ -14,7 +14,7 @@ import (
 
 func main() {
 	if len(os.Args) != 2 || os.Args[1] != "serve" {
-		fmt.Fprintln(os.Stderr, "error: aergo-evm is started by aergo, when a call needs Ethereum's machine\nhint: aergo help ethereum")
+		fmt.Fprintln(os.Stderr, "error: aergo-evm cannot be run directly; aergo starts it when a call needs the Ethereum virtual machine\nhint: see aergo help ethereum")
 		os.Exit(2)
 	}
 

@@ -90,7 +90,7 @@ func (l itemList) commit(folder string, change func(ink *spreadsheet.Item)) {
 func quantity(n int) func(*spreadsheet.Item) { return func(i *spreadsheet.Item) { i.Quantity = n } }
 func price(n int) func(*spreadsheet.Item)    { return func(i *spreadsheet.Item) { i.Price = n } }
 
-const staleInk = "column total of items has stale results of a formula in row ink;"
+const staleInk = "column total of items has outdated formula results in row ink;"
 
 func TestResultsMergeWithoutConflicts(t *testing.T) {
 	eachItemList(t, func(l itemList) {

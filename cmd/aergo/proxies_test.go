@@ -101,8 +101,8 @@ func TestProxies(t *testing.T) {
 		by            program
 		address, want string
 	}{
-		{ada, host + "/data/prices", `the authority "CN=Example Ltd" is not known here`},
-		{trusting, "https://" + front + "/data/prices", "the certificate is not accepted"},
+		{ada, host + "/data/prices", `it is signed by the unknown authority "CN=Example Ltd"`},
+		{trusting, "https://" + front + "/data/prices", "the server's certificate was rejected"},
 		{trusting, host + "/down/prices", "answers 502 Bad Gateway"},
 		{trusting, host + "/login/prices", "/signin"},
 		{trusting, host + "/named/prices", "gateway_names"},

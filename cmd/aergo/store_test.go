@@ -269,13 +269,13 @@ func TestStoreErrors(t *testing.T) {
 		code  problem.Exit
 		says  string
 	}{
-		{"s3://" + objectstore.Bucket + "/p?endpoint=" + loose.URL, problem.ExitStorage, "does not keep its promise"},
-		{"s3://absent/p?endpoint=" + loose.URL, problem.ExitNotPermitted, "there is no bucket absent"},
-		{"s3://" + objectstore.Bucket + "?endpoint=" + loose.URL, problem.ExitUsage, "names no folder"},
-		{"s3://id:hidden@" + objectstore.Bucket + "/p?endpoint=" + loose.URL, problem.ExitUsage, "do not put keys in an address"},
+		{"s3://" + objectstore.Bucket + "/p?endpoint=" + loose.URL, problem.ExitStorage, "does not support conditional writes"},
+		{"s3://absent/p?endpoint=" + loose.URL, problem.ExitNotPermitted, "bucket absent does not exist"},
+		{"s3://" + objectstore.Bucket + "?endpoint=" + loose.URL, problem.ExitUsage, "the folder in bucket"},
+		{"s3://id:hidden@" + objectstore.Bucket + "/p?endpoint=" + loose.URL, problem.ExitUsage, "must not contain credentials"},
 		{"s3://" + objectstore.Bucket + "/p?key=hidden&endpoint=" + loose.URL, problem.ExitUsage, "endpoint and region"},
 		{"s3://" + objectstore.Bucket + "/p?endpoint=ftp://server", problem.ExitUsage, "URL of a server"},
-		{"gs://bucket/p", problem.ExitUsage, "write s3://BUCKET/PATH"},
+		{"gs://bucket/p", problem.ExitUsage, "expected s3://BUCKET/PATH"},
 	} {
 		for _, args := range [][]string{{"store", "check", c.store}, {"init", "--store", c.store, "new"}} {
 			if code := d.run(t.Context(), args...); code != int(c.code) ||

@@ -8,7 +8,7 @@ import (
 )
 
 // ErrMayNotAct says that an identity is unknown, is not valid now, or is a server, and so brings nothing in.
-var ErrMayNotAct = errors.New("this identity may bring nothing in")
+var ErrMayNotAct = errors.New("this identity may not make changes")
 
 // MayAct returns nil if the holder of a key may bring something in at all: transactions, branches or tags.
 // Its permissions say on which branches. As long as the Directory knows nobody, its owner decides alone, by
@@ -25,24 +25,25 @@ func (d *Directory) MayAct(k Key, name string, now func() uint64) error {
 		return nil // which takes no identity
 	}
 	if !known {
-		return fmt.Errorf("%s: %w: the Directory does not know the key %x", name, ErrMayNotAct, k[:4])
+		return fmt.Errorf("%s: %w: its key %x is not in the Directory", name, ErrMayNotAct, k[:4])
 	}
 	switch {
 	case record.State == Revoked:
 		return fmt.Errorf("%s: %w: its key is revoked", name, ErrMayNotAct)
 	case !isCurrent:
-		return fmt.Errorf("%s: %w: its key has been replaced by another key", name, ErrMayNotAct)
+		return fmt.Errorf("%s: %w: its key has been replaced", name, ErrMayNotAct)
 	case i.Kind == Server && d.network == nil:
-		return fmt.Errorf("%s: %w: it is a server, and no client", name, ErrMayNotAct)
+		return fmt.Errorf("%s: %w: it is a server, not a client", name, ErrMayNotAct)
 	case i.Since == 0 && i.Until == 0:
 		return nil
 	}
 	at := now()
 	switch {
 	case at < i.Since:
-		return fmt.Errorf("%s: %w: it is valid from %s", name, ErrMayNotAct, time.UnixMilli(int64(i.Since)).UTC().Format(time.DateTime))
+		return fmt.Errorf("%s: %w: it is not valid before %s",
+			name, ErrMayNotAct, time.UnixMilli(int64(i.Since)).UTC().Format(time.DateTime))
 	case !i.isValidAt(at):
-		return fmt.Errorf("%s: %w: it was valid until %s", name, ErrMayNotAct, time.UnixMilli(int64(i.Until)).UTC().Format(time.DateTime))
+		return fmt.Errorf("%s: %w: it expired at %s", name, ErrMayNotAct, time.UnixMilli(int64(i.Until)).UTC().Format(time.DateTime))
 	}
 	return nil
 }
@@ -77,7 +78,7 @@ func (a *specBuilder) checkAddressesFree(i Identity) error {
 		}
 		for _, at := range i.Addresses {
 			if slices.Contains(other.Addresses, at) {
-				return fmt.Errorf("address %s: %w: it is that of %s", at, ErrBadChange, other.Name)
+				return fmt.Errorf("address %s: %w: it belongs to %s", at, ErrBadChange, other.Name)
 			}
 		}
 	}

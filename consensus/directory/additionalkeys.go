@@ -43,7 +43,7 @@ func (v *View) currentKeys(name string) []KeyRecord {
 func (a *specBuilder) attach(k KeyOf) ([]table.Spec, error) {
 	switch known := a.identities[k.Name]; {
 	case k.Name == a.Owner.Name, known != nil && known.Kind == Server:
-		return nil, fmt.Errorf("identity %s: %w: the owner and servers have one key", k.Name, ErrBadChange)
+		return nil, fmt.Errorf("identity %s: %w: the owner and servers can have only one key", k.Name, ErrBadChange)
 	case known == nil:
 		return nil, fmt.Errorf("%q: %w", k.Name, ErrUnknown)
 	case known.Key == Key{}:
@@ -60,7 +60,7 @@ func (a *specBuilder) attach(k KeyOf) ([]table.Spec, error) {
 
 func (a *specBuilder) detach(k KeyOf) ([]table.Spec, error) {
 	if r := a.keys[k.Key]; r == nil || r.Identity != k.Name || r.State != Current {
-		return nil, fmt.Errorf("key %x: %w: it is no current key of %s", k.Key[:4], ErrBadChange, k.Name)
+		return nil, fmt.Errorf("key %x: %w: it is not a current key of %s", k.Key[:4], ErrBadChange, k.Name)
 	}
 	specs := []table.Spec{a.keySpec(k.Key, k.Name, Revoked, 0)}
 	if a.identities[k.Name].Key != k.Key {
@@ -70,7 +70,7 @@ func (a *specBuilder) detach(k KeyOf) ([]table.Spec, error) {
 	// The newest of the others becomes the first.
 	others := slices.DeleteFunc(a.currentKeys(k.Name), func(r KeyRecord) bool { return r.Key == k.Key })
 	if len(others) == 0 {
-		return nil, fmt.Errorf("key %x: %w: it is the last one of %s", k.Key[:4], ErrBadChange, k.Name)
+		return nil, fmt.Errorf("key %x: %w: it is the only key of %s", k.Key[:4], ErrBadChange, k.Name)
 	}
 	first := value.Field{Name: fieldKey, Enc: value.AppendBytes(nil, others[len(others)-1].Key[:])}
 	row := []rowkey.Component{rowkey.Text(k.Name)}

@@ -17,7 +17,7 @@ type Ballot struct {
 }
 
 // listAmendments is the hint for a wrong number of an amendment.
-const listAmendments = "aergo network changes lists them"
+const listAmendments = "run aergo network changes to list the proposed changes"
 
 // propose makes an amendment of By, Settings, At and Until. A delegate who proposes votes for it.
 func (a *specBuilder) propose(p Amendment) ([]table.Spec, error) {
@@ -27,9 +27,9 @@ func (a *specBuilder) propose(p Amendment) ([]table.Spec, error) {
 	p.Number, p.Voters = uint64(len(a.amendments))+1, a.Voters()
 	switch {
 	case !a.mayPropose(p.By):
-		return nil, fmt.Errorf("%w: only delegates and administrators propose other settings, and %s is neither", ErrBadChange, p.By)
+		return nil, fmt.Errorf("%w: only delegates and administrators can propose new settings, and %s is neither", ErrBadChange, p.By)
 	case p.Number > maxAmendments:
-		return nil, fmt.Errorf("%w: a network has at most %d changes", ErrBadChange, maxAmendments)
+		return nil, fmt.Errorf("%w: a network can have at most %d changes of its settings", ErrBadChange, maxAmendments)
 	}
 
 	var settings []string
@@ -63,12 +63,13 @@ func (a *specBuilder) castBallot(b Ballot) ([]table.Spec, error) {
 
 	switch {
 	case !slices.Contains(m.Voters, b.Name):
-		return nil, fmt.Errorf("change %d: %w: %s was no delegate when it was proposed", b.Number, ErrBadChange, b.Name)
+		return nil, fmt.Errorf("change %d: %w: %s was not a delegate when it was proposed", b.Number, ErrBadChange, b.Name)
 	case m.Enacted != 0:
-		return nil, hintedError{fmt.Errorf("change %d: %w: it is in force already", b.Number, ErrBadChange), listAmendments}
+		return nil, hintedError{fmt.Errorf("change %d: %w: it is already in effect", b.Number, ErrBadChange), listAmendments}
 	case b.Yes && m.ballotOf(b.Name) == "no":
 		return nil, hintedError{
-			fmt.Errorf("change %d: %w: %s has voted against it", b.Number, ErrBadChange, b.Name), "propose it again: aergo network change",
+			fmt.Errorf("change %d: %w: %s has already voted against it", b.Number, ErrBadChange, b.Name),
+			"run aergo network change to propose it again",
 		}
 	}
 	return []table.Spec{ballotSpec(b)}, nil
@@ -91,7 +92,7 @@ func (a *specBuilder) enact(number uint64) ([]table.Spec, error) {
 
 func (a *specBuilder) findAmendment(number uint64) (*Amendment, error) {
 	if number == 0 || number > uint64(len(a.amendments)) {
-		return nil, hintedError{fmt.Errorf("%w: nobody has proposed a change %d", ErrBadChange, number), listAmendments}
+		return nil, hintedError{fmt.Errorf("%w: change %d does not exist", ErrBadChange, number), listAmendments}
 	}
 	return &a.amendments[number-1], nil
 }

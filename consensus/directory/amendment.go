@@ -94,7 +94,7 @@ func numberedKey(comps []rowkey.Component, named bool) (name string, number uint
 			return name, uint64(n), nil
 		}
 	}
-	return "", 0, fmt.Errorf("a row's key names none of the %d amendments that there can be", maxAmendments)
+	return "", 0, fmt.Errorf("a row's key is not an amendment number from 1 to %d", maxAmendments)
 }
 
 func (rows *amendmentRows) add(table string, comps []rowkey.Component, r row) error {
@@ -114,7 +114,7 @@ func (rows *amendmentRows) add(table string, comps []rowkey.Component, r row) er
 		rows.ballots = append(rows.ballots, Ballot{Name: name, Number: number, Yes: yes})
 	case tableEnactments:
 		if rows.enacted[number] = f.uint(fieldHeight); rows.enacted[number] == 0 {
-			return fmt.Errorf("amendment %d is enacted at no height", number)
+			return fmt.Errorf("amendment %d is enacted without a height", number)
 		}
 	default:
 		if rows.proposed[number] != nil {
@@ -153,13 +153,13 @@ func (v *View) readAmendments() error {
 	rows := v.amendmentRows
 	v.amendmentRows = amendmentRows{}
 	if rows.proposed != nil && v.network == nil {
-		return fmt.Errorf("there are amendments, and no network")
+		return fmt.Errorf("there are amendments, but no network")
 	}
 
 	for _, b := range rows.ballots {
 		switch a := rows.proposed[b.Number]; {
 		case a == nil || !slices.Contains(a.Voters, b.Name):
-			return fmt.Errorf("%s has no vote on an amendment %d", b.Name, b.Number)
+			return fmt.Errorf("%s may not vote on amendment %d", b.Name, b.Number)
 		case b.Yes:
 			a.Yes = append(a.Yes, b.Name)
 		default:
@@ -168,7 +168,7 @@ func (v *View) readAmendments() error {
 	}
 	for _, number := range slices.Sorted(maps.Keys(rows.enacted)) {
 		if rows.proposed[number] == nil {
-			return fmt.Errorf("amendment %d is enacted, and was not proposed", number)
+			return fmt.Errorf("amendment %d is enacted, but was never proposed", number)
 		}
 		rows.proposed[number].Enacted = rows.enacted[number]
 		v.network.Amended = max(v.network.Amended, rows.enacted[number])
@@ -200,9 +200,9 @@ func (d *Directory) checkAmendments(edition, timeMillis uint64, after *View) err
 	case !editions.Of(edition).Amendments && (len(after.amendments) > 0 || !n.isOfFirstEditions()):
 		return fmt.Errorf("a block of edition %d has an amendment, or the engine %s", edition, n.EngineName())
 	case d.network == nil && (len(after.amendments) > 0 || n.Governor != ""):
-		return fmt.Errorf("a network is founded without amendments and without a governor")
+		return fmt.Errorf("a new network cannot have amendments or a governor")
 	case len(after.amendments) < len(d.amendments):
-		return fmt.Errorf("an amendment is forgotten")
+		return fmt.Errorf("an amendment was removed")
 	}
 
 	enacts := false
@@ -214,7 +214,7 @@ func (d *Directory) checkAmendments(edition, timeMillis uint64, after *View) err
 		}
 		if err == nil && now.Enacted != old.Enacted {
 			if err = d.checkEnactment(old, now, after); enacts {
-				err = fmt.Errorf("the block enacts another one, too")
+				err = fmt.Errorf("the block also enacts another amendment")
 			}
 			enacts = true
 		}
@@ -231,7 +231,7 @@ func (d *Directory) proposalOf(now *Amendment, timeMillis uint64) (*Amendment, e
 		old := &d.amendments[now.Number-1]
 		if old.By != now.By || old.At != now.At || old.Until != now.Until ||
 			!slices.Equal(old.Settings, now.Settings) || !slices.Equal(old.Voters, now.Voters) {
-			return nil, fmt.Errorf("it stays as it was proposed")
+			return nil, fmt.Errorf("it cannot be edited after it was proposed")
 		}
 		return old, nil
 	}
@@ -242,7 +242,7 @@ func (d *Directory) proposalOf(now *Amendment, timeMillis uint64) (*Amendment, e
 	case !d.mayPropose(now.By):
 		return nil, fmt.Errorf("%s is neither a delegate nor an administrator", now.By)
 	case now.Until < timeMillis:
-		return nil, fmt.Errorf("its time is over already")
+		return nil, fmt.Errorf("its voting period has already ended")
 	}
 	return &Amendment{Voters: now.Voters, Until: now.Until}, nil
 }
@@ -255,11 +255,11 @@ func checkBallots(old, now *Amendment, timeMillis uint64) error {
 		switch {
 		case was == is:
 		case old.Enacted != 0 || now.Enacted != 0:
-			return fmt.Errorf("it is in force, and the vote of %s changes", name)
+			return fmt.Errorf("the vote of %s cannot change once it is in effect", name)
 		case is == "", was == "no":
-			return fmt.Errorf("%s has voted %s", name, was)
+			return fmt.Errorf("%s has already voted %s", name, was)
 		case is == "yes" && timeMillis > now.Until:
-			return fmt.Errorf("%s agrees after its time", name)
+			return fmt.Errorf("%s approved it after the deadline", name)
 		}
 	}
 	return nil
@@ -288,10 +288,10 @@ func (d *Directory) checkEnactment(old, now *Amendment, after *View) error {
 		return err
 	}
 	if want.Amended = now.Enacted; want != *after.network {
-		return fmt.Errorf("the settings become others than it says")
+		return fmt.Errorf("the new settings do not match it")
 	}
 	if len(after.Ranking()) == 0 {
-		return fmt.Errorf("nobody can be elected")
+		return fmt.Errorf("no candidate could be elected")
 	}
 	return nil
 }

@@ -54,27 +54,27 @@ func TestAmendmentRules(t *testing.T) {
 		before, after func(v *View)
 	}{
 		{"a yes in time", "", 5000, nil, adopt},
-		{"a late yes", "after its time", 5001, nil, adopt},
+		{"a late yes", "after the deadline", 5001, nil, adopt},
 		{"a late no", "", 5001, adopt, func(v *View) { v.amendments[0].Yes, v.amendments[0].No = both[:1], both[1:] }},
-		{"a no is taken back", "has voted no", 1, func(v *View) {
+		{"a no is taken back", "has already voted no", 1, func(v *View) {
 			v.amendments[0].No = both[1:]
 		}, func(v *View) { adopt(v); v.amendments[0].No = nil }},
-		{"a vote is removed", "has voted yes", 1, nil, func(v *View) { v.amendments[0].Yes = nil }},
-		{"other settings", "stays as it was", 1, nil, func(v *View) { v.amendments[0].Settings = []Setting{{SettingSeats, "6"}} }},
-		{"more time", "stays as it was", 1, nil, func(v *View) { v.amendments[0].Until++ }},
-		{"it is forgotten", "forgotten", 1, nil, func(v *View) { v.amendments = nil }},
+		{"a vote is removed", "has already voted yes", 1, nil, func(v *View) { v.amendments[0].Yes = nil }},
+		{"other settings", "cannot be edited", 1, nil, func(v *View) { v.amendments[0].Settings = []Setting{{SettingSeats, "6"}} }},
+		{"more time", "cannot be edited", 1, nil, func(v *View) { v.amendments[0].Until++ }},
+		{"it is forgotten", "was removed", 1, nil, func(v *View) { v.amendments = nil }},
 
 		{"a proposal", "", 1, nil, propose("hal", 1, both...)},
 		{"of a client", "neither a delegate", 1, nil, propose("gus", 1, both...)},
 		{"with chosen voters", "not the delegates", 1, nil, propose("hal", 1, "hal")},
-		{"for the past", "over already", 2, nil, propose("hal", 1, both...)},
+		{"for the past", "already ended", 2, nil, propose("hal", 1, both...)},
 
 		{"an enactment", "", 9000, adopt, enact},
 		{"without the votes", "not adopted", 1, nil, enact},
-		{"with the last vote", "vote of hal changes", 1, nil, func(v *View) { adopt(v); enact(v) }},
-		{"of more than was adopted", "others than it says", 1, adopt, func(v *View) { enact(v); v.network.SlotMillis++ }},
+		{"with the last vote", "vote of hal cannot change", 1, nil, func(v *View) { adopt(v); enact(v) }},
+		{"of more than was adopted", "settings do not match it", 1, adopt, func(v *View) { enact(v); v.network.SlotMillis++ }},
 		{"at another height", "height of the block", 1, adopt, func(v *View) { enact(v); v.amendments[0].Enacted = 9 }},
-		{"without a candidate", "nobody can be elected", 1, adopt, func(v *View) { enact(v); v.votes = nil }},
+		{"without a candidate", "no candidate could be elected", 1, adopt, func(v *View) { enact(v); v.votes = nil }},
 	} {
 		d := voting(t)
 		if test.before != nil {

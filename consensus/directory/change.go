@@ -14,14 +14,14 @@ var (
 	// ErrUnknown says that the Directory has no identity with a name.
 	ErrUnknown = problem.New("directory.unknown", "identity not found")
 	// ErrKeyTaken says that a key belongs or belonged to another identity.
-	ErrKeyTaken = problem.New("directory.key-taken", "key is known already")
+	ErrKeyTaken = problem.New("directory.key-taken", "key is already registered")
 	// ErrBadChange says that a change is invalid.
 	ErrBadChange = problem.New("directory.bad-change", "invalid change")
 	// ErrNoNetwork says that the owner runs the repository alone, so that there are no stakes,
 	// elections and names.
-	ErrNoNetwork = problem.New("directory.no-network", "no network runs this repository")
+	ErrNoNetwork = problem.New("directory.no-network", "this repository is not run by a network")
 	// ErrNameTaken says that a name is another person's, or that an identity uses it for another repository.
-	ErrNameTaken = problem.New("directory.name-taken", "name is taken")
+	ErrNameTaken = problem.New("directory.name-taken", "name is already taken")
 )
 
 // Change is one change of a Directory. Exactly one field is set, Kept aside.
@@ -154,14 +154,14 @@ func (a *specBuilder) add(i Identity) ([]table.Spec, error) {
 	}
 	a.added[i.Name] = true
 	if i.Key == a.Owner.Key && (i.Since != 0 || i.Until != 0) {
-		return nil, fmt.Errorf("identity %s: %w: the owner is valid always", i.Name, ErrBadChange)
+		return nil, fmt.Errorf("identity %s: %w: the owner's validity cannot be limited", i.Name, ErrBadChange)
 	}
 	specs := []table.Spec{identitySpec(i)}
 	if known != nil && known.Key == i.Key {
 		return specs, nil
 	}
 	if known != nil && known.Key != (Key{}) {
-		return nil, fmt.Errorf("identity %s: %w: it has another key, which can be rotated", i.Name, ErrBadChange)
+		return nil, fmt.Errorf("identity %s: %w: it already has another key; to replace that key, use aergo directory rotate", i.Name, ErrBadChange)
 	}
 	if err := a.checkKeyFree(i.Key, i.Name); err != nil {
 		return nil, err
@@ -173,14 +173,14 @@ func (a *specBuilder) add(i Identity) ([]table.Spec, error) {
 // founder even if no row says so yet.
 func (a *specBuilder) checkKeyFree(k Key, name string) error {
 	if r := a.keys[k]; r != nil {
-		err := fmt.Errorf("key %x: %w: it is %s, of %s", k[:4], ErrKeyTaken, r.State, r.Identity)
+		err := fmt.Errorf("key %x: %w: it is a %s key of %s", k[:4], ErrKeyTaken, r.State, r.Identity)
 		if r.Identity == name {
-			return hintedError{err, "a key never counts again once it is revoked or replaced: aergo directory key NEWNAME makes another one"}
+			return hintedError{err, "a revoked or replaced key cannot be reused; run aergo directory key NEWNAME to create a new one"}
 		}
 		return err
 	}
 	if k == a.Founder.Key && name != a.Founder.Name {
-		return fmt.Errorf("key %x: %w: it is the owner's, %s", k[:4], ErrKeyTaken, a.Founder.Name)
+		return fmt.Errorf("key %x: %w: it belongs to the owner, %s", k[:4], ErrKeyTaken, a.Founder.Name)
 	}
 	return nil
 }
@@ -215,7 +215,7 @@ func (a *specBuilder) rotate(r Rotation) ([]table.Spec, error) {
 	case r.Key == (Key{}):
 		return nil, fmt.Errorf("identity %s: %w: it needs a key", r.Name, ErrBadChange)
 	case known.Key == r.Key:
-		return nil, fmt.Errorf("key %x: %w: it is the key that %s has", r.Key[:4], ErrKeyTaken, r.Name)
+		return nil, fmt.Errorf("key %x: %w: it is the current key of %s", r.Key[:4], ErrKeyTaken, r.Name)
 	}
 	if err := a.checkKeyFree(r.Key, r.Name); err != nil {
 		return nil, err
@@ -243,7 +243,7 @@ func (a *specBuilder) replace(by Identity) ([]table.Spec, error) {
 	}
 	known := a.identities[by.Name]
 	if known == nil || known.Kind != Server {
-		return nil, fmt.Errorf("identity %s: %w: it is no server", by.Name, ErrBadChange)
+		return nil, fmt.Errorf("identity %s: %w: it is not a server", by.Name, ErrBadChange)
 	}
 
 	next := *known
@@ -256,11 +256,11 @@ func (a *specBuilder) revoke(name string) ([]table.Spec, error) {
 	known := a.identities[name]
 	switch {
 	case known == nil && name == a.Founder.Name, known != nil && known.Key == a.Owner.Key:
-		return nil, fmt.Errorf("%w: the owner's key can be rotated, not revoked", ErrBadChange)
+		return nil, fmt.Errorf("%w: the owner's key cannot be revoked, only rotated", ErrBadChange)
 	case known == nil:
 		return nil, fmt.Errorf("%q: %w", name, ErrUnknown)
 	case known.Key == (Key{}):
-		return nil, fmt.Errorf("identity %s: %w: its key is revoked already", name, ErrBadChange)
+		return nil, fmt.Errorf("identity %s: %w: its key is already revoked", name, ErrBadChange)
 	}
 	specs := []table.Spec{{
 		Code: table.Put, Table: tableIdentities, Key: []rowkey.Component{rowkey.Text(name)}, Unset: []string{fieldKey},

@@ -15,12 +15,12 @@ func Check(founder Key, before, after *View, height uint64) error {
 		now := after.keys[k]
 		switch {
 		case now == nil:
-			return fmt.Errorf("%w: key %x is forgotten", ErrInvalid, k[:4])
+			return fmt.Errorf("%w: key %x was removed", ErrInvalid, k[:4])
 		case now.Identity != old.Identity:
-			return fmt.Errorf("%w: key %x changes hands", ErrInvalid, k[:4])
+			return fmt.Errorf("%w: key %x was moved to another identity", ErrInvalid, k[:4])
 		case *now == *old:
 		case now.Kept != old.Kept:
-			return fmt.Errorf("%w: key %x is kept by another than before", ErrInvalid, k[:4])
+			return fmt.Errorf("%w: key %x changed whether a host stores it", ErrInvalid, k[:4])
 		case old.State == now.State, old.State == Revoked, now.State == Current:
 			return fmt.Errorf("%w: key %x cannot become %s again", ErrInvalid, k[:4], now.State)
 		}
@@ -31,11 +31,11 @@ func Check(founder Key, before, after *View, height uint64) error {
 		case old != nil && *old == *now:
 			continue
 		case now.Changed != height:
-			return fmt.Errorf("%w: key %x has changed at height %d, not %d", ErrInvalid, k[:4], height, now.Changed)
+			return fmt.Errorf("%w: key %x changed at height %d, but records height %d", ErrInvalid, k[:4], height, now.Changed)
 		case old == nil && now.State == Rotated && k != founder: // the founder's first key has no row
-			return fmt.Errorf("%w: key %x was never there, and is rotated", ErrInvalid, k[:4])
+			return fmt.Errorf("%w: key %x is marked as rotated, but was never registered", ErrInvalid, k[:4])
 		case now.State != Rotated && now.Until != 0:
-			return fmt.Errorf("%w: key %x is %s, and has a time after rotation", ErrInvalid, k[:4], now.State)
+			return fmt.Errorf("%w: key %x is %s, but has a grace period", ErrInvalid, k[:4], now.State)
 		}
 	}
 	if err := after.checkOwner(founder); err != nil {
@@ -52,11 +52,11 @@ func (v *View) checkOwner(founder Key) error {
 	}
 	switch i := v.identities[first.Identity]; {
 	case i.Key == Key{}:
-		return fmt.Errorf("%w: the owner's key is revoked; it can be rotated", ErrInvalid)
+		return fmt.Errorf("%w: the owner's key cannot be revoked, only rotated", ErrInvalid)
 	case i.Since != 0 || i.Until != 0:
-		return fmt.Errorf("%w: the owner is valid always", ErrInvalid)
+		return fmt.Errorf("%w: the owner's validity cannot be limited", ErrInvalid)
 	case len(v.currentKeys(i.Name)) > 1:
-		return fmt.Errorf("%w: the owner has one key", ErrInvalid)
+		return fmt.Errorf("%w: the owner can have only one key", ErrInvalid)
 	}
 	return nil
 }

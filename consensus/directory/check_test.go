@@ -38,16 +38,16 @@ func TestCheck(t *testing.T) {
 		{"nothing", nil, nil, ""},
 		{"nothing about who is there", []KeyRecord{ben}, []KeyRecord{ben}, ""},
 		{"somebody new", nil, []KeyRecord{rec(2, "ben", Current, height, 0)}, ""},
-		{"somebody new, long ago", nil, []KeyRecord{ben}, "changed at height 7, not 3"},
+		{"somebody new, long ago", nil, []KeyRecord{ben}, "changed at height 7, but records height 3"},
 		{"rotated", []KeyRecord{ben}, []KeyRecord{rec(2, "ben", Rotated, height, 99), rec(3, "ben", Current, height, 0)}, ""},
 		{
 			"rotated long ago", []KeyRecord{ben}, []KeyRecord{rec(2, "ben", Rotated, 3, 99), rec(3, "ben", Current, height, 0)}, "changed at height",
 		},
 		{"revoked", []KeyRecord{ben}, []KeyRecord{rec(2, "ben", Revoked, height, 0)}, ""},
-		{"revoked with a time", []KeyRecord{ben}, []KeyRecord{rec(2, "ben", Revoked, height, 99)}, "time after rotation"},
+		{"revoked with a time", []KeyRecord{ben}, []KeyRecord{rec(2, "ben", Revoked, height, 99)}, "has a grace period"},
 		{"revoked after rotation", []KeyRecord{rec(2, "ben", Rotated, 3, 99)}, []KeyRecord{rec(2, "ben", Revoked, height, 0)}, ""},
-		{"forgotten", []KeyRecord{ben}, nil, "forgotten"},
-		{"to another", []KeyRecord{ben}, []KeyRecord{rec(2, "cleo", Current, height, 0)}, "changes hands"},
+		{"forgotten", []KeyRecord{ben}, nil, "was removed"},
+		{"to another", []KeyRecord{ben}, []KeyRecord{rec(2, "cleo", Current, height, 0)}, "moved to another identity"},
 		{"revoked and back", []KeyRecord{rec(2, "ben", Revoked, 3, 0)}, []KeyRecord{rec(2, "ben", Current, height, 0)}, "cannot become current"},
 		{"rotated and back", []KeyRecord{rec(2, "ben", Rotated, 3, 9)}, []KeyRecord{rec(2, "ben", Current, height, 0)}, "cannot become current"},
 		{
@@ -58,11 +58,11 @@ func TestCheck(t *testing.T) {
 			"a longer time", []KeyRecord{rec(2, "ben", Rotated, 3, 9)},
 			[]KeyRecord{rec(2, "ben", Rotated, height, 99)}, "cannot become rotated again",
 		},
-		{"rotated from nowhere", nil, []KeyRecord{rec(2, "ben", Rotated, height, 9)}, "never there"},
+		{"rotated from nowhere", nil, []KeyRecord{rec(2, "ben", Rotated, height, 9)}, "never registered"},
 		{"the founder's, rotated", nil, []KeyRecord{rec(1, "ada", Rotated, height, 9), rec(9, "ada", Current, height, 0)}, ""},
-		{"the founder's, revoked", nil, []KeyRecord{rec(1, "ada", Revoked, height, 0)}, "owner's key is revoked"},
+		{"the founder's, revoked", nil, []KeyRecord{rec(1, "ada", Revoked, height, 0)}, "owner's key cannot be revoked"},
 		{"the owner's, revoked", []KeyRecord{rec(1, "ada", Rotated, 3, 9), rec(9, "ada", Current, 3, 0)},
-			[]KeyRecord{rec(1, "ada", Rotated, 3, 9), rec(9, "ada", Revoked, height, 0)}, "owner's key is revoked"},
+			[]KeyRecord{rec(1, "ada", Rotated, 3, 9), rec(9, "ada", Revoked, height, 0)}, "owner's key cannot be revoked"},
 	} {
 		err := Check(founder, viewOf(test.before...), viewOf(test.after...), height)
 		switch {

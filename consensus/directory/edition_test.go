@@ -32,7 +32,7 @@ func TestEditionOfANetwork(t *testing.T) {
 		}, 3},
 		{"what is no edition", func(d *Directory) { says(d, "ada", "edition 03") }, 0},
 		{"an address", func(d *Directory) { says(d, "ada", "host:1") }, 0},
-		{"nobody can be elected", func(d *Directory) { d.candidates["ada"].Resigned = true; says(d, "ada", "edition 3") }, 0},
+		{"no candidate could be elected", func(d *Directory) { d.candidates["ada"].Resigned = true; says(d, "ada", "edition 3") }, 0},
 		{"it has gone over, and hal comes", func(d *Directory) {
 			d.MadeBy, d.candidates["hal"].Resigned = 2, false
 			says(d, "ada", "edition 2")

@@ -168,31 +168,31 @@ func (v *View) checkNetwork() error {
 		return err
 	}
 	if v.network == nil && len(v.tokens)+len(v.candidates)+len(v.votes)+len(v.names) > 0 {
-		return fmt.Errorf("there are tokens, candidates, votes or names, and no network")
+		return fmt.Errorf("there are tokens, candidates, votes or names, but no network")
 	}
 	total := uint64(0)
 	for _, a := range v.Allotments() {
 		if v.identities[a.Name] == nil {
-			return fmt.Errorf("tokens of %q, who is not known", a.Name)
+			return fmt.Errorf("tokens belong to the unknown identity %q", a.Name)
 		}
 		if a.Amount > maxTokens-total {
-			return fmt.Errorf("more tokens than can be counted")
+			return fmt.Errorf("the total number of tokens is too large")
 		}
 		total += a.Amount
 	}
 	for _, c := range v.Candidates() {
 		if i := v.identities[c.Name]; i == nil || i.Kind != Server {
-			return fmt.Errorf("candidate %q is no server that is known", c.Name)
+			return fmt.Errorf("candidate %q is not a registered server", c.Name)
 		}
 	}
 	for _, a := range v.Votes() {
 		switch {
 		case v.identities[a.Name] == nil:
-			return fmt.Errorf("vote of %q, who is not known", a.Name)
+			return fmt.Errorf("a vote belongs to the unknown identity %q", a.Name)
 		case a.Stake > v.tokens[a.Name]:
-			return fmt.Errorf("%s stakes %d, and has %d", a.Name, a.Stake, v.tokens[a.Name])
+			return fmt.Errorf("%s stakes %d tokens, but has only %d", a.Name, a.Stake, v.tokens[a.Name])
 		case a.For != "" && v.candidates[a.For] == nil:
-			return fmt.Errorf("%s votes for %q, who is no candidate", a.Name, a.For)
+			return fmt.Errorf("%s votes for %q, who is not a candidate", a.Name, a.For)
 		}
 	}
 	return v.checkNames()
@@ -205,13 +205,13 @@ func checkElection(founder Key, before, after *View, height uint64) error {
 	switch {
 	case before.network != nil &&
 		(after.network == nil || after.network.Amended == before.network.Amended && *after.network != *before.network):
-		return fmt.Errorf("%w: the settings of a network stay as they are", ErrInvalid)
+		return fmt.Errorf("%w: a network's settings cannot be changed without a vote", ErrInvalid)
 	case before.network == nil && after.network != nil:
 		return after.checkFounding(founder, height)
 	}
 	for name := range before.candidates {
 		if after.candidates[name] == nil {
-			return fmt.Errorf("%w: candidate %s is forgotten; it can resign", ErrInvalid, name)
+			return fmt.Errorf("%w: candidate %s was removed, but candidates can only resign", ErrInvalid, name)
 		}
 	}
 	return nil
@@ -228,7 +228,7 @@ func (v *View) checkFounding(founder Key, height uint64) error {
 	}
 	c, a := v.candidates[owner], v.votes[owner]
 	if c == nil || c.Resigned || a == nil || a.For != owner || a.Stake == 0 {
-		return fmt.Errorf("%w: whoever founds a network is a candidate of it, with a stake for himself", ErrInvalid)
+		return fmt.Errorf("%w: a network's founder must be a candidate, and must stake on their own candidacy", ErrInvalid)
 	}
 	return nil
 }

@@ -28,13 +28,13 @@ func (a *specBuilder) foundNetwork(f NetworkSpec) ([]table.Spec, error) {
 	rule := f.brokenRule()
 	switch {
 	case a.network != nil || a.founded:
-		return nil, fmt.Errorf("%w: there is a network already", ErrBadChange)
+		return nil, fmt.Errorf("%w: this repository is already run by a network", ErrBadChange)
 	case rule != "":
 		return nil, fmt.Errorf("network: %w: %s", ErrBadChange, rule)
 	case f.Governor != "":
 		return nil, hintedError{
-			fmt.Errorf("network: %w: it is founded without a governor", ErrBadChange),
-			"the delegates vote for one later: aergo network change --governor " + f.Governor,
+			fmt.Errorf("network: %w: a new network cannot have a governor", ErrBadChange),
+			"create the network first, then run aergo network change --governor " + f.Governor,
 		}
 	case f.Anchor.IsZero() || f.Stake == 0 || f.Stake > f.Tokens || f.Tokens > maxTokens:
 		return nil, fmt.Errorf("network: %w: its founder needs an anchor, tokens and a stake", ErrBadChange)
@@ -70,7 +70,7 @@ func (a *specBuilder) allot(t Allotment) ([]table.Spec, error) {
 		return nil, err
 	}
 	if t.Amount > maxTokens {
-		return nil, fmt.Errorf("tokens of %s: %w: %d are more than can be counted", t.Name, ErrBadChange, t.Amount)
+		return nil, fmt.Errorf("tokens of %s: %w: %d is too large", t.Name, ErrBadChange, t.Amount)
 	}
 	a.allotted[t.Name] = t.Amount
 	specs := []table.Spec{tokensSpec(t)}
@@ -85,14 +85,14 @@ func (a *specBuilder) setCandidate(c Candidate) ([]table.Spec, error) {
 		return nil, err
 	}
 	if i := a.identities[c.Name]; i != nil && i.Kind != Server && !a.added[c.Name] {
-		return nil, fmt.Errorf("candidate %s: %w: it is a client, and only servers make blocks", c.Name, ErrBadChange)
+		return nil, fmt.Errorf("candidate %s: %w: it is a client, and only servers can produce blocks", c.Name, ErrBadChange)
 	}
 	known := a.candidates[c.Name]
 	switch {
 	case c.Anchor.IsZero() && known != nil:
 		c.Anchor = known.Anchor
 	case c.Anchor.IsZero() && c.Resigned:
-		return nil, fmt.Errorf("%s: %w: it is no candidate", c.Name, ErrBadChange)
+		return nil, fmt.Errorf("%s: %w: it is not a candidate", c.Name, ErrBadChange)
 	case c.Anchor.IsZero():
 		return nil, fmt.Errorf("candidate %s: %w: it needs an anchor", c.Name, ErrBadChange)
 	}
@@ -110,7 +110,7 @@ func (a *specBuilder) vote(v Vote) ([]table.Spec, error) {
 	}
 	switch {
 	case v.Stake > has:
-		return nil, fmt.Errorf("stake of %s: %w: it has %d to stake, not %d", v.Name, ErrBadChange, has, v.Stake)
+		return nil, fmt.Errorf("stake of %s: %w: it has only %d tokens, and cannot stake %d", v.Name, ErrBadChange, has, v.Stake)
 	case v.For != "" && a.candidates[v.For] == nil && !a.standing[v.For]:
 		return nil, fmt.Errorf("candidate %q: %w", v.For, ErrUnknown)
 	}
@@ -125,7 +125,7 @@ func (a *specBuilder) setName(n Name) ([]table.Spec, error) {
 	known, there := a.Name(n.Identity, n.Name)
 	if len(n.Addresses) == 0 {
 		if !there {
-			return nil, fmt.Errorf("%w: there is no name %s/%s", ErrBadChange, n.Identity, n.Name)
+			return nil, fmt.Errorf("%w: the name %s/%s is not registered", ErrBadChange, n.Identity, n.Name)
 		}
 		spec.Code = table.Del
 		return []table.Spec{spec}, nil
@@ -137,7 +137,8 @@ func (a *specBuilder) setName(n Name) ([]table.Spec, error) {
 		n.Lineage = known.Lineage
 	}
 	if there && !known.Lineage.IsZero() && n.Lineage != known.Lineage {
-		return nil, fmt.Errorf("name %s/%s: %w: it is that of lineage %s", n.Identity, n.Name, ErrNameTaken, known.Lineage.Short())
+		return nil, fmt.Errorf("name %s/%s: %w by another repository, with lineage %s",
+			n.Identity, n.Name, ErrNameTaken, known.Lineage.Short())
 	}
 	spec.Code, spec.Fields = table.Replace, []value.Field{{Name: fieldAddresses, Enc: encodeTexts(n.Addresses)}}
 	if !n.Lineage.IsZero() {

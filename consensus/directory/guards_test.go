@@ -26,7 +26,8 @@ func TestWhoMayNotAct(t *testing.T) {
 	must.Do(t, mayAct(2))
 
 	for k, words := range map[byte]string{
-		99: "does not know the key", 4: "is revoked", 3: "has been replaced", 7: "it is a server", 6: "is valid from", 5: "was valid until",
+		99: "is not in the Directory", 4: "is revoked", 3: "has been replaced", 7: "it is a server", 6: "is not valid before",
+		5: "expired at",
 	} {
 		wantRefusal(t, words, mayAct(k), ErrMayNotAct, words)
 	}
@@ -59,9 +60,9 @@ func TestChangeRefusals(t *testing.T) {
 	}{
 		{"add without a key", Change{Add: &Identity{Name: "ivy"}}, ErrBadChange, "needs a key"},
 		{"add with a reserved name", Change{Add: &Identity{Name: Anyone, Key: fresh}}, key.ErrBadName, Anyone},
-		{"taken address", Change{Add: &Identity{Name: "ivy", Kind: Server, Key: fresh, Addresses: addresses}}, ErrBadChange, "of hal"},
-		{"the owner expires", Change{Add: &Identity{Name: "ada", Until: 1}}, ErrBadChange, "valid always"},
-		{"the owner begins later", Change{Add: &Identity{Name: "ada", Since: 1}}, ErrBadChange, "valid always"},
+		{"taken address", Change{Add: &Identity{Name: "ivy", Kind: Server, Key: fresh, Addresses: addresses}}, ErrBadChange, "belongs to hal"},
+		{"the owner expires", Change{Add: &Identity{Name: "ada", Until: 1}}, ErrBadChange, "validity cannot be limited"},
+		{"the owner begins later", Change{Add: &Identity{Name: "ada", Since: 1}}, ErrBadChange, "validity cannot be limited"},
 		{"add again with another key", Change{Add: &Identity{Name: "ben", Key: fresh}}, ErrBadChange, "has another key"},
 		{"add with another's key", Change{Add: &Identity{Name: "ivy", Key: keyOf(2)}}, ErrKeyTaken, "of ben"},
 		{"attach no key", Change{Attach: &KeyOf{Name: "ben"}}, ErrBadChange, "needs a key"},
@@ -69,20 +70,21 @@ func TestChangeRefusals(t *testing.T) {
 		{"grant to a stranger", Change{Grant: &Grant{"ivy", "*", Read}}, ErrUnknown, "ivy"},
 		{"rotate a stranger", Change{Rotate: &Rotation{Name: "ivy", Key: fresh}}, ErrUnknown, "ivy"},
 		{"rotate to no key", Change{Rotate: &Rotation{Name: "ben"}}, ErrBadChange, "needs a key"},
-		{"rotate to the same key", Change{Rotate: &Rotation{Name: "ben", Key: keyOf(2)}}, ErrKeyTaken, "the key that ben has"},
-		{"replace a client", Change{Replace: &Identity{Name: "ben", Key: fresh}}, ErrBadChange, "no server"},
-		{"replace at a taken address", Change{Replace: &Identity{Name: "ada", Key: fresh, Addresses: addresses}}, ErrBadChange, "of hal"},
-		{"revoke the owner", Change{Revoke: "ada"}, ErrBadChange, "not revoked"},
+		{"rotate to the same key", Change{Rotate: &Rotation{Name: "ben", Key: keyOf(2)}}, ErrKeyTaken, "the current key of ben"},
+		{"replace a client", Change{Replace: &Identity{Name: "ben", Key: fresh}}, ErrBadChange, "not a server"},
+		{"replace at a taken address",
+			Change{Replace: &Identity{Name: "ada", Key: fresh, Addresses: addresses}}, ErrBadChange, "belongs to hal"},
+		{"revoke the owner", Change{Revoke: "ada"}, ErrBadChange, "cannot be revoked"},
 		{"revoke a stranger", Change{Revoke: "ivy"}, ErrUnknown, "ivy"},
-		{"revoke twice", Change{Revoke: "dan"}, ErrBadChange, "revoked already"},
-		{"unknown limit", Change{Limit: &Limit{"rows", 1}}, ErrBadChange, "no limit"},
-		{"limit too high", Change{Limit: &Limit{CallSteps, maxSteps + 1}}, ErrBadChange, "at most"},
-		{"too many approvals", protect(MaxApprovals + 1), ErrBadChange, "1 to 16 approvals"},
+		{"revoke twice", Change{Revoke: "dan"}, ErrBadChange, "already revoked"},
+		{"unknown limit", Change{Limit: &Limit{"rows", 1}}, ErrBadChange, "unknown limit"},
+		{"limit too high", Change{Limit: &Limit{CallSteps, maxSteps + 1}}, ErrBadChange, "cannot exceed"},
+		{"too many approvals", protect(MaxApprovals + 1), ErrBadChange, "approvals must be 1 to 16"},
 		{"approval by a stranger", protect(1, "ivy"), ErrUnknown, "ivy"},
 		{"a client proposes", Change{Propose: &Amendment{By: "ben", Settings: settings}}, ErrBadChange, "ben is neither"},
-		{"a client votes", Change{Ballot: &Ballot{"ben", 1, true}}, ErrBadChange, "was no delegate"},
-		{"vote on amendment 0", Change{Ballot: &Ballot{"hal", 0, true}}, ErrBadChange, "nobody has proposed"},
-		{"enact an unknown amendment", Change{Enact: 2}, ErrBadChange, "nobody has proposed"},
+		{"a client votes", Change{Ballot: &Ballot{"ben", 1, true}}, ErrBadChange, "was not a delegate"},
+		{"vote on amendment 0", Change{Ballot: &Ballot{"hal", 0, true}}, ErrBadChange, "does not exist"},
+		{"enact an unknown amendment", Change{Enact: 2}, ErrBadChange, "does not exist"},
 	} {
 		_, err := d.Specs(c.change)
 		wantRefusal(t, c.name, err, c.want, c.words)
@@ -104,14 +106,15 @@ func TestChangesThatTheStateRulesOut(t *testing.T) {
 		want    error
 		words   string
 	}{
-		{"vote after enactment", func(d *Directory) { d.amendments[0].Enacted = 9 }, yes, ErrBadChange, "in force already"},
-		{"yes after no", func(d *Directory) { d.amendments[0].No = []string{"hal"} }, yes, ErrBadChange, "has voted against"},
-		{"resign as no candidate", noCandidate, Change{Candidate: &Candidate{Name: "hal", Resigned: true}}, ErrBadChange, "no candidate"},
+		{"vote after enactment", func(d *Directory) { d.amendments[0].Enacted = 9 }, yes, ErrBadChange, "already in effect"},
+		{"yes after no", func(d *Directory) { d.amendments[0].No = []string{"hal"} }, yes, ErrBadChange, "has already voted against"},
+		{"resign as no candidate", noCandidate, Change{Candidate: &Candidate{Name: "hal", Resigned: true}}, ErrBadChange,
+			"not a candidate"},
 		{"stand without an anchor", noCandidate, Change{Candidate: &Candidate{Name: "hal"}}, ErrBadChange, "needs an anchor"},
-		{"found with a governor", func(d *Directory) { d.network = nil }, Change{Found: &founding}, ErrBadChange, "without a governor"},
+		{"found with a governor", func(d *Directory) { d.network = nil }, Change{Found: &founding}, ErrBadChange, "cannot have a governor"},
 		{
 			"the founder's key before it has a row", func(d *Directory) { delete(d.keys, d.Founder.Key) },
-			Change{Add: &Identity{Name: "ivy", Key: keyOf(1)}}, ErrKeyTaken, "it is the owner's",
+			Change{Add: &Identity{Name: "ivy", Key: keyOf(1)}}, ErrKeyTaken, "it belongs to the owner",
 		},
 	} {
 		d := voting(t)
@@ -137,8 +140,8 @@ func TestProtectionNeedsItsEdition(t *testing.T) {
 	must.Do(t, d.Allows(editions.Edition2, Change{Protect: p}))
 	must.Do(t, d.CheckEdition(editions.Edition2, &after.View))
 
-	wantRefusal(t, "change", d.Allows(editions.Edition1, Change{Protect: p}), ErrEdition, "rule of a branch")
-	wantRefusal(t, "block", d.CheckEdition(editions.Edition1, &after.View), ErrInvalid, "protects a branch")
+	wantRefusal(t, "change", d.Allows(editions.Edition1, Change{Protect: p}), ErrEdition, "branch protection")
+	wantRefusal(t, "block", d.CheckEdition(editions.Edition1, &after.View), ErrInvalid, "does not support protected branches")
 }
 
 func TestANetworkIsFoundedWithoutAmendments(t *testing.T) {
@@ -148,8 +151,8 @@ func TestANetworkIsFoundedWithoutAmendments(t *testing.T) {
 		return town().CheckAmendments(editions.Edition2, 0, &after.View)
 	}
 	must.Do(t, check(func(v *View) { v.amendments = nil }))
-	wantRefusal(t, "amendment", check(func(*View) {}), ErrInvalid, "is founded without")
-	wantRefusal(t, "governor", check(func(v *View) { v.amendments, v.network.Governor = nil, "council" }), ErrInvalid, "is founded without")
+	wantRefusal(t, "amendment", check(func(*View) {}), ErrInvalid, "cannot have amendments or a governor")
+	wantRefusal(t, "governor", check(func(v *View) { v.amendments, v.network.Governor = nil, "council" }), ErrInvalid, "cannot have amendments or a governor")
 }
 
 func TestRowsThatContradictEachOther(t *testing.T) {
@@ -172,14 +175,14 @@ func TestRowsThatContradictEachOther(t *testing.T) {
 		change func(*Directory)
 		words  string
 	}{
-		{"key of a stranger", func(d *Directory) { delete(d.identities, "fay") }, `"fay", who is not known`},
-		{"key without a row", func(d *Directory) { delete(d.keys, keyOf(6)) }, "not among the keys"},
-		{"another's key", func(d *Directory) { d.identities["dan"].Key = keyOf(2) }, "not among the keys"},
-		{"too many seats", func(d *Directory) { d.settings[SettingSeats] = maxSeats + 1 }, "65 seats, at most 64"},
-		{"amendments without a network", func(d *Directory) { clear(d.settings) }, "amendments, and no network"},
-		{"ballot of a client", func(d *Directory) { d.amendmentRows.ballots[0].Name = "ben" }, "ben has no vote"},
-		{"ballot on no amendment", func(d *Directory) { d.amendmentRows.ballots[0].Number = 2 }, "ada has no vote"},
-		{"enactment of no amendment", func(d *Directory) { d.amendmentRows.enacted[2] = 6 }, "was not proposed"},
+		{"key of a stranger", func(d *Directory) { delete(d.identities, "fay") }, `unknown identity "fay"`},
+		{"key without a row", func(d *Directory) { delete(d.keys, keyOf(6)) }, "not in the table of keys"},
+		{"another's key", func(d *Directory) { d.identities["dan"].Key = keyOf(2) }, "not in the table of keys"},
+		{"too many seats", func(d *Directory) { d.settings[SettingSeats] = maxSeats + 1 }, "65 seats, but the limit is 64"},
+		{"amendments without a network", func(d *Directory) { clear(d.settings) }, "amendments, but no network"},
+		{"ballot of a client", func(d *Directory) { d.amendmentRows.ballots[0].Name = "ben" }, "ben may not vote"},
+		{"ballot on no amendment", func(d *Directory) { d.amendmentRows.ballots[0].Number = 2 }, "ada may not vote"},
+		{"enactment of no amendment", func(d *Directory) { d.amendmentRows.enacted[2] = 6 }, "was never proposed"},
 		{"gap in the numbers", func(d *Directory) { d.amendmentRows.proposed = proposed(1, 3) }, "amendment 2 is missing"},
 	} {
 		d := valid()
@@ -196,12 +199,12 @@ func TestProtectionRules(t *testing.T) {
 		change func(*Protection)
 		words  string
 	}{
-		{"no name", func(p *Protection) { p.Branch = "" }, "it needs the name"},
-		{"long name", func(p *Protection) { p.Branch = strings.Repeat("a", maxBranchBytes+1) }, "it needs the name"},
-		{"no ID", func(p *Protection) { p.ID = object.Hash{} }, "it needs the name"},
-		{"no head", func(p *Protection) { p.Head = object.Hash{} }, "it needs the name"},
+		{"no name", func(p *Protection) { p.Branch = "" }, "it needs the branch's name"},
+		{"long name", func(p *Protection) { p.Branch = strings.Repeat("a", maxBranchBytes+1) }, "it needs the branch's name"},
+		{"no ID", func(p *Protection) { p.ID = object.Hash{} }, "it needs the branch's name"},
+		{"no head", func(p *Protection) { p.Head = object.Hash{} }, "it needs the branch's name"},
 		{"too many subjects", func(p *Protection) { p.From = slices.Repeat([]string{"ben"}, MaxApprovals+1) }, "more than 16"},
-		{"invalid subject", func(p *Protection) { p.From = []string{Anyone} }, "nobody's name"},
+		{"invalid subject", func(p *Protection) { p.From = []string{Anyone} }, "not a valid name of a person or team"},
 	} {
 		p := Protection{Branch: "master", ID: object.Hash{1}, Head: object.Hash{2}, Approvals: 1}
 		c.change(&p)

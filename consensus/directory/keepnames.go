@@ -12,7 +12,7 @@ import (
 // another key. Either is an administrator's word that the person is the same.
 
 // ErrEdition says that a change needs a later edition than the repository has.
-var ErrEdition = problem.New("directory.edition", "the repository has to be upgraded first")
+var ErrEdition = problem.New("directory.edition", "the repository must be upgraded first")
 
 // hintedError is an error with a hint that names a command to try.
 type hintedError struct {
@@ -38,24 +38,24 @@ func (d *Directory) Allows(edition uint64, c Change) error {
 
 	switch {
 	case c.Attach != nil, c.Detach != nil, c.Kept:
-		return fmt.Errorf("further keys, and keys that a host keeps: %w", ErrEdition)
+		return fmt.Errorf("additional keys, and keys stored by a host: %w", ErrEdition)
 	case c.Protect != nil:
-		return fmt.Errorf("rule of a branch: %w", ErrEdition)
+		return fmt.Errorf("branch protection: %w", ErrEdition)
 	case c.Limit != nil:
-		return fmt.Errorf("limit of steps: %w", ErrEdition)
+		return fmt.Errorf("step limits: %w", ErrEdition)
 	case c.isAmendment():
-		return fmt.Errorf("other settings of the network: %w", ErrEdition)
+		return fmt.Errorf("changing the network's settings: %w", ErrEdition)
 	case c.Found != nil && c.Found.Engine != DPoS && !c.Found.isOfFirstEditions():
 		return fmt.Errorf("engine %s: %w", c.Found.EngineName(), ErrEdition)
 	case c.Rotate != nil && d.identities[c.Rotate.Name] != nil && d.keyOf(c.Rotate.Name) == Key{}:
-		return fmt.Errorf("identity %s: %w: its key is revoked; add it again with another one", c.Rotate.Name, ErrBadChange)
+		return fmt.Errorf("identity %s: %w: its key is revoked; add it again with a new key", c.Rotate.Name, ErrBadChange)
 	}
 	return nil
 }
 
 // mayAdd returns an error if a name cannot get a key without a rotation.
 func (d *Directory) mayAdd(name string, k Key) error {
-	rotate := "for the same person with a new key: aergo directory rotate " + name + " --key KEY; anybody else needs another name"
+	rotate := "to give the same person a new key, run aergo directory rotate " + name + " --key KEY; for anyone else, choose another name"
 	taken := func(hint, format string, args ...any) error {
 		return hintedError{fmt.Errorf("identity %s: %w: %s", name, ErrNameTaken, fmt.Sprintf(format, args...)), hint}
 	}
@@ -64,14 +64,14 @@ func (d *Directory) mayAdd(name string, k Key) error {
 	case known != nil && known.Key != Key{}:
 		return nil // it keeps its key, or Specs refuses the change
 	case len(d.Keys(name)) > 0:
-		return taken(rotate, "it stays with the one whose key was revoked, and so does all that it owns in contracts")
+		return taken(rotate, "it stays reserved for the person whose key was revoked, along with everything it owns in contracts")
 	case name == d.Founder.Name && d.keys[d.Founder.Key] == nil && k != d.Founder.Key:
-		return taken("give this key another name: aergo directory add NAME --key KEY", "it is the owner's")
+		return taken("choose another name for this key: aergo directory add NAME --key KEY", "it belongs to the owner")
 	case name == d.Founder.Name:
 		return nil
 	}
 	if why := d.nameConflict(&d.View, name, k); why != "" {
-		return taken("give this key another name: aergo directory add NAME --key KEY", "%s", why)
+		return taken("choose another name for this key: aergo directory add NAME --key KEY", "%s", why)
 	}
 	return nil
 }
@@ -84,7 +84,7 @@ func (d *Directory) nameConflict(v *View, name string, k Key) string {
 		return ""
 	}
 	if other := source.taken[foldCase(name)]; other != "" {
-		return fmt.Sprintf("the repository that this one was cloned from has given %s to another key", other)
+		return fmt.Sprintf("the repository that this one was cloned from uses %s for another key", other)
 	}
 
 	similar := ""
@@ -97,7 +97,7 @@ func (d *Directory) nameConflict(v *View, name string, k Key) string {
 		}
 	}
 	if similar != "" {
-		return fmt.Sprintf("it differs from %s in case alone", similar)
+		return fmt.Sprintf("it differs from %s only in case", similar)
 	}
 	return ""
 }
@@ -107,11 +107,11 @@ func (d *Directory) nameConflict(v *View, name string, k Key) string {
 // ErrInvalid.
 func (d *Directory) CheckEdition(edition uint64, after *View) error {
 	if !editions.Of(edition).StepLimits && after.limits != (Limits{}) {
-		return fmt.Errorf("%w: a block of edition %d sets a limit of steps", ErrInvalid, edition)
+		return fmt.Errorf("%w: edition %d does not support step limits", ErrInvalid, edition)
 	}
 
 	if !editions.Of(edition).ProtectedBranches && len(after.protections) > 0 {
-		return fmt.Errorf("%w: a block of edition %d protects a branch", ErrInvalid, edition)
+		return fmt.Errorf("%w: edition %d does not support protected branches", ErrInvalid, edition)
 	}
 
 	held := map[string]bool{}
@@ -121,14 +121,14 @@ func (d *Directory) CheckEdition(edition uint64, after *View) error {
 	for k, r := range after.keys {
 		switch {
 		case !editions.Of(edition).PermanentNames && r.Replaces != Key{}:
-			return fmt.Errorf("%w: key %x replaces another one in a block of edition %d", ErrInvalid, k[:4], edition)
+			return fmt.Errorf("%w: key %x replaces another key, which edition %d does not support", ErrInvalid, k[:4], edition)
 		case !editions.Of(edition).AdditionalKeys && (r.Kept || after.isAdditionalKey(r)):
-			return fmt.Errorf("%w: key %x is kept, or a further one, in a block of edition %d", ErrInvalid, k[:4], edition)
+			return fmt.Errorf("%w: key %x is an additional or host-stored key, which edition %d does not support", ErrInvalid, k[:4], edition)
 		case !editions.Of(edition).PermanentNames, d.keys[k] != nil:
 			continue
 		}
 		if why := d.nameViolation(after, r, held[r.Identity]); why != "" {
-			return fmt.Errorf("%w: key %x gets the name %s: %s", ErrInvalid, k[:4], r.Identity, why)
+			return fmt.Errorf("%w: key %x cannot have the name %s: %s", ErrInvalid, k[:4], r.Identity, why)
 		}
 	}
 	return nil
@@ -140,7 +140,7 @@ func (d *Directory) nameViolation(after *View, r *KeyRecord, held bool) string {
 	name, current := r.Identity, d.keyOf(r.Identity)
 	switch {
 	case r.Key == d.Founder.Key && name != d.Founder.Name:
-		return "it is the founder's, who has another"
+		return "it belongs to the founder, who has another key"
 	case r.Key == d.Founder.Key && !held:
 		return ""
 	case name == d.Founder.Name && d.keys[d.Founder.Key] == nil && !held:
@@ -158,5 +158,5 @@ func (d *Directory) nameViolation(after *View, r *KeyRecord, held bool) string {
 	if old := d.keys[r.Replaces]; old != nil && old.Identity == name && current == (Key{}) {
 		return ""
 	}
-	return "that is somebody's already, and no rotation hands it on"
+	return "the name is already taken, and the key is not its rotated successor"
 }

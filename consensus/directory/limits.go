@@ -65,9 +65,9 @@ func readLimit(to *uint64, name string, f *fieldReader) error {
 func (a *specBuilder) setLimit(l Limit) ([]table.Spec, error) {
 	switch now := a.limits.lookup(l.Name); {
 	case now == nil:
-		return nil, fmt.Errorf("%w: there is no limit %q", ErrBadChange, l.Name)
+		return nil, fmt.Errorf("%w: unknown limit %q", ErrBadChange, l.Name)
 	case l.Steps > maxSteps:
-		return nil, fmt.Errorf("%w: a limit has at most %d steps", ErrBadChange, uint64(maxSteps))
+		return nil, fmt.Errorf("%w: a limit cannot exceed %d steps", ErrBadChange, uint64(maxSteps))
 	case l.Steps == *now:
 		return nil, nil
 	case l.Steps == 0:

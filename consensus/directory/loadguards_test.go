@@ -48,13 +48,13 @@ func TestLoadRefusals(t *testing.T) {
 		forksLeft int
 		words     string
 	}{
-		{"block of a branch", put(first, func(h *object.Header) { h.Branch[0]++ }), 1, "block of a branch"},
-		{"short nonce", put(nil, func(h *object.Header) { h.Consensus = h.Consensus[1:] }), 1, "not a genesis"},
-		{"lineage without an upstream", put(nil, func(h *object.Header) { h.Lineage = first.Lineage }), 1, "not a genesis"},
-		{"other delegates", put(nil, func(h *object.Header) { h.Delegates[0]++ }), 1, "are not its producer"},
-		{"fork of another lineage", put(first, func(h *object.Header) { h.Lineage[0]++ }), 1, "another lineage"},
+		{"block of a branch", put(first, func(h *object.Header) { h.Branch[0]++ }), 1, "belongs to a branch"},
+		{"short nonce", put(nil, func(h *object.Header) { h.Consensus = h.Consensus[1:] }), 1, "not a valid genesis block"},
+		{"lineage without an upstream", put(nil, func(h *object.Header) { h.Lineage = first.Lineage }), 1, "not a valid genesis block"},
+		{"other delegates", put(nil, func(h *object.Header) { h.Delegates[0]++ }), 1, "does not match its producer"},
+		{"fork of another lineage", put(first, func(h *object.Header) { h.Lineage[0]++ }), 1, "unrelated repository"},
 		{"gap in the heights", child(2, object.Hash{}), 1, "does not follow"},
-		{"absorbs without being a fork", child(1, first.ID), 1, "it absorbs a block"},
+		{"absorbs without being a fork", child(1, first.ID), 1, "it merges a block"},
 		{"one fork too many", clone, 0, "more than 64 forks"},
 		{"absorbs one fork too many", child(1, first.ID), 0, "more than 64 forks"},
 	} {

@@ -65,14 +65,14 @@ func (v *View) nameRow(comps []rowkey.Component, r row) error {
 // brokenRule returns the rule that a name breaks, and an empty string for none.
 func (n *Name) brokenRule() string {
 	if key.CheckName(n.Name) != nil {
-		return "that is no name of a repository"
+		return "not a valid repository name"
 	}
 	if len(n.Addresses) == 0 || len(n.Addresses) > maxAddresses {
-		return fmt.Sprintf("%d addresses, want 1 to %d", len(n.Addresses), maxAddresses)
+		return fmt.Sprintf("it has %d addresses, but needs 1 to %d", len(n.Addresses), maxAddresses)
 	}
 	for _, a := range n.Addresses {
 		if !isAddress(a) {
-			return fmt.Sprintf("%q is no address", a)
+			return fmt.Sprintf("%q is not a valid address", a)
 		}
 	}
 	return ""
@@ -83,7 +83,7 @@ func (v *View) checkNames() error {
 	count := map[string]int{}
 	for _, n := range v.names {
 		if v.identities[n.Identity] == nil {
-			return fmt.Errorf("name %s/%s is of somebody who is not known", n.Identity, n.Name)
+			return fmt.Errorf("name %s/%s belongs to an unknown identity", n.Identity, n.Name)
 		}
 		if count[n.Identity]++; count[n.Identity] > maxNames {
 			return fmt.Errorf("%s has registered more than %d names", n.Identity, maxNames)

@@ -77,15 +77,15 @@ func (n *Network) numericSettings() []setting {
 func (n *Network) brokenRule() string {
 	switch {
 	case n.Engine == DPoS || !slices.Contains(Engines(), n.EngineName()):
-		return fmt.Sprintf("there is no engine %q", n.Engine)
+		return fmt.Sprintf("unknown engine %q", n.Engine)
 	case n.Seats < 1 || n.Seats > maxSeats:
-		return fmt.Sprintf("%d seats, want 1 to %d", n.Seats, maxSeats)
+		return fmt.Sprintf("it has %d seats, but needs 1 to %d", n.Seats, maxSeats)
 	case n.SlotMillis < minSlotMillis || n.SlotMillis > maxSlotMillis:
-		return fmt.Sprintf("slots of %d ms, want %d to %d", n.SlotMillis, minSlotMillis, maxSlotMillis)
+		return fmt.Sprintf("its slot is %d ms, but must be %d to %d ms", n.SlotMillis, minSlotMillis, maxSlotMillis)
 	case n.ToleranceMillis >= n.SlotMillis:
-		return fmt.Sprintf("a tolerance of %d ms in slots of %d ms", n.ToleranceMillis, n.SlotMillis)
+		return fmt.Sprintf("a tolerance of %d ms is too large for slots of %d ms", n.ToleranceMillis, n.SlotMillis)
 	case n.TermRounds == 0 || n.WindowRounds == 0 || n.CertifyEvery == 0:
-		return "a setting of it is zero"
+		return "no setting may be zero"
 	}
 	return ""
 }
@@ -115,7 +115,7 @@ func (v *View) settingRow(comps []rowkey.Component, r row) error {
 		known = known || s.name == name[0]
 	}
 	if !known {
-		return v.wrapIfFromLaterVersion(fmt.Errorf("there is no setting %q", name[0]))
+		return v.wrapIfFromLaterVersion(fmt.Errorf("unknown setting %q", name[0]))
 	}
 	v.settings[name[0]] = fields.uint(fieldValue)
 	return fields.end()
@@ -127,7 +127,7 @@ func (v *View) readNetwork() error {
 		return nil
 	}
 	if v.settings["seats"] > maxSeats {
-		return fmt.Errorf("network: %d seats, at most %d", v.settings["seats"], maxSeats)
+		return fmt.Errorf("network: it has %d seats, but the limit is %d", v.settings["seats"], maxSeats)
 	}
 	n := &Network{
 		Engine: v.engine, Governor: v.governor,
@@ -136,13 +136,13 @@ func (v *View) readNetwork() error {
 		Founded: v.settings["founded"],
 	}
 	if len(v.settings) != len(n.numericSettings()) {
-		return fmt.Errorf("network: it has %d settings of %d", len(v.settings), len(n.numericSettings()))
+		return fmt.Errorf("network: it has %d settings, but needs %d", len(v.settings), len(n.numericSettings()))
 	}
 	if rule := n.brokenRule(); rule != "" {
 		return v.wrapIfFromLaterVersion(fmt.Errorf("network: %s", rule))
 	}
 	if n.Founded == 0 {
-		return fmt.Errorf("network: a setting of it is zero")
+		return fmt.Errorf("network: no setting may be zero")
 	}
 	v.network = n
 	return nil

@@ -56,29 +56,30 @@ func TestNetworksThatMakeNoSense(t *testing.T) {
 		name, says string
 		change     func(d *Directory)
 	}{
-		{"a setting is missing", "6 settings of 7", func(d *Directory) { delete(d.settings, "seats") }},
+		{"a setting is missing", "6 settings, but needs 7", func(d *Directory) { delete(d.settings, "seats") }},
 		{"no seats", "0 seats", func(d *Directory) { d.settings["seats"] = 0 }},
 		{"too many seats", "65 seats", func(d *Directory) { d.settings["seats"] = 65 }},
 		{"more seats than numbers", "seats", func(d *Directory) { d.settings["seats"] = 1 << 63 }},
-		{"short slots", "slots of 19 ms", func(d *Directory) { d.settings["slot_millis"] = 19 }},
-		{"long slots", "slots of 3600001 ms", func(d *Directory) { d.settings["slot_millis"] = 3600001 }},
+		{"short slots", "slot is 19 ms", func(d *Directory) { d.settings["slot_millis"] = 19 }},
+		{"long slots", "slot is 3600001 ms", func(d *Directory) { d.settings["slot_millis"] = 3600001 }},
 		{"much tolerance", "tolerance", func(d *Directory) { d.settings["tolerance_millis"] = 1000 }},
 		{"no terms", "zero", func(d *Directory) { d.settings["term_rounds"] = 0 }},
 		{"no windows", "zero", func(d *Directory) { d.settings["window_rounds"] = 0 }},
 		{"no certificates", "zero", func(d *Directory) { d.settings["certify_every"] = 0 }},
 		{"no founding", "zero", func(d *Directory) { d.settings["founded"] = 0 }},
-		{"an engine that nobody has", "no engine", func(d *Directory) { d.engine = "paxos" }},
-		{"the usual engine by its name", "no engine", func(d *Directory) { d.engine = DPoS }},
-		{"nothing but an engine", "0 settings of 7", func(d *Directory) { alone(d); d.engine = Solo }},
+		{"an engine that nobody has", "unknown engine", func(d *Directory) { d.engine = "paxos" }},
+		{"the usual engine by its name", "unknown engine", func(d *Directory) { d.engine = DPoS }},
+		{"nothing but an engine", "0 settings, but needs 7", func(d *Directory) { alone(d); d.engine = Solo }},
 		{"no network", "no network", func(d *Directory) { clear(d.settings) }},
-		{"tokens of nobody", "not known", func(d *Directory) { d.tokens["nobody"] = 1 }},
-		{"many tokens", "counted", func(d *Directory) { d.tokens["ben"] = 1<<63 - 100 }},
-		{"a client as candidate", "no server", func(d *Directory) { d.candidates["ben"] = &Candidate{Name: "ben"} }},
-		{"a candidate who is nobody", "no server", func(d *Directory) { d.candidates["nobody"] = &Candidate{Name: "nobody"} }},
-		{"a vote of nobody", "not known", func(d *Directory) { d.votes["nobody"] = &Vote{Name: "nobody"} }},
-		{"more stake than tokens", "stakes 8, and has 7", func(d *Directory) { d.votes["ben"] = &Vote{"ben", 8, "ada"} }},
-		{"a vote for nobody", "no candidate", func(d *Directory) { d.votes["ben"] = &Vote{"ben", 7, "gus"} }},
-		{"a name of nobody", "not known", func(d *Directory) { d.names = []Name{{Identity: "nobody", Name: "x"}} }},
+		{"tokens of nobody", "unknown identity", func(d *Directory) { d.tokens["nobody"] = 1 }},
+		{"many tokens", "too large", func(d *Directory) { d.tokens["ben"] = 1<<63 - 100 }},
+		{"a client as candidate", "not a registered server", func(d *Directory) { d.candidates["ben"] = &Candidate{Name: "ben"} }},
+		{"a candidate who is nobody", "not a registered server",
+			func(d *Directory) { d.candidates["nobody"] = &Candidate{Name: "nobody"} }},
+		{"a vote of nobody", "unknown identity", func(d *Directory) { d.votes["nobody"] = &Vote{Name: "nobody"} }},
+		{"more stake than tokens", "stakes 8 tokens, but has only 7", func(d *Directory) { d.votes["ben"] = &Vote{"ben", 8, "ada"} }},
+		{"a vote for nobody", "not a candidate", func(d *Directory) { d.votes["ben"] = &Vote{"ben", 7, "gus"} }},
+		{"a name of nobody", "unknown identity", func(d *Directory) { d.names = []Name{{Identity: "nobody", Name: "x"}} }},
 		{"many names", "more than 1024", func(d *Directory) { d.names = slices.Repeat(d.names, 1025) }},
 	} {
 		d := networked()
@@ -99,20 +100,22 @@ func TestCheckElection(t *testing.T) {
 		{name: "the founding at another height", says: "founded at height 3", before: alone, after: func(d *Directory) {
 			d.settings["founded"] = 2
 		}},
-		{name: "a founder who is no candidate", says: "founds a network", before: alone, after: func(d *Directory) {
+		{name: "a founder who is no candidate", says: "a network's founder", before: alone, after: func(d *Directory) {
 			delete(d.candidates, "ada")
 			delete(d.votes, "dan")
 			d.votes["ada"].For = ""
 		}},
-		{name: "a founder who has resigned", says: "founds a network", before: alone, after: func(d *Directory) {
+		{name: "a founder who has resigned", says: "a network's founder", before: alone, after: func(d *Directory) {
 			d.candidates["ada"].Resigned = true
 		}},
-		{name: "a founder without a stake", says: "founds a network", before: alone, after: func(d *Directory) { d.votes["ada"].Stake = 0 }},
-		{name: "a founder for another", says: "founds a network", before: alone, after: func(d *Directory) { d.votes["ada"].For = "hal" }},
-		{name: "the end of a network", says: "stay as they are", after: alone},
-		{name: "another setting", says: "stay as they are", after: func(d *Directory) { d.settings["seats"] = 4 }},
-		{name: "another engine", says: "stay as they are", after: func(d *Directory) { d.engine = Solo }},
-		{name: "a candidate who is forgotten", says: "it can resign", after: func(d *Directory) {
+		{name: "a founder without a stake", says: "a network's founder",
+			before: alone, after: func(d *Directory) { d.votes["ada"].Stake = 0 }},
+		{name: "a founder for another", says: "a network's founder",
+			before: alone, after: func(d *Directory) { d.votes["ada"].For = "hal" }},
+		{name: "the end of a network", says: "cannot be changed without a vote", after: alone},
+		{name: "another setting", says: "cannot be changed without a vote", after: func(d *Directory) { d.settings["seats"] = 4 }},
+		{name: "another engine", says: "cannot be changed without a vote", after: func(d *Directory) { d.engine = Solo }},
+		{name: "a candidate who is forgotten", says: "can only resign", after: func(d *Directory) {
 			delete(d.candidates, "hal")
 			delete(d.votes, "ben")
 		}},

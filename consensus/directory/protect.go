@@ -63,15 +63,15 @@ func (v *View) ProtectionOf(branch object.Hash) *Protection {
 func (p *Protection) brokenRule() string {
 	switch {
 	case p.Branch == "" || len(p.Branch) > maxBranchBytes || p.ID.IsZero() || p.Head.IsZero():
-		return "it needs the name, the id and the head of a branch"
+		return "it needs the branch's name, ID and head"
 	case p.Approvals == 0 || p.Approvals > MaxApprovals:
-		return fmt.Sprintf("a branch asks for 1 to %d approvals", MaxApprovals)
+		return fmt.Sprintf("the number of approvals must be 1 to %d", MaxApprovals)
 	case len(p.From) > MaxApprovals:
 		return fmt.Sprintf("it names more than %d people and teams", MaxApprovals)
 	}
 	for _, subject := range p.From {
 		if CheckIdentity(strings.TrimPrefix(subject, RolePrefix)) != nil {
-			return fmt.Sprintf("%q is nobody's name", subject)
+			return fmt.Sprintf("%q is not a valid name of a person or team", subject)
 		}
 	}
 	return ""
@@ -95,7 +95,7 @@ func (v *View) protectionRow(comps []rowkey.Component, r row) error {
 	case len(v.protections) >= maxProtections:
 		return fmt.Errorf("more than %d protected branches", maxProtections)
 	case v.ProtectionOf(p.ID) != nil:
-		return fmt.Errorf("branch %q: another one has its id", p.Branch)
+		return fmt.Errorf("branch %q: another branch has the same ID", p.Branch)
 	}
 	v.protections = append(v.protections, p) // rows are read in the order of their keys
 	return nil

@@ -74,7 +74,7 @@ func ReadView(ctx context.Context, tree state.Tree) (View, error) {
 	for ok := c.Seek(nil); ok; ok = c.Next() {
 		kind, name, tuple, err := rowkey.Split(c.Key())
 		if err != nil || kind != rowkey.KindRow {
-			return View{}, fmt.Errorf("%w: it holds what is no row", ErrInvalid)
+			return View{}, fmt.Errorf("%w: it contains an entry that is not a row", ErrInvalid)
 		}
 		comps, err := rowkey.Decode(tuple)
 		if err != nil {
@@ -116,7 +116,7 @@ func (v *View) row(name string, comps []rowkey.Component, r row) error {
 	case TableAmendments, TableBallots, tableEnactments:
 		return v.amendmentRows.add(name, comps, r)
 	}
-	return fmt.Errorf("there is no such table in a Directory")
+	return fmt.Errorf("a Directory has no such table")
 }
 
 func (v *View) identityRow(comps []rowkey.Component, r row) error {
@@ -126,7 +126,7 @@ func (v *View) identityRow(comps []rowkey.Component, r row) error {
 	}
 	i := &Identity{Name: name[0]}
 	if CheckIdentity(i.Name) != nil {
-		return fmt.Errorf("%q is no name of an identity", i.Name)
+		return fmt.Errorf("%q is not a valid identity name", i.Name)
 	}
 	fields := r.fields()
 	i.Kind = Kind(fields.text(fieldKind))
@@ -142,7 +142,7 @@ func (v *View) identityRow(comps []rowkey.Component, r row) error {
 	}
 	switch {
 	case i.Kind != Client && i.Kind != Server:
-		return fmt.Errorf("identity %s: %q is no kind of identity", i.Name, i.Kind)
+		return fmt.Errorf("identity %s: unknown kind %q", i.Name, i.Kind)
 	case len(i.Roles) > maxRoles || len(i.Addresses) > maxAddresses:
 		return fmt.Errorf("identity %s: too many roles or addresses", i.Name)
 	case len(v.identities) >= MaxIdentities:
@@ -150,12 +150,12 @@ func (v *View) identityRow(comps []rowkey.Component, r row) error {
 	}
 	for _, role := range i.Roles {
 		if CheckIdentity(role) != nil {
-			return fmt.Errorf("identity %s: %q is no name of a role", i.Name, role)
+			return fmt.Errorf("identity %s: %q is not a valid role name", i.Name, role)
 		}
 	}
 	for _, a := range i.Addresses {
 		if !isAddress(a) {
-			return fmt.Errorf("identity %s: %q is no address", i.Name, a)
+			return fmt.Errorf("identity %s: %q is not a valid address", i.Name, a)
 		}
 	}
 	v.identities[i.Name] = i
@@ -172,7 +172,7 @@ func (v *View) keyRow(comps []rowkey.Component, r row) error {
 	}
 	b, ok := comps[0].Bytes()
 	if !ok || len(b) != object.PublicSize {
-		return fmt.Errorf("a row's key is no public key")
+		return fmt.Errorf("a row's key is not a public key")
 	}
 	fields := r.fields()
 	k := &KeyRecord{
@@ -184,7 +184,7 @@ func (v *View) keyRow(comps []rowkey.Component, r row) error {
 		return fmt.Errorf("key %x: %w", b[:4], err)
 	}
 	if k.State != Current && k.State != Rotated && k.State != Revoked {
-		return fmt.Errorf("key %x: %q is no state of a key", b[:4], k.State)
+		return fmt.Errorf("key %x: unknown state %q", b[:4], k.State)
 	}
 	if len(v.keys) >= maxKeys {
 		return fmt.Errorf("more than %d keys", maxKeys)
@@ -205,7 +205,7 @@ func (v *View) grantRow(comps []rowkey.Component, r row) error {
 		return err
 	}
 	if !ok {
-		return fmt.Errorf("grant to %s: no such permission", g.Subject)
+		return fmt.Errorf("grant to %s: unknown permission", g.Subject)
 	}
 	g.May = may
 	if rule := g.brokenRule(); rule != "" {
@@ -225,7 +225,7 @@ func CheckIdentity(name string) error {
 		return err
 	}
 	if name == Anyone || strings.Contains(name, ownSeparator) {
-		return fmt.Errorf("%q: %w: it is %q or has a %q in it", name, key.ErrBadName, Anyone, ownSeparator)
+		return fmt.Errorf("%q: %w: it must not be %q or contain %q", name, key.ErrBadName, Anyone, ownSeparator)
 	}
 	return nil
 }
@@ -241,18 +241,18 @@ func CheckGrant(g Grant) error {
 // brokenRule returns the rule that a grant breaks, and an empty string for none.
 func (g *Grant) brokenRule() string {
 	if g.Subject != Anyone && CheckIdentity(strings.TrimPrefix(g.Subject, RolePrefix)) != nil {
-		return fmt.Sprintf("%q is nobody's name", g.Subject)
+		return fmt.Sprintf("%q is not a valid name of a person or team", g.Subject)
 	}
 	if _, err := path.Match(g.Pattern, ""); err != nil || g.Pattern == "" || len(g.Pattern) > maxPatternBytes || !utf8.ValidString(g.Pattern) {
-		return fmt.Sprintf("%q is no pattern of branches", g.Pattern)
+		return fmt.Sprintf("%q is not a valid branch pattern", g.Pattern)
 	}
 	switch {
 	case g.May <= None || g.May > Admin:
-		return fmt.Sprintf("there is no permission %s", g.May)
+		return fmt.Sprintf("unknown permission %s", g.May)
 	case g.May == Admin && g.Pattern != everyBranch:
-		return fmt.Sprintf("the Directory is one: grant admin on %q, not on %q", everyBranch, g.Pattern)
+		return fmt.Sprintf("admin applies to the whole repository: grant it on %q, not on %q", everyBranch, g.Pattern)
 	case g.Subject == Anyone && g.May != Read && g.May != Write:
-		return fmt.Sprintf("anyone may be granted read or write, not %s", g.May)
+		return fmt.Sprintf(`"anyone" can be granted only read or write, not %s`, g.May)
 	}
 	return ""
 }
@@ -263,16 +263,16 @@ func (v *View) check() error {
 	for _, k := range v.keys {
 		i := v.identities[k.Identity]
 		if i == nil {
-			return fmt.Errorf("key %x is of %q, who is not known", k.Key[:4], k.Identity)
+			return fmt.Errorf("key %x belongs to the unknown identity %q", k.Key[:4], k.Identity)
 		}
 		further := k.State == Current && i.Key != Key{} && i.Kind == Client
 		if (k.State == Current) != (i.Key == k.Key) && !further {
-			return fmt.Errorf("key %x of %s is %s, and the identity says otherwise", k.Key[:4], k.Identity, k.State)
+			return fmt.Errorf("key %x of %s is %s, which contradicts the identity's row", k.Key[:4], k.Identity, k.State)
 		}
 	}
 	for _, i := range v.identities {
 		if r := v.keys[i.Key]; i.Key != (Key{}) && (r == nil || r.Identity != i.Name) {
-			return fmt.Errorf("identity %s: its key is not among the keys", i.Name)
+			return fmt.Errorf("identity %s: its key is not in the table of keys", i.Name)
 		}
 	}
 	return v.checkNetwork()
@@ -284,7 +284,7 @@ func textKey(comps []rowkey.Component, n int) ([]string, error) {
 	for i, c := range comps {
 		s, ok := c.Text()
 		if !ok {
-			return nil, fmt.Errorf("a row's key is no text")
+			return nil, fmt.Errorf("a row's key is not text")
 		}
 		out[i] = s
 	}
@@ -319,7 +319,7 @@ func (f *fieldReader) take(name string) []byte {
 
 func (f *fieldReader) want(name string, ok bool) {
 	if !ok && f.err == nil {
-		f.err = fmt.Errorf("field %s is of another type", name)
+		f.err = fmt.Errorf("field %s has the wrong type", name)
 	}
 }
 
@@ -379,7 +379,7 @@ func (f *fieldReader) list(name string) []string {
 func (f *fieldReader) end() error {
 	if f.err == nil {
 		for name := range f.left {
-			return fmt.Errorf("there is no field %q", name)
+			return fmt.Errorf("unknown field %q", name)
 		}
 	}
 	return f.err

@@ -96,7 +96,7 @@ func (s *Set) loadUpstream(ctx context.Context, objects store.Reader, d *Directo
 	}
 	source, err := s.at(ctx, objects, absorbed, forks-1)
 	if err == nil && !d.MayFollow(source) {
-		err = fmt.Errorf("%w: it absorbs a block that is not of the Directory that it was forked from", ErrInvalid)
+		err = fmt.Errorf("%w: it merges a block that does not belong to the Directory it was forked from", ErrInvalid)
 	}
 	return source, err
 }
@@ -158,10 +158,10 @@ func (s *Set) findBase(
 // names none, and its own hash is the lineage.
 func (s *Set) loadGenesis(ctx context.Context, objects store.Reader, id object.Hash, h *object.Header, forks int) (*Directory, error) {
 	if h.Height != 0 || h.Lineage.IsZero() != h.Directory.IsZero() || len(h.Consensus) != NonceSize {
-		return nil, fmt.Errorf("%w: not a genesis", ErrInvalid)
+		return nil, fmt.Errorf("%w: not a valid genesis block", ErrInvalid)
 	}
 	if h.Delegates != Delegates(h.Producer) {
-		return nil, fmt.Errorf("%w: its delegates are not its producer", ErrInvalid)
+		return nil, fmt.Errorf("%w: its list of delegates does not match its producer", ErrInvalid)
 	}
 	d := &Directory{ID: id, Genesis: id, Lineage: h.Lineage, Founder: h.Producer, Owner: h.Producer}
 	if d.Lineage.IsZero() {
@@ -188,7 +188,7 @@ func (s *Set) loadGenesis(ctx context.Context, objects store.Reader, id object.H
 		return nil, err
 	}
 	if d.Upstream.Lineage != d.Lineage {
-		return nil, fmt.Errorf("%w: it forks a Directory of another lineage", ErrInvalid)
+		return nil, fmt.Errorf("%w: it forks the Directory of an unrelated repository", ErrInvalid)
 	}
 	return d, nil
 }
@@ -204,7 +204,7 @@ func loadHeader(ctx context.Context, objects store.Reader, id object.Hash) (*obj
 		return nil, err
 	}
 	if !h.Branch.IsZero() {
-		return nil, fmt.Errorf("%w: it is a block of a branch", ErrInvalid)
+		return nil, fmt.Errorf("%w: the block belongs to a branch, not to the Directory", ErrInvalid)
 	}
 	return h, nil
 }

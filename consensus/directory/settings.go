@@ -14,7 +14,7 @@ import (
 
 // ErrUnknownSetting says that this program does not know a setting of a network, or the engine that one
 // names.
-var ErrUnknownSetting = problem.New("directory.unknown-setting", "this version of aergo does not know it")
+var ErrUnknownSetting = problem.New("directory.unknown-setting", "not supported by this version of aergo")
 
 // The names of the settings that an amendment can change.
 const (
@@ -44,7 +44,7 @@ func (s Setting) String() string { return s.Name + "=" + s.Value }
 func ParseSetting(text string) (Setting, error) {
 	name, value, found := strings.Cut(text, "=")
 	if !found || name == "" || len(name) > maxSettingBytes || len(value) > maxSettingBytes || !isPrintable(text) {
-		return Setting{}, fmt.Errorf("%w: %.200q is not NAME=VALUE, with up to %d bytes each", ErrBadChange, text, maxSettingBytes)
+		return Setting{}, fmt.Errorf("%w: %.200q is not of the form NAME=VALUE, with up to %d bytes each", ErrBadChange, text, maxSettingBytes)
 	}
 	return Setting{name, value}, nil
 }
@@ -109,10 +109,10 @@ func (n *Network) set(s Setting) error {
 
 	number, err := strconv.ParseUint(s.Value, 10, 31)
 	if err != nil {
-		return fmt.Errorf("setting %s: %w: %q is no number, or too large", s.Name, ErrBadChange, s.Value)
+		return fmt.Errorf("setting %s: %w: %q is not a number, or is too large", s.Name, ErrBadChange, s.Value)
 	}
 	if (s.Name == SettingTerm || s.Name == SettingWindow) && number > maxRounds {
-		return fmt.Errorf("setting %s: %w: %d rounds, at most %d", s.Name, ErrBadChange, number, maxRounds)
+		return fmt.Errorf("setting %s: %w: %d rounds exceed the limit of %d", s.Name, ErrBadChange, number, maxRounds)
 	}
 
 	switch s.Name {

@@ -84,21 +84,21 @@ func (t *Tree) With(c Change) *Tree {
 func (t *Tree) Apply(c Change) (*Tree, error) {
 	next := t.With(c)
 	if _, known := next.Branch(next.Default); !known {
-		return nil, fmt.Errorf("%w: there is no default branch %q", ErrInvalid, next.Default)
+		return nil, fmt.Errorf("%w: the default branch %q does not exist", ErrInvalid, next.Default)
 	}
 	for _, tag := range c.Tags {
 		if _, both := next.Branch(tag.Name); both {
-			return nil, fmt.Errorf("%w: %q is a branch and a tag", ErrInvalid, tag.Name)
+			return nil, fmt.Errorf("%w: %q is both a branch and a tag", ErrInvalid, tag.Name)
 		}
 	}
 	for _, b := range c.Branches {
 		if _, both := next.Tag(b.Name); both {
-			return nil, fmt.Errorf("%w: %q is a branch and a tag", ErrInvalid, b.Name)
+			return nil, fmt.Errorf("%w: %q is both a branch and a tag", ErrInvalid, b.Name)
 		}
 	}
 	// This also refuses redundant and contradictory changes.
 	if again := Diff(t, next); !sameChange(&again, &c) {
-		return nil, fmt.Errorf("%w: the change says what holds already, or contradicts itself", ErrInvalid)
+		return nil, fmt.Errorf("%w: the change has no effect, or contradicts itself", ErrInvalid)
 	}
 	return next, nil
 }

@@ -33,7 +33,7 @@ func TestATagCannotTakeTheNameOfABranch(t *testing.T) {
 	_, err := tree.Apply(Change{Tags: []ref.Tag{{Name: "v1"}}})
 	must.Do(t, err)
 	_, err = tree.Apply(Change{Tags: []ref.Tag{{Name: "master"}}})
-	wantRefusal(t, "master", err, ErrInvalid, "is a branch and a tag")
+	wantRefusal(t, "master", err, ErrInvalid, "is both a branch and a tag")
 }
 
 func TestMalformedChanges(t *testing.T) {

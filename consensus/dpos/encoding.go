@@ -58,7 +58,7 @@ func decodeState(g *Genesis, data []byte) (*state, error) {
 	consensus.ReadVersion(r)
 	lineage, branch := r.Hash(), r.Hash()
 	if r.Err() == nil && (lineage != g.Lineage || branch != g.Branch) {
-		return nil, fmt.Errorf("state: %w: of another chain", consensus.ErrInvalid)
+		return nil, fmt.Errorf("state: %w: it belongs to another chain", consensus.ErrInvalid)
 	}
 	s := &state{genesis: g, id: r.Hash(), height: r.Uint(), slot: r.Uint(), lastWorkHeight: r.Uint(), term: r.Uint()}
 	s.elected = s.term
@@ -135,7 +135,7 @@ func readSchedule(r *object.Reader, slot uint64) schedule {
 	for range r.Array(len(t.seats)) {
 		i := r.UintMax(uint64(max(len(t.seats), 1) - 1))
 		if r.Err() != nil || taken[i] {
-			r.Fail("two places for one seat")
+			r.Fail("one seat is listed twice")
 			break
 		}
 		taken[i] = true
@@ -143,7 +143,7 @@ func readSchedule(r *object.Reader, slot uint64) schedule {
 	}
 	t.extra = int(r.UintMax(uint64(max(len(t.seats), 1) - 1)))
 	if len(t.order) == 0 {
-		r.Fail("nobody takes part")
+		r.Fail("no delegate is active")
 	}
 	return t
 }
@@ -247,7 +247,7 @@ func readSet(r *object.Reader, known *Set) *Set {
 	}
 	s := NewSet(members)
 	if s.equal(known) {
-		r.Fail("a set that is no news")
+		r.Fail("the new set of delegates equals the old one")
 	}
 	return s
 }
@@ -322,7 +322,7 @@ func readLedger(outer *object.Reader, last *Ledger) *Ledger {
 	if err := r.End(); err != nil {
 		outer.Fail("ledger: %v", err)
 	} else if last != nil && bytes.Equal(data, last.encode()) {
-		outer.Fail("a ledger that is no news")
+		outer.Fail("the new stakes equal the old ones")
 	}
 	return l
 }

@@ -104,14 +104,14 @@ func TestLedgerRefusals(t *testing.T) {
 		op    Operation
 		words string
 	}{
-		{"a convict registers", Operation{Kind: OpRegister, Key: jailed}, "was convicted"},
-		{"a stranger resigns", Operation{Kind: OpResign, Key: unknown}, "is no candidate"},
-		{"total stake overflows", Operation{Kind: OpStake, Key: unknown, Amount: math.MaxUint64 - 19}, "more stake than"},
+		{"a convict registers", Operation{Kind: OpRegister, Key: jailed}, "was banned"},
+		{"a stranger resigns", Operation{Kind: OpResign, Key: unknown}, "is not a candidate"},
+		{"total stake overflows", Operation{Kind: OpStake, Key: unknown, Amount: math.MaxUint64 - 19}, "total stake is too large"},
 		{"a convict withdraws", Operation{Kind: OpUnstake, Key: jailed, Amount: 1}, "cannot withdraw 1"},
 		{"more than the stake", Operation{Kind: OpUnstake, Key: honest, Amount: 11}, "cannot withdraw 11"},
-		{"vote for a stranger", Operation{Kind: OpVote, Key: honest, Candidate: unknown}, "is no candidate"},
-		{"vote for a convict", Operation{Kind: OpVote, Key: honest, Candidate: jailed}, "is no candidate"},
-		{"a stranger is convicted", Operation{Kind: OpConvict, Key: unknown}, "is no candidate"},
+		{"vote for a stranger", Operation{Kind: OpVote, Key: honest, Candidate: unknown}, "is not a candidate"},
+		{"vote for a convict", Operation{Kind: OpVote, Key: honest, Candidate: jailed}, "is not a candidate"},
+		{"a stranger is convicted", Operation{Kind: OpConvict, Key: unknown}, "is not a candidate"},
 		{"unknown kind", Operation{Kind: OpConvict + 1, Key: honest}, "operation of kind 7"},
 	} {
 		_, err := l.Apply([]Operation{c.op})
@@ -153,7 +153,7 @@ func TestStateOfAnotherChain(t *testing.T) {
 	otherBranch.Branch[0]++
 	for name, g := range map[string]*Genesis{"lineage": &otherLineage, "branch": &otherBranch} {
 		_, err := decodeState(g, s.encode())
-		wantRefusal(t, name, err, consensus.ErrInvalid, "of another chain")
+		wantRefusal(t, name, err, consensus.ErrInvalid, "it belongs to another chain")
 	}
 }
 
@@ -179,8 +179,8 @@ func TestInconsistentStates(t *testing.T) {
 		{"height above the votes", func(s *state) { s.height++ }, "votes do not reach"},
 		{"slot after the votes", func(s *state) { s.slot++ }, "votes do not reach"},
 		{"seats out of order", func(s *state) { slices.Reverse(s.schedule.seats) }, "seat of"},
-		{"a seat with two turns", func(s *state) { s.schedule.order[1] = s.schedule.order[0] }, "two places"},
-		{"no turns", func(s *state) { s.schedule.order = nil }, "nobody takes part"},
+		{"a seat with two turns", func(s *state) { s.schedule.order[1] = s.schedule.order[0] }, "listed twice"},
+		{"no turns", func(s *state) { s.schedule.order = nil }, "no delegate is active"},
 		{"votes in a final slot", func(s *state) { s.votes.finalSlot = 1 }, "slot 1 after slot 1"},
 		{"handover without a barrier", handover(0), "barrier 0"},
 		{"barrier above the head", handover(3), "barrier 3"},
@@ -196,7 +196,7 @@ func TestInconsistentStates(t *testing.T) {
 
 	// The state ends with an empty byte string, which stands for an unchanged ledger.
 	_, err := decodeState(c.Genesis, object.AppendBytes(bytes.Clone(valid[:len(valid)-1]), first.ledger.encode()))
-	wantRefusal(t, "unchanged ledger written out", err, object.ErrMalformed, "no news")
+	wantRefusal(t, "unchanged ledger written out", err, object.ErrMalformed, "stakes equal the old ones")
 }
 
 func TestBlockRefusals(t *testing.T) {
@@ -207,8 +207,8 @@ func TestBlockRefusals(t *testing.T) {
 
 	for words, b := range map[string]*consensus.Block{
 		"slot 1 after slot 1":      c.draft(s, 1, 0, nil, nil),
-		"not the header due":       c.draft(s, 2, 0, nil, func(h *consensus.Header, _ *Extra) { h.TimeMillis++ }),
-		"not the in-value":         c.draft(s, 2, 0, nil, func(_ *consensus.Header, x *Extra) { x.In[0]++ }),
+		"not the expected header":  c.draft(s, 2, 0, nil, func(h *consensus.Header, _ *Extra) { h.TimeMillis++ }),
+		"in-value does not match":  c.draft(s, 2, 0, nil, func(_ *consensus.Header, x *Extra) { x.In[0]++ }),
 		"wrong round or signature": c.draft(s, 2, 0, nil, func(_ *consensus.Header, x *Extra) { x.Round++ }),
 		"votes of slots 2":         c.draft(s, 2, 2, nil, nil),
 	} {
@@ -232,12 +232,12 @@ func TestEvidenceRefusals(t *testing.T) {
 		change func(*consensus.Header, *Extra)
 		words  string
 	}{
-		{"another lineage", func(h *consensus.Header, _ *Extra) { h.Lineage[0]++ }, "of another chain"},
-		{"another branch", func(h *consensus.Header, _ *Extra) { h.Branch[0]++ }, "of another chain"},
-		{"another epoch", func(_ *consensus.Header, x *Extra) { x.Era = 1 << eraBits }, "of two epochs"},
-		{"another producer", func(h *consensus.Header, _ *Extra) { h.Producer = other }, "no contradiction"},
-		{"the same header", nil, "no contradiction"},
-		{"an honest later header", func(h *consensus.Header, x *Extra) { h.Slot, x.MaxProduced = 2, 1 }, "no contradiction"},
+		{"another lineage", func(h *consensus.Header, _ *Extra) { h.Lineage[0]++ }, "it belongs to another chain"},
+		{"another branch", func(h *consensus.Header, _ *Extra) { h.Branch[0]++ }, "it belongs to another chain"},
+		{"another epoch", func(_ *consensus.Header, x *Extra) { x.Era = 1 << eraBits }, "its blocks belong to different epochs"},
+		{"another producer", func(h *consensus.Header, _ *Extra) { h.Producer = other }, "do not contradict"},
+		{"the same header", nil, "do not contradict"},
+		{"an honest later header", func(h *consensus.Header, x *Extra) { h.Slot, x.MaxProduced = 2, 1 }, "do not contradict"},
 	} {
 		wantRefusal(t, row.name, verify(row.change), consensus.ErrInvalid, row.words)
 	}
@@ -388,5 +388,5 @@ func TestSetHasOneEncoding(t *testing.T) {
 	must.Do(t, read(a, b))
 	wantRefusal(t, "descending", read(b, a), object.ErrMalformed, "out of order")
 	wantRefusal(t, "a delegate twice", read(b, b), object.ErrMalformed, "out of order")
-	wantRefusal(t, "known set written out", read(a), object.ErrMalformed, "no news")
+	wantRefusal(t, "known set written out", read(a), object.ErrMalformed, "delegates equals the old one")
 }

@@ -77,18 +77,18 @@ func (l *Ledger) apply(op Operation) error {
 	switch op.Kind {
 	case OpRegister:
 		if c.jailed {
-			return fmt.Errorf("%w: %s was convicted", consensus.ErrInvalid, op.Key.Short())
+			return fmt.Errorf("%w: %s was banned for double signing", consensus.ErrInvalid, op.Key.Short())
 		}
 		l.candidates[op.Key] = candidate{anchor: op.Anchor}
 	case OpResign:
 		if !isCandidate {
-			return fmt.Errorf("%w: %s is no candidate", consensus.ErrInvalid, op.Key.Short())
+			return fmt.Errorf("%w: %s is not a candidate", consensus.ErrInvalid, op.Key.Short())
 		}
 		c.resigned = true
 		l.candidates[op.Key] = c
 	case OpStake:
 		if l.total() > math.MaxUint64-op.Amount {
-			return fmt.Errorf("%w: more stake than can be counted", consensus.ErrInvalid)
+			return fmt.Errorf("%w: the total stake is too large", consensus.ErrInvalid)
 		}
 		a.stake += op.Amount
 		l.accounts[op.Key] = a
@@ -100,13 +100,13 @@ func (l *Ledger) apply(op Operation) error {
 		l.accounts[op.Key] = a
 	case OpVote:
 		if target, known := l.candidates[op.Candidate]; !known || target.jailed {
-			return fmt.Errorf("%w: %s is no candidate", consensus.ErrInvalid, op.Candidate.Short())
+			return fmt.Errorf("%w: %s is not a candidate", consensus.ErrInvalid, op.Candidate.Short())
 		}
 		a.candidate = op.Candidate
 		l.accounts[op.Key] = a
 	case OpConvict:
 		if !isCandidate {
-			return fmt.Errorf("%w: %s is no candidate", consensus.ErrInvalid, op.Key.Short())
+			return fmt.Errorf("%w: %s is not a candidate", consensus.ErrInvalid, op.Key.Short())
 		}
 		c.jailed = true
 		l.candidates[op.Key] = c

@@ -79,7 +79,7 @@ func DecodeOperations(body []byte) ([]Operation, error) {
 	r := object.NewReader(body)
 	n := r.Array(MaxOperations)
 	if n == 0 {
-		r.Fail("an empty list is no bytes")
+		r.Fail("an empty list must be encoded as zero bytes")
 	}
 	var ops []Operation
 	for range n {
@@ -149,7 +149,7 @@ func VerifyEvidence(e consensus.Evidence, g *Genesis, read consensus.HeaderDecod
 			return key.Public{}, err
 		}
 		if h.Lineage != g.Lineage || h.Branch != g.Branch {
-			return key.Public{}, fmt.Errorf("evidence: %w: of another chain", consensus.ErrInvalid)
+			return key.Public{}, fmt.Errorf("evidence: %w: it belongs to another chain", consensus.ErrInvalid)
 		}
 		x, err := DecodeExtra(h.Extra)
 		if err != nil {
@@ -162,10 +162,10 @@ func VerifyEvidence(e consensus.Evidence, g *Genesis, read consensus.HeaderDecod
 		producers[i] = h.Producer
 	}
 	if votes[0].rank.era>>eraBits != votes[1].rank.era>>eraBits {
-		return key.Public{}, fmt.Errorf("evidence: %w: of two epochs", consensus.ErrInvalid)
+		return key.Public{}, fmt.Errorf("evidence: %w: its blocks belong to different epochs", consensus.ErrInvalid)
 	}
 	if producers[0] != producers[1] || object.Sum(e.A.Raw) == object.Sum(e.B.Raw) || !conflicts(votes[0], votes[1]) {
-		return key.Public{}, fmt.Errorf("evidence: %w: no contradiction", consensus.ErrInvalid)
+		return key.Public{}, fmt.Errorf("evidence: %w: its blocks do not contradict each other", consensus.ErrInvalid)
 	}
 	return producers[0], nil
 }

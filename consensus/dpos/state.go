@@ -208,7 +208,7 @@ func (s *state) apply(b *consensus.Block) (*state, error) {
 	want.Operations = b.Operations
 	want.Extra = b.Extra
 	if !want.Equal(&b.Header) {
-		return nil, fmt.Errorf("block %s: %w: not the header due in slot %d at height %d",
+		return nil, fmt.Errorf("block %s: %w: not the expected header for slot %d at height %d",
 			b.ID.Short(), consensus.ErrInvalid, b.Slot, want.Height)
 	}
 
@@ -258,7 +258,7 @@ func (s *state) checkReveal(b *consensus.Block, x Extra) error {
 		in = x.In
 		signature = s.schedule.signatureOf(in)
 		if object.Sum(in[:]) != seat.in {
-			return fmt.Errorf("block %s: %w: not the in-value that %s committed to", b.ID.Short(), consensus.ErrInvalid, b.Producer.Short())
+			return fmt.Errorf("block %s: %w: its in-value does not match the commitment of %s", b.ID.Short(), consensus.ErrInvalid, b.Producer.Short())
 		}
 		seat.in = in
 		seat.nextSignature = signature

@@ -27,7 +27,7 @@ func FoundingProtocol(founded *directory.Directory, timeMillis uint64) (consensu
 		return nil, directory.ErrNoNetwork
 	}
 	if n.Founded != founded.Height {
-		return nil, fmt.Errorf("%w: it is founded at height %d of the Directory, not %d", directory.ErrNoNetwork, n.Founded, founded.Height)
+		return nil, fmt.Errorf("%w: the network was founded at height %d of the Directory, not %d", directory.ErrNoNetwork, n.Founded, founded.Height)
 	}
 	g := consensus.Genesis{Lineage: founded.Lineage, ID: founded.ID, TimeMillis: timeMillis}
 	return NewProtocol(*n, g, founded.Electorate(), founded.Owner.Key)

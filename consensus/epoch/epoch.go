@@ -69,7 +69,7 @@ func asSet(keys []key.Public) []key.Public {
 func (o *OpeningBlock) Protocol(d *directory.Directory) (consensus.Protocol, error) {
 	n := d.Network()
 	if n == nil || d.ID != o.Directory || n.Amended != d.Height {
-		return nil, fmt.Errorf("opening at height %d: %w: its block of the Directory enacts nothing", o.Height, consensus.ErrInvalid)
+		return nil, fmt.Errorf("opening at height %d: %w: its Directory block changes no settings", o.Height, consensus.ErrInvalid)
 	}
 	g := consensus.Genesis{Lineage: o.Lineage, Branch: o.Branch, ID: o.ID, Height: o.Height, TimeMillis: o.TimeMillis}
 	return NewProtocol(*n, g, ExcludeCandidates(ExcludeCandidates(d.Electorate(), o.Denied), o.Convicted), d.Owner.Key)
@@ -110,7 +110,7 @@ func DecodeOpening(data []byte) (*OpeningBlock, error) {
 	consensus.ReadVersion(r)
 	t := Terms{Directory: r.Hash(), Convicted: consensus.ReadKeys(r, maxBarred), Denied: consensus.ReadKeys(r, maxBarred)}
 	if !b.Producer.IsZero() || b.Height < 2 {
-		r.Fail("block %s opens no epoch", b.ID.Short())
+		r.Fail("block %s does not start an epoch", b.ID.Short())
 	}
 	if err := r.End(); err != nil {
 		return nil, err

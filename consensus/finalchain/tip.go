@@ -54,7 +54,7 @@ func (t Tip) After(b *consensus.Block, extra []byte) (Tip, error) {
 	due := t.Template(b.Producer, b.Slot, extra)
 	due.Content, due.Operations = b.Content, b.Operations
 	if b.Slot < max(t.Slot, 1) || !t.Delegates.Has(b.Producer) || !bytes.Equal(due.Encode(), b.Raw) {
-		return Tip{}, fmt.Errorf("block %s: %w: its header is not due at height %d", b.ID.Short(), consensus.ErrInvalid, due.Height)
+		return Tip{}, fmt.Errorf("block %s: %w: not the expected header for height %d", b.ID.Short(), consensus.ErrInvalid, due.Height)
 	}
 
 	after := Tip{chain: t.chain, ID: b.ID, Height: b.Height, Slot: b.Slot, Delegates: t.Next, Next: t.Next}

@@ -59,7 +59,7 @@ func TestStatementNeedsAKnownKind(t *testing.T) {
 	must.Do(t, err)
 	for _, extra := range [][]byte{nil, {0}, {byte(precommit) + 1}, {byte(wish), 0}} {
 		_, _, err := decodeStatement((&consensus.Header{Extra: extra}).Encode())
-		if !errors.Is(err, object.ErrMalformed) || !strings.Contains(err.Error(), "no known kind") {
+		if !errors.Is(err, object.ErrMalformed) || !strings.Contains(err.Error(), "unknown kind") {
 			t.Errorf("kind %v: %v", extra, err)
 		}
 	}

@@ -48,7 +48,7 @@ func decodeStatement(data []byte) (statement, *consensus.Header, error) {
 		return statement{}, nil, err
 	}
 	if len(h.Extra) != 1 || kind(h.Extra[0]) < wish || kind(h.Extra[0]) > precommit {
-		return statement{}, nil, fmt.Errorf("%w: statement of no known kind", object.ErrMalformed)
+		return statement{}, nil, fmt.Errorf("%w: unknown kind of statement", object.ErrMalformed)
 	}
 	return statement{kind: kind(h.Extra[0]), height: h.Height, round: h.Slot, subject: h.Content}, h, nil
 }

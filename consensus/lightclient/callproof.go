@@ -41,7 +41,7 @@ func (t *CallProof) Verify(at *object.Header) (*VerifiedCall, error) {
 			return nil, err
 		}
 		if pieces[len(pieces)-1].Hash != part.want {
-			return nil, fmt.Errorf("the %s is not the block's", part.kind)
+			return nil, fmt.Errorf("the %s does not belong to the block", part.kind)
 		}
 	}
 	body, err := object.DecodeBody(t.Body)
@@ -54,7 +54,7 @@ func (t *CallProof) Verify(at *object.Header) (*VerifiedCall, error) {
 	}
 	place, found := findTransaction(body, t.Batch, t.Index)
 	if !found || resultAt(receipts, place) != object.Sum(t.Output) {
-		return nil, fmt.Errorf("transaction %s.%d has not told that in the block", t.Batch.Short(), t.Index)
+		return nil, fmt.Errorf("the block does not record that result for transaction %s.%d", t.Batch.Short(), t.Index)
 	}
 	told, err := execution.DecodeCallOutput(t.Output)
 	if err != nil {

@@ -146,25 +146,25 @@ func ReadCheckpoint(data []byte) (*Checkpoint, error) {
 	}
 	var unverified *note.UnverifiedNoteError
 	if _, err := note.Open(data, nil); !errors.As(err, &unverified) {
-		return malformed("it is no signed note")
+		return malformed("it is not a signed note")
 	}
 	text := unverified.Note.Text
 	lines := strings.SplitN(text, "\n", 4)
 	if len(lines) < 4 {
-		return malformed("it has less than three lines")
+		return malformed("it has fewer than three lines")
 	}
 	hex, ours := strings.CutPrefix(lines[0], originPrefix)
 	lineage, err := object.ParseHash(hex)
 	if !ours || err != nil {
-		return malformed("its origin is no ledger")
+		return malformed("its origin line does not name a ledger")
 	}
 	size, err := strconv.ParseUint(lines[1], 10, 63)
 	if err != nil {
-		return malformed("its size is no number")
+		return malformed("its size is not a number")
 	}
 	root, err := base64.StdEncoding.DecodeString(lines[2])
 	if err != nil || len(root) != object.HashSize {
-		return malformed("its root is no hash")
+		return malformed("its root is not a hash")
 	}
 	c := &Checkpoint{Lineage: lineage, Log: LogHead{Size: size, Root: object.Hash(root)}, Unknown: len(unverified.Note.UnverifiedSigs)}
 	for _, s := range unverified.Note.UnverifiedSigs {
@@ -174,7 +174,7 @@ func ReadCheckpoint(data []byte) (*Checkpoint, error) {
 	}
 	// Extension lines may follow, which are signed with the rest.
 	if !strings.HasPrefix(text, checkpointText(c.Lineage, c.Log)) || strings.HasPrefix(lines[3], "\n") || strings.Contains(lines[3], "\n\n") {
-		return malformed("it is not written as it should be")
+		return malformed("it is not in canonical format")
 	}
 	return c, nil
 }

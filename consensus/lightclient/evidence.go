@@ -32,7 +32,7 @@ func (e *Evidence) Verify(t Trust) (before, after Final, err error) {
 		return before, after, err
 	}
 	if before.Chain != after.Chain || before.Lineage != after.Lineage {
-		return before, after, fmt.Errorf("evidence: %w: they are of two chains", ErrUnproven)
+		return before, after, fmt.Errorf("evidence: %w: the two histories belong to different chains", ErrUnproven)
 	}
 	err = Compare(before.Log, after.Log, e.Then)
 	switch {
@@ -41,7 +41,7 @@ func (e *Evidence) Verify(t Trust) (before, after Final, err error) {
 	case errors.Is(err, ErrUnproven):
 		return before, after, err
 	}
-	return before, after, fmt.Errorf("evidence: %w: one history goes on from the other", ErrUnproven)
+	return before, after, fmt.Errorf("evidence: %w: one history extends the other, so they do not conflict", ErrUnproven)
 }
 
 // Encode returns the canonical encoding of e.

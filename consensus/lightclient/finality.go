@@ -123,9 +123,10 @@ func (b batchVerifier) check() error { return b.all.VerifyAll(context.Background
 func (f *Finality) applyChanges(t Trust, h *consensus.Header, keys consensus.Verifier) (light consensus.LightClient, err error) {
 	switch {
 	case !t.Lineage.IsZero() && t.Lineage != h.Lineage:
-		return light, fmt.Errorf("block %s is of lineage %s, not of %s", object.Sum(f.Last.Raw).Short(), h.Lineage.Short(), t.Lineage.Short())
+		return light, fmt.Errorf("block %s belongs to lineage %s, not %s",
+			object.Sum(f.Last.Raw).Short(), h.Lineage.Short(), t.Lineage.Short())
 	case !t.Chain.IsZero() && t.Chain != h.Branch:
-		return light, fmt.Errorf("block %s is of chain %s, not of %s", object.Sum(f.Last.Raw).Short(), h.Branch.Short(), t.Chain.Short())
+		return light, fmt.Errorf("block %s belongs to chain %s, not %s", object.Sum(f.Last.Raw).Short(), h.Branch.Short(), t.Chain.Short())
 	}
 	if t.Delegates, err = f.firstDelegates(t, h.Lineage); err != nil {
 		return light, err
@@ -140,7 +141,7 @@ func (f *Finality) applyChanges(t Trust, h *consensus.Header, keys consensus.Ver
 			return light, err
 		}
 		if light.Delegates == before {
-			return light, fmt.Errorf("block %s changes no delegates", c.Certificate.ID.Short())
+			return light, fmt.Errorf("block %s does not change the delegates", c.Certificate.ID.Short())
 		}
 	}
 	return light, nil
@@ -154,16 +155,16 @@ func (f *Finality) firstDelegates(t Trust, lineage object.Hash) (object.Hash, er
 	case !t.Owner.IsZero():
 		return hashOf([]key.Public{t.Owner}), nil
 	case t.Lineage.IsZero():
-		return object.Hash{}, fmt.Errorf("nobody is trusted")
+		return object.Hash{}, fmt.Errorf("no trusted signer was given")
 	case object.Sum(f.Genesis) != t.Lineage:
-		return object.Hash{}, fmt.Errorf("%w: of %s", ErrFounders, lineage.Short())
+		return object.Hash{}, fmt.Errorf("%w: lineage %s", ErrFounders, lineage.Short())
 	}
 	g, err := object.DecodeHeader(f.Genesis)
 	if err != nil {
 		return object.Hash{}, err
 	}
 	if t.Height == 0 && f.Claim().Delegates != g.Delegates {
-		return object.Hash{}, fmt.Errorf("%w: the first ones here are %s, and not the founder of %s alone",
+		return object.Hash{}, fmt.Errorf("%w: the proof starts with the delegates %s, not with the founder of %s alone",
 			ErrFounders, f.Claim().Delegates, lineage.Short())
 	}
 	return g.Delegates, nil
@@ -174,11 +175,11 @@ func (f *Finality) firstDelegates(t Trust, lineage object.Hash) (object.Hash, er
 func (f *Finality) checkContent(h *consensus.Header) error {
 	switch {
 	case object.Sum(f.Content.Encode()) != h.Content:
-		return fmt.Errorf("the content is not that of block %d", h.Height)
+		return fmt.Errorf("the content does not match block %d", h.Height)
 	case f.History.Root() != f.Content.History || f.History.Size()+1 != h.Height:
-		return fmt.Errorf("the history is not that before block %d", h.Height)
+		return fmt.Errorf("the history does not match block %d", h.Height)
 	case f.Tree != nil && f.Tree.Hash() != f.Content.Tree:
-		return fmt.Errorf("the tree is not that after block %d", h.Height)
+		return fmt.Errorf("the tree does not match block %d", h.Height)
 	}
 	return nil
 }

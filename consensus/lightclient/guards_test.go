@@ -44,11 +44,11 @@ func TestMalformedCheckpoints(t *testing.T) {
 	must.Do(t, read(origin, "1", root))
 
 	for words, lines := range map[string][]string{
-		"less than three lines": {origin, "1"},
-		"origin is no ledger":   {object.Hash{1}.String(), "1", root},
-		"size is no number":     {origin, "-1", root},
-		"root is no hash":       {origin, "1", "AAAA"},
-		"not written as":        {origin, "1", root, "", "extension"},
+		"fewer than three lines":  {origin, "1"},
+		"does not name a ledger":  {object.Hash{1}.String(), "1", root},
+		"size is not a number":    {origin, "-1", root},
+		"root is not a hash":      {origin, "1", "AAAA"},
+		"not in canonical format": {origin, "1", root, "", "extension"},
 	} {
 		wantRefusal(t, words, read(lines...), object.ErrMalformed, words)
 	}
@@ -88,7 +88,7 @@ func TestFinalityRefusals(t *testing.T) {
 	must.Do(t, err)
 
 	_, err = valid.Verify(lightclient.Trust{})
-	wantRefusal(t, "zero trust", err, lightclient.ErrUnproven, "nobody is trusted")
+	wantRefusal(t, "zero trust", err, lightclient.ErrUnproven, "no trusted signer was given")
 
 	f := again(t, valid)
 	genesis.TimeMillis++
@@ -100,7 +100,7 @@ func TestFinalityRefusals(t *testing.T) {
 	f.Tree = treeAt(2)
 	f.Content.Tree = f.Tree.Hash()
 	_, err = f.Verify(trust)
-	wantRefusal(t, "another tree with its content", err, lightclient.ErrUnproven, "the content is not")
+	wantRefusal(t, "another tree with its content", err, lightclient.ErrUnproven, "the content does not match")
 }
 
 func TestEvidenceNeedsOneChain(t *testing.T) {
@@ -113,8 +113,8 @@ func TestEvidenceNeedsOneChain(t *testing.T) {
 		return err
 	}
 	must.Do(t, verify(object.Hash{1}, object.Hash{}))
-	wantRefusal(t, "another lineage", verify(object.Hash{2}, object.Hash{}), lightclient.ErrUnproven, "two chains")
-	wantRefusal(t, "another branch", verify(object.Hash{1}, object.Hash{2}), lightclient.ErrUnproven, "two chains")
+	wantRefusal(t, "another lineage", verify(object.Hash{2}, object.Hash{}), lightclient.ErrUnproven, "different chains")
+	wantRefusal(t, "another branch", verify(object.Hash{1}, object.Hash{2}), lightclient.ErrUnproven, "different chains")
 }
 
 func TestLogsOfOneSizeSplitWithoutAProof(t *testing.T) {
@@ -142,7 +142,7 @@ func TestACallNeedsTheBodyAndReceiptsOfItsBlock(t *testing.T) {
 	must.Do(t, err)
 
 	for name, h := range map[string]*object.Header{"body": {Receipts: object.Sum(p.Receipts)}, "receipts": {Entries: object.Sum(p.Body)}} {
-		if _, err := p.Verify(h); err == nil || !strings.Contains(err.Error(), "is not the block's") {
+		if _, err := p.Verify(h); err == nil || !strings.Contains(err.Error(), "does not belong to the block") {
 			t.Errorf("another %s: %v", name, err)
 		}
 	}
@@ -152,7 +152,7 @@ func TestACertifiedBlockOfAnotherLineage(t *testing.T) {
 	b := newTestLedger(t, 2)
 	b.lineage[0]++ // the delegates' chain gets this lineage, and the branch keeps the old one
 	_, err := b.byDelegates(t, 0).Verify(lightclient.Trust{Owner: b.owner.Public()})
-	wantRefusal(t, "row", err, lightclient.ErrUnproven, "is of another lineage")
+	wantRefusal(t, "row", err, lightclient.ErrUnproven, "belongs to an unrelated repository")
 }
 
 // TestOwnershipRefusals has valid seals in every row.
@@ -192,8 +192,8 @@ func TestOwnershipRefusals(t *testing.T) {
 		{"genesis of another lineage", byOwner, b.owner, clone(func(h *object.Header) { h.Lineage[0]++ }), "is not the genesis"},
 		{"genesis on a branch", byOwner, b.owner, clone(func(h *object.Header) { h.Branch[0]++ }), "is not the genesis"},
 		{"with a parent", byOwner, b.owner, clone(func(h *object.Header) { h.Parent, h.Height = b.lineage, 1 }), "is not the genesis"},
-		{"a clone by the lineage alone", byLineage, b.owner, validClone, "made in a clone"},
-		{"a stranger's block", byLineage, stranger, b.genesis, "the lineage was founded by"},
+		{"a clone by the lineage alone", byLineage, b.owner, validClone, "created in a clone"},
+		{"a stranger's block", byLineage, stranger, b.genesis, "the repository was founded by"},
 	} {
 		wantRefusal(t, c.name, verify(c.trust, c.producer, c.genesis), lightclient.ErrUnproven, c.words)
 	}

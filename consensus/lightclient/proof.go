@@ -105,7 +105,7 @@ func (p *Proof) verify(t Trust) (ProofResult, error) {
 		out.Lineage = last.Lineage
 	}
 	if last.Lineage != out.Lineage {
-		return out, fmt.Errorf("block %s is of another lineage", head.Short())
+		return out, fmt.Errorf("block %s belongs to an unrelated repository", head.Short())
 	}
 	out.Branch, out.Block, out.Height = p.Name, object.Sum(p.Headers[len(p.Headers)-1]), last.Height
 	out.TimeMillis, out.State = last.TimeMillis, last.State
@@ -125,7 +125,7 @@ func (p *Proof) checkHead(block object.Hash) error {
 	case p.Inclusion.Tree() != p.Finality.Content.Tree:
 		return fmt.Errorf("%s is not in the tree", name)
 	case name != p.Name || head != block:
-		return fmt.Errorf("no branch or tag %q stands at block %s", p.Name, block.Short())
+		return fmt.Errorf("no branch or tag %q points to block %s", p.Name, block.Short())
 	}
 	return nil
 }
@@ -139,7 +139,7 @@ func (p *Proof) verifyHeaderChain() (*object.Header, error) {
 			return nil, err
 		}
 		if last != nil && object.Sum(raw) != last.Parent {
-			return nil, fmt.Errorf("block %s is not the parent of the one above it", object.Sum(raw).Short())
+			return nil, fmt.Errorf("block %s is not the parent of the next block", object.Sum(raw).Short())
 		}
 		last = h
 	}
@@ -208,19 +208,19 @@ func (o *Ownership) verify(t Trust, h *object.Header, id object.Hash, name ref.N
 	lineage := h.Lineage
 	switch {
 	case !t.Lineage.IsZero() && t.Lineage != lineage:
-		return none, fmt.Errorf("block %s is of lineage %s, not of %s", id.Short(), lineage.Short(), t.Lineage.Short())
+		return none, fmt.Errorf("block %s belongs to lineage %s, not %s", id.Short(), lineage.Short(), t.Lineage.Short())
 	case g.Lineage != lineage && genesis != lineage || !g.Branch.IsZero() || !g.Parent.IsZero():
 		return none, fmt.Errorf("block %s is not the genesis of a Directory of lineage %s", genesis.Short(), lineage.Short())
 	case !t.Owner.IsZero() && t.Owner != h.Producer.Key:
-		return none, fmt.Errorf("block %s was made by %x, not by %s", id.Short(), h.Producer.Key[:4], t.Owner.Short())
+		return none, fmt.Errorf("block %s was signed by %x, not by %s", id.Short(), h.Producer.Key[:4], t.Owner.Short())
 	case t.Owner.IsZero() && t.Lineage.IsZero():
-		return none, errors.New("no owner is trusted")
+		return none, errors.New("no trusted owner was given")
 	case t.Owner.IsZero() && genesis != lineage:
-		return none, fmt.Errorf("block %s was made in a clone, for whose owner the lineage does not vouch", id.Short())
+		return none, fmt.Errorf("block %s was created in a clone, so the lineage alone cannot verify its owner", id.Short())
 	case t.Owner.IsZero() && g.Producer.Key != h.Producer.Key:
-		return none, fmt.Errorf("block %s was made by %x, and the lineage was founded by %x", id.Short(), h.Producer.Key[:4], g.Producer.Key[:4])
+		return none, fmt.Errorf("block %s was signed by %x, but the repository was founded by %x", id.Short(), h.Producer.Key[:4], g.Producer.Key[:4])
 	case name != "" && object.BranchID(genesis, o.Root, string(name), o.Nonce) != h.Branch:
-		return none, fmt.Errorf("block %s was not made on branch %s", id.Short(), name)
+		return none, fmt.Errorf("block %s was not created on branch %s", id.Short(), name)
 	}
 	if err := key.Verify(g.Producer.Key, key.DomainBlock, lineage, genesis, o.GenesisSeal); err != nil {
 		return none, err

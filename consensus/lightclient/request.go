@@ -51,13 +51,13 @@ func DecodeRequest(data []byte) (*Request, error) {
 	lines := strings.Split(string(head), "\n")
 	size, err := strconv.ParseUint(lines[0], 10, 63)
 	if !found || err != nil || size == 0 && len(lines) > 1 || strconv.FormatUint(size, 10) != lines[0] || len(lines) > 1+maxPath {
-		return malformed("the proof before it is none")
+		return malformed("the consistency proof before it is invalid")
 	}
 	q := &Request{Size: size, Checkpoint: note}
 	for _, line := range lines[1:] {
 		h, err := base64.StdEncoding.Strict().DecodeString(line)
 		if err != nil || len(h) != object.HashSize {
-			return malformed("a line of the proof before it is no hash")
+			return malformed("a line of the consistency proof before it is not a hash")
 		}
 		q.Path = append(q.Path, object.Hash(h))
 	}

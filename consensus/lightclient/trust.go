@@ -11,11 +11,11 @@ import (
 )
 
 // ErrUnproven is wrapped by errors about records that do not prove their claim to the holder of a Trust.
-var ErrUnproven = problem.New("witness.unproven", "proof does not hold")
+var ErrUnproven = problem.New("witness.unproven", "invalid proof")
 
 // ErrFounders is wrapped where a lineage is trusted, and the network has more founders than the one whom that
 // determines.
-var ErrFounders = problem.New("witness.founders", "the lineage alone does not tell the founding delegates")
+var ErrFounders = problem.New("witness.founders", "the lineage alone does not identify the founding delegates")
 
 // Trust is the keys or hashes that a verifier trusts in advance. For a network that its owner
 // founded alone the lineage is enough, because it determines the owner. The zero Trust trusts

@@ -32,5 +32,5 @@ func (p *Protocol) NewEngine(signer consensus.Signer, records []consensus.Record
 
 // VerifyEvidence implements consensus.Protocol. Nothing is evidence here.
 func (p *Protocol) VerifyEvidence(consensus.Evidence) (key.Public, error) {
-	return key.Public{}, fmt.Errorf("evidence: %w: the engine raft convicts nobody", consensus.ErrInvalid)
+	return key.Public{}, fmt.Errorf("evidence: %w: the raft engine does not support evidence", consensus.ErrInvalid)
 }

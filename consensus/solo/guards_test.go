@@ -63,9 +63,9 @@ func TestBlockRefusals(t *testing.T) {
 		words  string
 	}{
 		{"the parent's slot", func(h *consensus.Header) { h.Slot, h.TimeMillis = 0, 0 }, "slot 0 after slot 0"},
-		{"another parent", func(h *consensus.Header) { h.Parent[0]++ }, "not the header due"},
-		{"another producer", func(h *consensus.Header) { h.Producer[0]++ }, "not the header due"},
-		{"another next leader", func(h *consensus.Header) { h.NextDelegates[0]++ }, "not the header due"},
+		{"another parent", func(h *consensus.Header) { h.Parent[0]++ }, "not the expected header"},
+		{"another producer", func(h *consensus.Header) { h.Producer[0]++ }, "not the expected header"},
+		{"another next leader", func(h *consensus.Header) { h.NextDelegates[0]++ }, "not the expected header"},
 	} {
 		if err := apply(c.change); !errors.Is(err, consensus.ErrInvalid) || !strings.Contains(err.Error(), c.words) {
 			t.Errorf("%s: got %v, want %q", c.name, err, c.words)

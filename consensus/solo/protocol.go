@@ -36,5 +36,5 @@ func (p *Protocol) NewEngine(signer consensus.Signer, records []consensus.Record
 
 // VerifyEvidence implements consensus.Protocol. This protocol convicts nobody.
 func (p *Protocol) VerifyEvidence(consensus.Evidence) (key.Public, error) {
-	return key.Public{}, fmt.Errorf("evidence: %w: a chain with one delegate has none", consensus.ErrInvalid)
+	return key.Public{}, fmt.Errorf("evidence: %w: a chain with one delegate does not support evidence", consensus.ErrInvalid)
 }

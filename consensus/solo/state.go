@@ -51,7 +51,7 @@ func (s *state) apply(g *consensus.Genesis, b *consensus.Block) (state, error) {
 	want := s.template(g, b.Slot)
 	want.Content, want.Operations = b.Content, b.Operations
 	if !want.Equal(&b.Header) {
-		return next, fmt.Errorf("block %s: %w: not the header due in slot %d at height %d",
+		return next, fmt.Errorf("block %s: %w: not the expected header for slot %d at height %d",
 			b.ID.Short(), consensus.ErrInvalid, b.Slot, want.Height)
 	}
 	if len(b.Body) > 0 {

@@ -115,11 +115,13 @@ func (l *linkedFunction) noteCall(tree *syntax.Program, c *syntax.Call) error {
 	called := tree.Function(c.Name)
 	switch {
 	case called == nil:
-		return lang.ErrorAt(tree.Source, c.Offset, "a function of another contract is CONTRACT."+c.Name, "there is no function %s", c.Name)
+		return lang.ErrorAt(tree.Source, c.Offset, "to call another contract's function, write CONTRACT."+c.Name,
+			"there is no function %s", c.Name)
 	case called.Head.Upgrade:
-		return lang.ErrorAt(tree.Source, c.Offset, "give what both do a PRIVATE function", "%s is an upgrade, which runs once", c.Name)
+		return lang.ErrorAt(tree.Source, c.Offset, "move the shared code into a PRIVATE function", "%s is an upgrade, which runs once",
+			c.Name)
 	case len(called.Head.Parameters) != len(c.Args):
-		return lang.ErrorAt(tree.Source, c.Offset, "", "%s takes %d arguments, and not %d", c.Name, len(called.Head.Parameters), len(c.Args))
+		return lang.ErrorAt(tree.Source, c.Offset, "", "%s takes %d arguments, not %d", c.Name, len(called.Head.Parameters), len(c.Args))
 	}
 	l.runs = append(l.runs, slices.Index(tree.Functions, called))
 	return nil
@@ -131,12 +133,13 @@ func checkHandlers(tree *syntax.Program, handlers []*syntax.Call) error {
 	for _, h := range handlers {
 		switch f := tree.Function(h.Name); {
 		case f == nil:
-			return lang.ErrorAt(tree.Source, h.Offset, "ON names a PRIVATE function of this contract", "there is no function %s", h.Name)
+			return lang.ErrorAt(tree.Source, h.Offset, "ON must name a PRIVATE function of this contract", "there is no function %s",
+				h.Name)
 		case !f.Head.Private:
 			return lang.ErrorAt(tree.Source, h.Offset, "write CREATE PRIVATE FUNCTION "+h.Name, "anybody could call %s with a false outcome", h.Name)
 		case len(f.Head.Parameters) != len(h.Args)+1:
-			return lang.ErrorAt(tree.Source, h.Offset, "its last parameter takes the answer, or the words that say why there is none",
-				"%s takes %d arguments, and gets %d with the outcome", h.Name, len(f.Head.Parameters), len(h.Args)+1)
+			return lang.ErrorAt(tree.Source, h.Offset, "its last parameter receives the answer, or the reason why there is none",
+				"%s takes %d arguments, but gets %d, including the outcome", h.Name, len(f.Head.Parameters), len(h.Args)+1)
 		}
 	}
 	return nil

@@ -48,14 +48,14 @@ func TestSendCallsTheBuiltinContract(t *testing.T) {
 func TestSendIsChecked(t *testing.T) {
 	const send = "SEND a.b.c() WITHIN 1 BLOCK "
 	for statement, want := range map[string]string{
-		"SEND a.b() WITHIN 1 BLOCK":                  "names a link, a contract and a function",
+		"SEND a.b() WITHIN 1 BLOCK":                  "must name a link, a contract and a function",
 		"SEND a.b.c()":                               "needs a deadline",
 		"SEND a.b.c() WITHIN 3 WEEKS":                "BLOCKS, SECONDS",
 		send + "ON ERROR back()":                     "ANSWER, REFUSAL or TIMEOUT",
-		send + "ON TIMEOUT back() ON TIMEOUT back()": "stands twice",
+		send + "ON TIMEOUT back() ON TIMEOUT back()": "is given twice",
 		send + "ON TIMEOUT none()":                   "there is no function none",
 		send + "ON TIMEOUT f()":                      "anybody could call f",
-		send + "ON ANSWER done()":                    "done takes 2 arguments, and gets 1",
+		send + "ON ANSWER done()":                    "done takes 2 arguments, but gets 1",
 	} {
 		if _, err := aergosql.Edition(2).Compile(sending(statement)); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: %v, want %q", statement, err, want)

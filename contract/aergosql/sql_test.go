@@ -38,7 +38,8 @@ func TestSizedDecimals(t *testing.T) {
 		"1.005 AS DECIMAL(12,2)": "1.01", "-1.005 AS NUMERIC(12, 2)": "-1.01", "1.004 AS DECIMAL(12,2)": "1.00",
 		"'2.5' AS DECIMAL(3)": "3", "0.999 AS DECIMAL(3,3)": "0.999",
 		"1.239 AS DECIMAL": "1.239", "999.995 AS DECIMAL(5,2)": "does not fit DECIMAL(5,2)", "1 AS DECIMAL(2,2)": "does not fit DECIMAL(2,2)",
-		"1 AS DECIMAL(2,3)": "no size", "1 AS DECIMAL(0)": "no size", "1 AS DECIMAL(1,2,3)": "no size", "1 AS DECIMAL(x)": "no size",
+		"1 AS DECIMAL(2,3)": "invalid precision or scale", "1 AS DECIMAL(0)": "invalid precision or scale",
+		"1 AS DECIMAL(1,2,3)": "invalid precision or scale", "1 AS DECIMAL(x)": "invalid precision or scale",
 	} {
 		rows, _, err := ask(1, nil, "SELECT CAST("+cast+")")
 		var got string

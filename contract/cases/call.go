@@ -43,14 +43,14 @@ func (w *testLedger) expandSelf(text string) string {
 	return strings.Join(parts, "'")
 }
 
-var errCallForm = errors.New("want answers VALUE, or refuses WORDS, after the call and its by NAME, at DATE or after N days")
+var errCallForm = errors.New(`expected "answers VALUE" or "refuses WORDS" after the call and any by NAME, at DATE or after N days`)
 
 // tryCall makes the call of a line, in a block of its own, and compares.
 func (w *testLedger) tryCall(text string) (LineResult, error) {
 	text = w.expandSelf(text)
 	c, rest, err := parseCall(text)
 	if err != nil {
-		return LineResult{}, fmt.Errorf("want FUNCTION(...) [by NAME] answers VALUE, or refuses WORDS: %w", err)
+		return LineResult{}, fmt.Errorf("expected FUNCTION(...) [by NAME] answers VALUE, or refuses WORDS: %w", err)
 	}
 	words := strings.Fields(rest)
 	caller, taken, err := w.parseCallOptions(words)
@@ -137,7 +137,7 @@ func (w *testLedger) advanceTime(count, unit string) error {
 	millis := units[strings.TrimSuffix(unit, "s")]
 	n, err := strconv.ParseUint(count, 10, 24)
 	if err != nil || millis == 0 {
-		return fmt.Errorf("after %.20s %.20s: want a number of milliseconds, seconds, minutes, hours or days", count, unit)
+		return fmt.Errorf("after %.20s %.20s: expected a number of milliseconds, seconds, minutes, hours or days", count, unit)
 	}
 	w.block.TimeMillis += n * millis
 	return nil

@@ -100,22 +100,22 @@ func TestCoverage(t *testing.T) {
 }
 
 var unsound = map[string]string{
-	"-- case: lock(":                             "want FUNCTION",
-	"-- case: lock(1) gives 5":                   "want answers",
-	"-- case: lock(1) after 5":                   "want answers",
-	"-- case: lock(1) after 5 weeks":             "want a number of",
+	"-- case: lock(":                             "expected FUNCTION",
+	"-- case: lock(1) gives 5":                   `expected "answers VALUE"`,
+	"-- case: lock(1) after 5":                   `expected "answers VALUE"`,
+	"-- case: lock(1) after 5 weeks":             "expected a number of",
 	"-- case: lock(1) at noon":                   "is not a time",
 	"-- case: none.f()":                          "there is no contract none",
 	"-- case: g()":                               "there is no function g",
 	"-- given: lock(0)":                          "does not hold",
-	"-- given: locks":                            "want TABLE",
+	"-- given: locks":                            "expected TABLE",
 	`-- given: none {"a":1}`:                     "there is no table none",
-	`-- given: member ada {"role":"x"}`:          "want member NAME",
+	`-- given: member ada {"role":"x"}`:          "expected member NAME",
 	`-- given: member ada {"may":"all"}`:         "permission of a member",
-	`-- given: member ada {"key":"00"}`:          "a key has 64",
-	"-- given: contract c from none":             "there is no template none",
-	"-- given: contract safe from shop":          "is itself called safe",
-	"-- case: size('')\n-- emits: a(), b()":      "want one",
+	`-- given: member ada {"key":"00"}`:          "a key must have 64",
+	"-- given: contract c from none":             "unknown template none",
+	"-- given: contract safe from shop":          "the name safe is already used",
+	"-- case: size('')\n-- emits: a(), b()":      "expected one",
 	"-- case: size('')\n-- has: locks {\"x\":1}": "has no column x",
 }
 

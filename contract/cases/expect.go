@@ -45,7 +45,7 @@ func (w *testLedger) expectEvent(text string) (LineResult, error) {
 
 	want, rest, err := parseCall(w.expandSelf(text))
 	if err != nil || strings.TrimSpace(rest) != "" {
-		return t, errors.New("want one [CONTRACT.]EVENT(...), or nothing")
+		return t, errors.New(`expected one [CONTRACT.]EVENT(...), or "nothing"`)
 	}
 	at := slices.IndexFunc(w.events, func(e execution.Event) bool {
 		return e.Name == want.name && (want.contract == "" || e.Contract == want.contract) &&

@@ -33,7 +33,7 @@ func (w *testLedger) applyGiven(text string) error {
 	case strings.Contains(text, "("):
 		err = w.givenCall(text)
 	default:
-		err = errors.New("want TABLE {...}, FUNCTION(...), time DATE, member NAME {...}, or contract NAME from TEMPLATE")
+		err = errors.New("expected TABLE {...}, FUNCTION(...), time DATE, member NAME {...}, or contract NAME from TEMPLATE")
 	}
 	if err != nil {
 		return fmt.Errorf("given: %w", err)
@@ -45,7 +45,7 @@ func (w *testLedger) applyGiven(text string) error {
 func fieldsOf(text string) (columns []string, values []lang.Value, err error) {
 	fields, err := value.ParseJSONObject([]byte(text))
 	if err != nil {
-		return nil, nil, fmt.Errorf("want TABLE {...}: %w", err)
+		return nil, nil, fmt.Errorf("expected TABLE {...}: %w", err)
 	}
 	for _, f := range fields {
 		v, err := lang.OfAny(f.Enc)
@@ -86,7 +86,7 @@ func (w *testLedger) givenMember(name, text string) error {
 		d := json.NewDecoder(strings.NewReader(text))
 		d.DisallowUnknownFields()
 		if err := d.Decode(&said); err != nil || d.More() {
-			return errors.New(`want member NAME {"roles":[...],"may":"write","key":"HEX"}, or a part of that`)
+			return errors.New(`expected member NAME {"roles":[...],"may":"write","key":"HEX"}, with any of these fields`)
 		}
 	}
 	if !slices.Contains([]string{"none", "read", "propose", "write", "admin"}, said.May) {
@@ -96,7 +96,7 @@ func (w *testLedger) givenMember(name, text string) error {
 	m := execution.Member{Roles: slices.Compact(slices.Sorted(slices.Values(said.Roles))), Permission: said.May}
 	key, err := hex.DecodeString(said.Key)
 	if err != nil || len(key) != 0 && len(key) != len(m.Key) {
-		return fmt.Errorf("a key has %d hexadecimal digits", 2*len(m.Key))
+		return fmt.Errorf("a key must have %d hexadecimal digits", 2*len(m.Key))
 	}
 	copy(m.Key[:], key)
 	w.members[name] = m
@@ -106,10 +106,10 @@ func (w *testLedger) givenMember(name, text string) error {
 func (w *testLedger) givenContract(name, template string) error {
 	text, ok := templates.Source(template, name)
 	if !ok {
-		return fmt.Errorf("there is no template %s: there are %s", template, strings.Join(templates.Names(), ", "))
+		return fmt.Errorf("unknown template %s; the templates are %s", template, strings.Join(templates.Names(), ", "))
 	}
 	if name == w.tested {
-		return fmt.Errorf("the contract under test is itself called %s", name)
+		return fmt.Errorf("the name %s is already used by the contract under test", name)
 	}
 	language, _ := w.runtime.Languages().ForSource(text)
 	return w.install(Source{Name: name, Text: text, Language: language.Number})

@@ -61,7 +61,7 @@ func New(name string) *builtin.Contract {
 		defineTable(SettingsTable, 1,
 			"contract text, fork text, chain_id integer, gas_limit integer, base_fee integer, coinbase text, time_offset integer"),
 	}
-	const about = "Ethereum's accounts and its machine. Bytes may be written as a text that begins with 0x."
+	const about = "Ethereum's accounts and virtual machine. Bytes may be written as text that begins with 0x."
 	part, shared := builtin.Part{Tables: tables}, &machines{pool: ipc.NewPool()}
 	for _, f := range slices.Concat(executionFunctions(), addressFunctions(), adminFunctions()) {
 		part.Functions = append(part.Functions, builtin.Function{Function: f.Function, Run: func(c *builtin.Call) (lang.Value, error) {
@@ -79,34 +79,34 @@ func executionFunctions() []function {
 	const message = "(sender text, recipient any, data any, wei integer, gas integer) list"
 	const invocation = "(address text, signature text, arguments list"
 	return []function{
-		withMachineAccess(declare("send(transaction any) list", send, "Runs a signed transaction of Ethereum, and answers with its receipt.")),
+		withMachineAccess(declare("send(transaction any) list", send, "Runs a signed Ethereum transaction, and returns its receipt.")),
 		withMachineAccess(declare("send_as"+message, sendAs, "Runs a transaction that its sender has not signed. For administrators.")),
-		declare("simulate"+message, simulate, "Answers with the receipt that a transaction would have, and changes nothing."),
+		declare("simulate"+message, simulate, "Returns the receipt that a transaction would have, and changes nothing."),
 		withMachineAccess(declare("deploy(code any, signature text, arguments list) text",
-			deploy, "Creates a contract, and answers with its address.")),
+			deploy, "Creates a contract, and returns its address.")),
 		withMachineAccess(declare("call"+invocation+") any", call, "Calls a function, such as transfer(address,uint256)(bool).")),
 		withMachineAccess(declare("pay"+invocation+", wei integer) any", call,
-			"Calls a function with ether. With an empty signature it only pays.")),
-		declare("read"+invocation+") any", read, "Answers as a function would, and changes nothing."),
+			"Calls a function with ether. With an empty signature, it only transfers the ether.")),
+		declare("read"+invocation+") any", read, "Returns the result of a function, and changes nothing."),
 	}
 }
 
 // addressFunctions returns the functions about whom addresses belong to.
 func addressFunctions() []function {
 	return []function{
-		declare("address(name text) text", addressOfName, "Answers with the address of a person or a contract, named as by caller()."),
-		declare("name(address text) text", nameOfAddress, "Answers with what caller() is when an address calls."),
-		declare("statement() text", claimStatement, "Answers with the text that the key of an address has to sign for claim."),
-		withWrites(declare("claim(address text, signature any)", claim, "Makes an address the caller's."), AccountTable, PeopleTable),
-		withWrites(declare("release()", release, "Gives up the address that the caller has claimed."), AccountTable, PeopleTable),
+		declare("address(name text) text", addressOfName, "Returns the address of a person or a contract, given its name as in caller()."),
+		declare("name(address text) text", nameOfAddress, "Returns the value of caller() for calls from an address."),
+		declare("statement() text", claimStatement, "Returns the text that an address's key must sign for claim."),
+		withWrites(declare("claim(address text, signature any)", claim, "Assigns an address to the caller."), AccountTable, PeopleTable),
+		withWrites(declare("release()", release, "Releases the address that the caller has claimed."), AccountTable, PeopleTable),
 	}
 }
 
 // adminFunctions returns the functions for administrators, and the function that reads their settings.
 func adminFunctions() []function {
 	return []function{
-		declare("setting(name text) any", setting, "Answers with fork, chain_id, gas_limit, base_fee, coinbase or time_offset."),
-		adminFunction("configure(name text, value any)", configure, "Changes a setting; NULL puts its default back.", SettingsTable),
+		declare("setting(name text) any", setting, "Returns fork, chain_id, gas_limit, base_fee, coinbase or time_offset."),
+		adminFunction("configure(name text, value any)", configure, "Changes a setting; NULL restores its default.", SettingsTable),
 		adminFunction("warp(timestamp integer)", warp, "Sets time_offset so that this block has that time.", SettingsTable),
 		adminFunction("fund(address text, wei integer)", fund, "Adds new ether to an account.", AccountTable),
 		adminFunction("set_balance(address text, wei integer)", setBalance, "Sets the ether of an account.", AccountTable),

@@ -9,12 +9,12 @@ import (
 )
 
 // Comment describes the contract.
-const Comment = "Links to other ledgers, and what is quoted from them."
+const Comment = "Links to other ledgers, and the rows quoted from them."
 
 // Part returns the tables and functions of links and quotes.
 func (k Kinds) Part() builtin.Part {
 	policy := []string{"depth integer", "delay integer", "max_age integer"}
-	quote := Function("quote", "Puts the rows that a proof shows into the table LINK.TABLE.", k.quote, "link text", "proof bytes")
+	quote := Function("quote", "Copies the rows in a proof into the table LINK.TABLE.", k.quote, "link text", "proof bytes")
 	forget := Function("forget", "Removes the table LINK.TABLE with all its quotes.", forget, "link text", "table_name text")
 	quote.Defines, forget.Defines = k.quoteTable, tableToForget
 	keepers := &lang.Table{Name: KeepersTable, Key: []string{"name"}, Columns: Columns("name text")}
@@ -23,19 +23,20 @@ func (k Kinds) Part() builtin.Part {
 		Tables: []*lang.Table{linksTable(), quotesTable(), tablesTable(), freezesTable(), keepers},
 		Guard:  guardQuotedRow,
 		Functions: []builtin.Function{
-			Function("add", "Says whom to trust about another ledger. Times are in milliseconds.", k.add,
+			Function("add", "Adds a link, and sets whom to trust for the other ledger. Times are in milliseconds.", k.add,
 				append([]string{"link text", "kind text", "address text", "lineage text", "branch text", "trust text"}, policy...)...),
-			Function("change", "Gives a link another address and policy.", changeLink, append([]string{"link text", "address text"}, policy...)...),
-			Function("follow", "Moves a link to the block of a proof, or freezes it if that contradicts it.", k.follow, "link text", "proof bytes"),
-			Function("handover", "Has a link to a network take in changes of delegates alone.",
+			Function("change", "Changes a link's address and policy.",
+				changeLink, append([]string{"link text", "address text"}, policy...)...),
+			Function("follow", "Advances a link to the block of a proof, or freezes the link if the proof contradicts it.", k.follow, "link text", "proof bytes"),
+			Function("handover", "Updates only the delegates of a link to a network.",
 				followDelegateChanges, "link text", "finality bytes"),
 			quote,
 			forget,
 			Function("freeze", "Stops a link until it is resumed.", freeze, "link text", "why text"),
-			Function("resume", "Goes on with a link, and marks the quotes above a height as dropped.",
+			Function("resume", "Resumes a link, and marks the quotes above a height as dropped.",
 				k.resume, "link text", "height integer", "trust text"),
-			Function("remove", "Removes a link of which no table is quoted.", remove, "link text"),
-			Function("allow", "Lets somebody, or contract:NAME, add links and look after those; or ends that.", allow, "keeper text", "may bool"),
+			Function("remove", "Removes a link that has no quoted tables.", remove, "link text"),
+			Function("allow", "Grants or withdraws the right of a person, or contract:NAME, to add links and manage them.", allow, "keeper text", "may bool"),
 		},
 	}
 }

@@ -90,13 +90,13 @@ const NotApproved = "carries no messages until an administrator approves it"
 // one.
 func Hint(words string) string {
 	if strings.Contains(words, " "+IsFrozen+": ") {
-		return "an administrator goes on with aergo link resume"
+		return "an administrator can resume it with aergo link resume"
 	}
 	if strings.HasSuffix(words, NotApproved) {
-		return "an administrator approves it with aergo relay --link NAME --by-hand, or --always"
+		return "an administrator can approve it with aergo relay --link NAME --by-hand, or --always"
 	}
 	if strings.HasSuffix(words, ": only functions of contract "+Contract+" change its rows") {
-		return "aergo link and aergo quote change it; a row of another ledger is changed there"
+		return "only aergo link and aergo quote change this table; to change a quoted row, change it in its own ledger"
 	}
 	n, ok := NeedOf(words)
 	if !ok {
@@ -114,5 +114,5 @@ func Hint(words string) string {
 	} else if strings.HasPrefix(n.Keys[0], "-") {
 		typed = slices.Insert(typed, 2, "--")
 	}
-	return "aergo quote " + strings.Join(typed, " ") + " fetches it; aergo call --quote fetches all that a call needs"
+	return "run aergo quote " + strings.Join(typed, " ") + " to fetch it, or aergo call --quote to fetch everything that the call needs"
 }

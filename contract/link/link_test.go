@@ -15,12 +15,12 @@ import (
 // Tests over whole repositories are in package links.
 
 func TestHintsCanBeTyped(t *testing.T) {
-	const rest = " fetches it; aergo call --quote fetches all that a call needs"
+	const rest = " to fetch it, or aergo call --quote to fetch everything that the call needs"
 	for words, want := range map[string]string{
-		"shop.f: not quoted: acme.orders/4711":            "aergo quote acme orders 4711" + rest,
-		"shop.f: quoted too long ago: acme.a b/it's; a/b": `aergo quote acme 'a b' 'it'\''s; a/b'` + rest,
-		"shop.f: not quoted: acme.orders/-1":              "aergo quote acme orders -- -1" + rest,
-		"shop.f: there is no table acme.orders":           "aergo quote acme orders --no-rows" + rest,
+		"shop.f: not quoted: acme.orders/4711":            "run aergo quote acme orders 4711" + rest,
+		"shop.f: quoted too long ago: acme.a b/it's; a/b": `run aergo quote acme 'a b' 'it'\''s; a/b'` + rest,
+		"shop.f: not quoted: acme.orders/-1":              "run aergo quote acme orders -- -1" + rest,
+		"shop.f: there is no table acme.orders":           "run aergo quote acme orders --no-rows" + rest,
 		"shop.f: there is no table orders":                "",
 		"shop.f: gone from its ledger: acme.orders/1":     "",
 	} {

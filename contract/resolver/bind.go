@@ -36,7 +36,7 @@ func (s *Session) bind(st *sqlite3.Stmt, rule *Rule) (cells, error) {
 			}
 		}
 		if d.decimal && r.inexact >= 0 {
-			return cells{}, s.resolver.errorAt(rule, r.inexact, ErrRun, "%v is %s here, and %s is for integers: use decimal_add, decimal_sub, decimal_mul, decimal_cmp, decimal_min or decimal_max", r, d.bytes, r.sign)
+			return cells{}, s.resolver.errorAt(rule, r.inexact, ErrRun, "%v is %s here, but %s works only on integers: use decimal_add, decimal_sub, decimal_mul, decimal_cmp, decimal_min or decimal_max", r, d.bytes, r.sign)
 		}
 		input += len(d.bytes)
 		s.bound = append(s.bound, d)

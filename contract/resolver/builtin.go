@@ -102,7 +102,7 @@ func sum(base, ours, theirs []byte) ([]byte, error) {
 			continue
 		}
 		if !value.IsNumber(enc) {
-			return nil, fmt.Errorf("sum is for numbers, and here is %s", formatValue(enc))
+			return nil, fmt.Errorf("sum needs numbers, but got %s", formatValue(enc))
 		}
 		if i == 2 {
 			negated, err := value.AppendNegated(nil, enc)
@@ -123,7 +123,7 @@ func sum(base, ours, theirs []byte) ([]byte, error) {
 func union(base, ours, theirs []byte) ([]byte, error) {
 	for _, enc := range [][]byte{base, ours, theirs} {
 		if !value.Absent(enc) && value.KindOf(enc) != value.KindList {
-			return nil, fmt.Errorf("union is for lists, and here is %s", formatValue(enc))
+			return nil, fmt.Errorf("union needs lists, but got %s", formatValue(enc))
 		}
 	}
 	kept := func(element []byte) bool {
@@ -182,7 +182,7 @@ func compareValues(a, b []byte) (int, error) {
 	x, isText := value.AsText(a)
 	y, alike := value.AsText(b)
 	if !isText || !alike {
-		return 0, fmt.Errorf("it is for two numbers or two texts, and here are %s and %s", formatValue(a), formatValue(b))
+		return 0, fmt.Errorf("it needs two numbers or two texts, but got %s and %s", formatValue(a), formatValue(b))
 	}
 	return bytes.Compare(x, y), nil
 }

@@ -39,15 +39,15 @@ func TestBuiltins(t *testing.T) {
 		{logic: "sum", base: `{"v":1}`, ours: `{"v":18446744073709551615}`, theirs: `{"v":18446744073709551615}`, want: "36893488147419103229"},
 		{
 			logic: "sum", base: `{"v":1}`, ours: `{"v":null}`, theirs: `{"v":2}`,
-			want: "line 1, column 7: on *: the rule can't go on: sum is for numbers, and here is null",
+			want: "line 1, column 7: on *: the rule cannot be evaluated: sum needs numbers, but got null",
 		},
 		{
 			logic: "sum", base: `{"v":1}`, ours: `{"v":2}`, theirs: `{"v":"two"}`,
-			want: `line 1, column 7: on *: the rule can't go on: sum is for numbers, and here is "two"`,
+			want: `line 1, column 7: on *: the rule cannot be evaluated: sum needs numbers, but got "two"`,
 		},
 		{
 			logic: "sum", base: `{"v":[]}`, ours: `{"v":2}`, theirs: `{"v":3}`,
-			want: "line 1, column 7: on *: the rule can't go on: sum is for numbers, and here is []",
+			want: "line 1, column 7: on *: the rule cannot be evaluated: sum needs numbers, but got []",
 		},
 
 		{logic: "union", base: `{"v":["a","b"]}`, ours: `{"v":["a","b","c"]}`, theirs: `{"v":["b","d"]}`, want: `["b","c","d"]`},
@@ -56,11 +56,11 @@ func TestBuiltins(t *testing.T) {
 		{logic: "union", base: `{"v":["a"]}`, ours: `{"v":[]}`, theirs: `{"v":[]}`, want: `[]`},
 		{
 			logic: "union", base: `{"v":["a"]}`, ours: `{"v":"a"}`, theirs: `{"v":[]}`,
-			want: `line 1, column 7: on *: the rule can't go on: union is for lists, and here is "a"`,
+			want: `line 1, column 7: on *: the rule cannot be evaluated: union needs lists, but got "a"`,
 		},
 		{
 			logic: "union", base: `{"v":1}`, ours: `{"v":[]}`, theirs: `{"v":["x"]}`,
-			want: "line 1, column 7: on *: the rule can't go on: union is for lists, and here is 1",
+			want: "line 1, column 7: on *: the rule cannot be evaluated: union needs lists, but got 1",
 		},
 
 		{logic: "min", ours: `{"v":2}`, theirs: `{"v":-3}`, want: "-3"},
@@ -73,11 +73,11 @@ func TestBuiltins(t *testing.T) {
 		{logic: "max", ours: `{"v":5}`, theirs: `{}`, want: "5"},
 		{
 			logic: "max", ours: `{"v":5}`, theirs: `{"v":"5"}`,
-			want: `line 1, column 7: on *: the rule can't go on: max: it is for two numbers or two texts, and here are 5 and "5"`,
+			want: `line 1, column 7: on *: the rule cannot be evaluated: max: it needs two numbers or two texts, but got 5 and "5"`,
 		},
 		{
 			logic: "min", ours: `{"v":true}`, theirs: `{"v":false}`,
-			want: "line 1, column 7: on *: the rule can't go on: min: it is for two numbers or two texts, and here are true and false",
+			want: "line 1, column 7: on *: the rule cannot be evaluated: min: it needs two numbers or two texts, but got true and false",
 		},
 	} {
 		source, ok := BuiltinSource(test.logic)
@@ -140,9 +140,9 @@ func TestBuiltinWords(t *testing.T) {
 		{"sum", "11"},
 		{"(ours)", "8"},
 		{"max(ours, base)", "10"},
-		{"(sum)", "line 1, column 2: on *: not a resolver: no such column: sum: of a row it is ours.sum, theirs.sum or base.sum"},
+		{"(sum)", "line 1, column 2: on *: invalid resolver: no such column: sum: to read a column, write ours.sum, theirs.sum or base.sum"},
 		{
-			"newest + 1", "line 1, column 1: on *: not a resolver: no such column: newest: of a row it is ours.newest, theirs.newest or base.newest",
+			"newest + 1", "line 1, column 1: on *: invalid resolver: no such column: newest: to read a column, write ours.newest, theirs.newest or base.newest",
 		},
 	} {
 		r, err := Compile([]byte(test.source))

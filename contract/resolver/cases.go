@@ -76,7 +76,7 @@ func (r *Resolver) Try(ctx context.Context) ([]CaseResult, error) {
 func (s *Session) runCase(ctx context.Context, form *regexp.Regexp, text string) (CaseResult, error) {
 	m := form.FindStringSubmatch(text)
 	if m == nil {
-		return CaseResult{}, fmt.Errorf("not a case; one is: TABLE.FIELD base {...} ours {...} theirs {...} answers VALUE")
+		return CaseResult{}, fmt.Errorf("invalid test case; expected TABLE.FIELD base {...} ours {...} theirs {...} answers VALUE")
 	}
 	c := &Case{Table: m[1], Field: m[2], Author: Author{Name: m[6]}}
 	if m[7] != "" {

@@ -20,7 +20,7 @@ func TestCasesInComments(t *testing.T) {
 			`	-- case:   stock.v   base {"v":10}  ours {"v":8}  theirs {"v":13}   answers   12  `,
 			`stock.v   base {"v":10}  ours {"v":8}  theirs {"v":13}`, "12", "11",
 		},
-		{`-- case: stock.v base none ours {"v":8} theirs {"v":13} answers error: not an answer: NULL`, "", "error: not an answer: NULL", ""},
+		{`-- case: stock.v base none ours {"v":8} theirs {"v":13} answers error: invalid result: NULL`, "", "error: invalid result: NULL", ""},
 		{`-- case: t.note base none ours {"note":"a } ours {"} theirs {"note":"b"} at 5/6 answers "b"`, "", `"b"`, `"b"`},
 		{`-- case: t.note base {} ours {"note":"a"} theirs none at 6/5 answers "a"`, "", `"a"`, `"a"`},
 		{`-- case: t.note base {} ours {"note":"a"} theirs none answers "a"`, "", `"a"`, `"a"`},

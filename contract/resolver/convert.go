@@ -103,7 +103,7 @@ func nullAnswer(sides [3][]byte) ([]byte, error) {
 			return cloneOrAbsent(side), nil
 		}
 	}
-	return nil, fmt.Errorf("NULL, and neither side is null or missing (base may be: coalesce(base, 0) helps); to say so on purpose there are set_null() and unset()")
+	return nil, fmt.Errorf("NULL, although neither side is null or missing; if base is null, use coalesce(base, 0); to clear the cell, use set_null() or unset()")
 }
 
 func absentOrNull(enc []byte) bool { return value.Absent(enc) || value.KindOf(enc) == value.KindNull }
@@ -122,7 +122,7 @@ func convertDatum(d datum, kind value.Kind, sides [3][]byte) ([]byte, error) {
 	case d.typ == sqlite3.TEXT && !utf8.Valid(d.bytes):
 		return nil, fmt.Errorf("a text that is not valid UTF-8")
 	case len(d.bytes) > value.MaxBytes-8: // the head of its encoding
-		return nil, fmt.Errorf("%d bytes, more than a value may have", len(d.bytes))
+		return nil, fmt.Errorf("%d bytes exceed the size limit of a value", len(d.bytes))
 	}
 	switch kind {
 	case value.KindBool:
@@ -142,7 +142,7 @@ func convertDatum(d datum, kind value.Kind, sides [3][]byte) ([]byte, error) {
 			return value.AppendBytes(nil, d.bytes), nil
 		}
 		if d.typ == sqlite3.INTEGER {
-			return nil, fmt.Errorf("integer %d for a text: CAST(... AS TEXT) makes it one", d.integer)
+			return nil, fmt.Errorf("got the integer %d, but need text: use CAST(... AS TEXT)", d.integer)
 		}
 	case value.KindBytes:
 		if d.typ == sqlite3.BLOB {
@@ -153,7 +153,7 @@ func convertDatum(d datum, kind value.Kind, sides [3][]byte) ([]byte, error) {
 			return convertList(d, sides)
 		}
 	}
-	return nil, fmt.Errorf("%v for a %v", d, kind)
+	return nil, fmt.Errorf("got %v, but need a value of kind %v", d, kind)
 }
 
 func (d datum) String() string {
@@ -173,18 +173,18 @@ func convertNumber(d datum, kind value.Kind, sides [3][]byte) ([]byte, error) {
 		return value.AppendInt(nil, d.integer), nil
 	}
 	if d.typ != sqlite3.TEXT {
-		return nil, fmt.Errorf("%v for a %v", d, kind)
+		return nil, fmt.Errorf("got %v, but need a value of kind %v", d, kind)
 	}
 	enc, err := value.ParsePlain(nil, value.TypeDecimal, d.bytes)
 	if err != nil {
-		return nil, fmt.Errorf("%v for a %v", d, kind)
+		return nil, fmt.Errorf("got %v, but need a value of kind %v", d, kind)
 	}
 	decimals := false
 	for _, side := range sides {
 		decimals = decimals || value.KindOf(side) == value.KindDecimal
 	}
 	if value.KindOf(enc) == value.KindDecimal && !decimals {
-		return nil, fmt.Errorf("decimal %s where all are integers", d.bytes)
+		return nil, fmt.Errorf("got the decimal %s, but need an integer", d.bytes)
 	}
 	return enc, nil
 }
@@ -195,7 +195,7 @@ func convertNumber(d datum, kind value.Kind, sides [3][]byte) ([]byte, error) {
 func convertList(d datum, sides [3][]byte) ([]byte, error) {
 	enc, err := value.ParseJSON(d.bytes)
 	if err != nil || value.KindOf(enc) != value.KindList {
-		return nil, fmt.Errorf("%v for a list: want a JSON array", d)
+		return nil, fmt.Errorf("got %v, but need a list, written as a JSON array", d)
 	}
 	had := map[string]bool{}
 	for _, side := range sides {
@@ -203,7 +203,7 @@ func convertList(d datum, sides [3][]byte) ([]byte, error) {
 	}
 	eachDecimal(enc, func(e []byte) {
 		if !had[string(e)] {
-			err = fmt.Errorf("a list with the number %s, which came through floating point", value.AppendPlain(nil, e))
+			err = fmt.Errorf("a list with the number %s, which was rounded to floating point", value.AppendPlain(nil, e))
 		}
 	})
 	return enc, err

@@ -10,12 +10,12 @@ import (
 
 // What may be wrong with a resolver. An Error wraps one of them.
 var (
-	ErrProgram = problem.New("sql.program", "not a resolver") // found by Compile
-	ErrFailed  = errors.New("the rule gives up")              // it called fail
-	ErrSteps   = errors.New("out of steps")                   // it loops, or does too much
-	ErrSize    = errors.New("too large")                      // a value, a reason or memory
-	ErrAnswer  = errors.New("not an answer")                  // a value of a kind that the field does not take
-	ErrRun     = errors.New("the rule can't go on")           // any other error while it runs
+	ErrProgram = problem.New("sql.program", "invalid resolver") // found by Compile
+	ErrFailed  = errors.New("the rule reported a failure")      // it called fail
+	ErrSteps   = errors.New("too many steps")                   // it loops, or does too much
+	ErrSize    = errors.New("too large")                        // a value, a reason or memory
+	ErrAnswer  = errors.New("invalid result")                   // a value of a kind that the field does not take
+	ErrRun     = errors.New("the rule cannot be evaluated")     // any other error while it runs
 )
 
 // ErrNoRule is returned by Session.Resolve where no rule is about the cell.

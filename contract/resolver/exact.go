@@ -62,7 +62,7 @@ func (r *Rule) compile(source string) (err error) {
 	}
 	if r.formula.Divides() {
 		e := programError([]byte(source), r.target,
-			faultAt(r.offset, "a quotient has six digits more than what is divided: the rule has to say how many it wants"))
+			faultAt(r.offset, "a division adds six decimal places, so the rule must round its result"))
 		e.Help = "write round(ours / 2), round(ours / 2, 2) or floor(ours / 2)"
 		return e
 	}
@@ -73,7 +73,7 @@ func (r *Rule) compile(source string) (err error) {
 		}
 		o, _ := originOf(of)
 		if r.broken && o == fromBase {
-			e := programError([]byte(source), r.target, faultAt(r.offset, "there is no base: ours is the row as it is, and theirs as it would be"))
+			e := programError([]byte(source), r.target, faultAt(r.offset, "base is not available here: ours is the current row, and theirs is the row after the change"))
 			e.Help = "write ours"
 			return e
 		}
@@ -92,11 +92,11 @@ func (r *Rule) compile(source string) (err error) {
 func isKnownName(n aergosql.FormulaName) (help string, ok bool) {
 	if n.Of == "" {
 		o, known := originOf(n.Name)
-		return "of a row it is ours." + n.Name + ", theirs." + n.Name + " or base." + n.Name, known && o <= fromTheirs
+		return "to read a column, write ours." + n.Name + ", theirs." + n.Name + " or base." + n.Name, known && o <= fromTheirs
 	}
 	o, known := originOf(n.Of)
 	if !known {
-		return "there are ours, theirs and base, author, tx and cell", false
+		return "the available names are ours, theirs, base, author, tx and cell", false
 	}
 	return originNames[o] + " has " + strings.Join(originColumns[o], ", "), o <= fromTheirs ||
 		slices.Contains(originColumns[o], strings.ToLower(n.Name))
@@ -123,7 +123,7 @@ var formulaFunctions = map[string]aergosql.FormulaFunction{
 	}},
 }
 
-const insteadOfLists = "the word union merges lists: on stock.tags: union;"
+const insteadOfLists = "to merge lists, use union, as in on stock.tags: union;"
 
 // instead says what to write in place of functions of SQLite.
 var instead = map[string]string{
@@ -132,7 +132,7 @@ var instead = map[string]string{
 	"json_quote": insteadOfLists, "json_type": insteadOfLists, "json_valid": insteadOfLists,
 	"concat": "write ours || theirs", "concat_ws": "write ours || ', ' || theirs",
 	"group_concat": "write ours || theirs", "string_agg": "write ours || theirs",
-	"typeof": "values of a column are of one type", "quote": "write CAST(ours AS text)", "substring": "write substr(...)",
+	"typeof": "all values of a column have the same type", "quote": "write CAST(ours AS text)", "substring": "write substr(...)",
 	"octet_length": "write length(...)", "hex": "", "unicode": "",
 }
 
@@ -144,9 +144,9 @@ func withReason(v lang.Value, e earlyAnswer) error {
 	reason, ok := v.AsText()
 	switch {
 	case !ok || v.Kind() != lang.Text || reason == "":
-		return &earlyAnswer{err: ErrAnswer, reason: "a reason is a text, and not empty"}
+		return &earlyAnswer{err: ErrAnswer, reason: "a reason must be non-empty text"}
 	case len(reason) > maxReasonBytes:
-		return &earlyAnswer{err: ErrSize, reason: fmt.Sprintf("a reason of %d bytes, more than %d", len(reason), maxReasonBytes)}
+		return &earlyAnswer{err: ErrSize, reason: fmt.Sprintf("the reason has %d bytes, but the limit is %d", len(reason), maxReasonBytes)}
 	}
 	e.reason = reason
 	return &e
@@ -189,7 +189,7 @@ func (s *Session) runFormula(rule *Rule, c *Case) (Answer, error) {
 	_ = errors.As(err, &end)
 	switch {
 	case steps > MaxSteps:
-		return fail(ErrSteps, "more than the %d steps that the case has", MaxSteps)
+		return fail(ErrSteps, "the limit for one conflict is %d steps", MaxSteps)
 	case end.err != nil:
 		return fail(end.err, "%s", end.reason)
 	case end.excluded:
@@ -276,13 +276,13 @@ func encodedAnswer(v lang.Value, sides [3][]byte) ([]byte, error) {
 		if whole, ok := v.Whole(); ok {
 			return whole.Append(nil)
 		}
-		return nil, fmt.Errorf("%s where all are integers: round(...) makes it one", shown)
+		return nil, fmt.Errorf("got %s, but need an integer: use round(...)", shown)
 	}
 	switch kind := value.NatureOf(enc); {
 	case beside == value.KindNull, beside == kind:
 		return enc, nil
 	case beside == value.KindText && v.Kind() <= lang.Number:
-		return nil, fmt.Errorf("%s for a text: CAST(... AS text) makes it one", shown)
+		return nil, fmt.Errorf("got %s, but need text: use CAST(... AS text)", shown)
 	}
-	return nil, fmt.Errorf("%.40s where the kind is %v", shown, beside)
+	return nil, fmt.Errorf("got %.40s, but need a value of kind %v", shown, beside)
 }

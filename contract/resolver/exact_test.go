@@ -137,13 +137,13 @@ func TestExactAnswers(t *testing.T) {
 		{numbers, "OURS+/* the other */THEIRS -- done", "27"},
 		{numbers, "round((ours + theirs) / 2)", "14"},
 		{numbers, "(ours + theirs) * 1.0", "27"},
-		{numbers, "ours + 0.5", "line 1, column 1: on *: not an answer: 12.5 where all are integers: round(...) makes it one"},
-		{numbers, "ours = 'x'", "line 1, column 1: on *: the rule can't go on: a number cannot be compared with a text: 12 and 'x'"},
-		{numbers, "'7'", `line 1, column 1: on *: not an answer: "7" where the kind is integer`},
+		{numbers, "ours + 0.5", "line 1, column 1: on *: invalid result: got 12.5, but need an integer: use round(...)"},
+		{numbers, "ours = 'x'", "line 1, column 1: on *: the rule cannot be evaluated: a number cannot be compared with a text: 12 and 'x'"},
+		{numbers, "'7'", `line 1, column 1: on *: invalid result: got "7", but need a value of kind integer`},
 		{numbers, "if(ours > 3, ours, exclude('few'))", "12"},
 		{numbers, "iif(ours < 3, ours, exclude('many'))", "exclude: many"},
-		{numbers, "exclude(7)", "line 1, column 1: on *: not an answer: a reason is a text, and not empty"},
-		{numbers, "fail('ask ' || author.key)", "line 1, column 1: on *: the rule gives up: ask 00ff"},
+		{numbers, "exclude(7)", "line 1, column 1: on *: invalid result: a reason must be non-empty text"},
+		{numbers, "fail('ask ' || author.key)", "line 1, column 1: on *: the rule reported a failure: ask 00ff"},
 		{numbers, "unset()", "unset"},
 		{numbers, "coalesce(set_null(), 3)", "null"},
 		{numbers, "9223372036854775807 + ours", "9223372036854775819"},
@@ -152,12 +152,12 @@ func TestExactAnswers(t *testing.T) {
 		{decimals, "theirs", "9.75"},
 		{lists, "iif(length(ours) > length(theirs), ours, theirs)", `["a","b"]`},
 		{
-			[3]string{``, `{"v":3}`, `{"v":4}`}, "ours + theirs - base", "line 1, column 1: on *: not an answer: NULL, and neither side is null or missing (base may be: coalesce(base, 0) helps); to say so on purpose there are set_null() and unset()",
+			[3]string{``, `{"v":3}`, `{"v":4}`}, "ours + theirs - base", "line 1, column 1: on *: invalid result: NULL, although neither side is null or missing; if base is null, use coalesce(base, 0); to clear the cell, use set_null() or unset()",
 		},
 		{[3]string{`{"v":2}`, `{}`, `{"v":4}`}, "ours", "unset"},
 		{
 			[3]string{`{"v":"x"}`, `{"v":"` + strings.Repeat("x", 3000) + `"}`, `{"v":"z"}`}, "replace(replace(ours, 'x', ours), 'x', ours)",
-			"line 1, column 1: on *: the rule can't go on: a text is longer than 262144 bytes",
+			"line 1, column 1: on *: the rule cannot be evaluated: a text is longer than 262144 bytes",
 		},
 	} {
 		r, err := CompileIn(LanguageExact, []byte(test.source))
@@ -173,16 +173,16 @@ func TestExactAnswers(t *testing.T) {
 // TestUnknownRulesAreRefused has rules that the language of SQLite knows, and this one does not.
 func TestUnknownRulesAreRefused(t *testing.T) {
 	for source, want := range map[string]string{
-		"on stock.tags:\n  SELECT json_group_array(value) FROM json_each(ours)": "line 2, column 3: on stock.tags: not a resolver: a rule looks at one row, and has no SELECT (write the value itself, as ours.price; the word union merges lists)",
-		"json_array_length(ours)":            "line 1, column 1: on *: not a resolver: a rule may not use json_array_length (write length(ours))",
-		"(ours + theirs) / 2":                "line 1, column 1: on *: not a resolver: a quotient has six digits more than what is divided: the rule has to say how many it wants (write round(ours / 2), round(ours / 2, 2) or floor(ours / 2))",
-		"iif(instr(ours, 'x'), 1, 2)":        "line 1, column 1: on *: not a resolver: a condition here is true or false, and not a number or a text (compare it with something, as in instr(ours, 'x') > 0)",
-		"ours & 1":                           `line 1, column 6: on *: not a resolver: "&" has no meaning here (write AND)`,
-		"price":                              "line 1, column 1: on *: not a resolver: there is no value price here (of a row it is ours.price, theirs.price or base.price)",
-		"author.age":                         "line 1, column 1: on *: not a resolver: there is no value author.age here (author has name, key, roles)",
-		"random()":                           "line 1, column 1: on *: not a resolver: no function is called random (there are abs ceil char coalesce floor greatest ifnull iif instr least length lower ltrim max min nullif replace round rtrim sign substr trim upper)",
-		"caller()":                           "line 1, column 1: on *: not a resolver: no function is called caller (there are abs ceil char coalesce floor greatest ifnull iif instr least length lower ltrim max min nullif replace round rtrim sign substr trim upper)",
-		"on stock.a: ours;\non stock.b: 1 +": "line 2, column 16: on stock.b: not a resolver: the source ends where an expression is wanted ()",
+		"on stock.tags:\n  SELECT json_group_array(value) FROM json_each(ours)": "line 2, column 3: on stock.tags: invalid resolver: a rule can read only one row, so it cannot use SELECT (refer to the value directly, as in ours.price; to merge lists, use union)",
+		"json_array_length(ours)":            "line 1, column 1: on *: invalid resolver: a rule may not use json_array_length (write length(ours))",
+		"(ours + theirs) / 2":                "line 1, column 1: on *: invalid resolver: a division adds six decimal places, so the rule must round its result (write round(ours / 2), round(ours / 2, 2) or floor(ours / 2))",
+		"iif(instr(ours, 'x'), 1, 2)":        "line 1, column 1: on *: invalid resolver: a condition must be true or false, not a number or text (compare it with something, as in instr(ours, 'x') > 0)",
+		"ours & 1":                           `line 1, column 6: on *: invalid resolver: unexpected "&" (write AND)`,
+		"price":                              "line 1, column 1: on *: invalid resolver: there is no value price here (to read a column, write ours.price, theirs.price or base.price)",
+		"author.age":                         "line 1, column 1: on *: invalid resolver: there is no value author.age here (author has name, key, roles)",
+		"random()":                           "line 1, column 1: on *: invalid resolver: no function is called random (available are abs ceil char coalesce floor greatest ifnull iif instr least length lower ltrim max min nullif replace round rtrim sign substr trim upper)",
+		"caller()":                           "line 1, column 1: on *: invalid resolver: no function is called caller (available are abs ceil char coalesce floor greatest ifnull iif instr least length lower ltrim max min nullif replace round rtrim sign substr trim upper)",
+		"on stock.a: ours;\non stock.b: 1 +": "line 2, column 16: on stock.b: invalid resolver: the source ends where an expression is wanted ()",
 	} {
 		_, err := CompileIn(LanguageExact, []byte(source))
 		e := &Error{}

@@ -76,7 +76,7 @@ func (s *Session) call(f *function, ctx sqlite3.Context, values []sqlite3.Value)
 		case sqlite3.BLOB:
 			d.bytes = v.RawBlob()
 		case sqlite3.FLOAT:
-			s.stop(ctx, ErrRun, fmt.Sprintf("%s is given floating point", f.name))
+			s.stop(ctx, ErrRun, fmt.Sprintf("%s does not accept floating-point numbers", f.name))
 			return
 		}
 		size += len(d.bytes)
@@ -113,9 +113,9 @@ func hasNull(args []datum) bool {
 func (s *Session) reason(ctx sqlite3.Context, d datum) (string, bool) {
 	switch {
 	case d.typ != sqlite3.TEXT || len(d.bytes) == 0 || !utf8.Valid(d.bytes):
-		s.stop(ctx, ErrAnswer, "a reason is a text, and not empty")
+		s.stop(ctx, ErrAnswer, "a reason must be non-empty text")
 	case len(d.bytes) > maxReasonBytes:
-		s.stop(ctx, ErrSize, fmt.Sprintf("a reason of %d bytes, more than %d", len(d.bytes), maxReasonBytes))
+		s.stop(ctx, ErrSize, fmt.Sprintf("the reason has %d bytes, but the limit is %d", len(d.bytes), maxReasonBytes))
 	default:
 		return string(d.bytes), true
 	}
@@ -147,7 +147,7 @@ func (s *Session) alignedNumbers(ctx sqlite3.Context, args []datum) (a, b *big.I
 		if okX {
 			bad = args[1]
 		}
-		s.stop(ctx, ErrRun, fmt.Sprintf("%v is no number such as 12 or '3.50'", bad))
+		s.stop(ctx, ErrRun, fmt.Sprintf("%v is not a number such as 12 or '3.50'", bad))
 		return nil, nil, 0, false
 	}
 	scale = max(x.Scale, y.Scale)
@@ -195,7 +195,7 @@ func arithmetic(calculate arithmeticFunc) func(*Session, sqlite3.Context, []datu
 		}
 		n, scale := calculate(a, b, scale)
 		if n.BitLen() > value.OperandBits {
-			s.stop(ctx, ErrRun, fmt.Sprintf("a number of %d bits, more than %d", n.BitLen(), value.OperandBits))
+			s.stop(ctx, ErrRun, fmt.Sprintf("the number has %d bits, but the limit is %d", n.BitLen(), value.OperandBits))
 			return
 		}
 		enc, err := value.AppendDecimal(nil, n, scale)

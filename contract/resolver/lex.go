@@ -78,7 +78,7 @@ func (l *lexer) next() (token, error) {
 	switch {
 	case n == 0 && t.kind == tokenSign:
 		r, _ := utf8.DecodeRune(rest)
-		return t, faultAt(t.start, "%q has no meaning here", r)
+		return t, faultAt(t.start, "unexpected character %q", r)
 	case n == 0:
 		return t, faultAt(t.start, "the closing %c is missing", closingMark(c))
 	}
@@ -139,7 +139,7 @@ func (l *lexer) skip() error {
 		case bytes.HasPrefix(rest, []byte("/*")):
 			n := bytes.Index(rest[2:], []byte("*/"))
 			if n < 0 {
-				return faultAt(l.pos, "the comment has no end")
+				return faultAt(l.pos, "unterminated comment")
 			}
 			l.pos += n + 4
 		default:

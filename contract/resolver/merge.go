@@ -18,7 +18,7 @@ import (
 const MaxMergeSteps = 500_000_000
 
 // ErrMergeSteps says that the conflicts of one merge took more than MaxMergeSteps.
-var ErrMergeSteps = errors.New("the conflicts of one merge take too many steps")
+var ErrMergeSteps = errors.New("resolving this merge's conflicts takes too many steps")
 
 // Logic runs a resolver for the conflicts of one merge. It is a execution.Resolver.
 type Logic struct {

@@ -59,12 +59,12 @@ func parse(source []byte, exact bool) ([]*Rule, error) {
 		return nil, err
 	}
 	if p.look.kind == tokenEnd {
-		return nil, faultAt(0, "there is no rule")
+		return nil, faultAt(0, "the resolver has no rules")
 	}
 	if !p.look.is(source, "on") {
 		rule, err := p.parseBody(&Rule{target: "*"})
 		if err == nil && p.look.kind != tokenEnd {
-			err = faultAt(p.look.start, "a resolver of several rules begins each with ON")
+			err = faultAt(p.look.start, "in a resolver with several rules, each rule must start with ON")
 		}
 		return []*Rule{rule}, err
 	}
@@ -81,7 +81,7 @@ func parse(source []byte, exact bool) ([]*Rule, error) {
 		}
 		what := rule.scope()
 		if line, twice := taken[what]; twice {
-			return nil, faultAt(at, "%s has a rule already, on line %d", rule.target, line)
+			return nil, faultAt(at, "%s already has a rule, on line %d", rule.target, line)
 		}
 		if len(rules) == MaxRules {
 			return nil, faultAt(at, "more than %d rules", MaxRules)
@@ -101,7 +101,7 @@ func (p *parser) advance() (err error) {
 // parseHead reads ON target and the colon.
 func (p *parser) parseHead() (*Rule, error) {
 	if !p.look.is(p.source, "on") {
-		return nil, faultAt(p.look.start, "want ON, then what the rule is about")
+		return nil, faultAt(p.look.start, "expected ON, followed by TABLE.FIELD")
 	}
 	if err := p.advance(); err != nil {
 		return nil, err
@@ -126,17 +126,17 @@ func (p *parser) parseHead() (*Rule, error) {
 				return nil, err
 			}
 			if !p.look.is(p.source, ":") {
-				return nil, faultAt(p.look.start, "want a colon after what the rule is about")
+				return nil, faultAt(p.look.start, "expected a colon after ON TABLE.FIELD")
 			}
 		}
 		if p.look.is(p.source, ":") {
 			break
 		}
 		if !p.look.is(p.source, ".") {
-			return nil, faultAt(p.look.start, "want a colon after what the rule is about")
+			return nil, faultAt(p.look.start, "expected a colon after ON TABLE.FIELD")
 		}
 		if len(names) == 2 {
-			return nil, faultAt(p.look.start, `a rule is about table.field: quote a name with a dot in it, table."a.b"`)
+			return nil, faultAt(p.look.start, `expected table.field; quote a name that contains a dot, as in table."a.b"`)
 		}
 		if err := p.advance(); err != nil {
 			return nil, err
@@ -161,7 +161,7 @@ func (p *parser) parseTargetName() (string, error) {
 		}
 		return name, nil
 	}
-	return "", faultAt(p.look.start, "want the name of a table or field, or *")
+	return "", faultAt(p.look.start, "expected a table name, a field name or *")
 }
 
 // parseBody reads up to the semicolon or the end, and checks what needs no SQLite for it.
@@ -176,11 +176,11 @@ func (p *parser) parseBody(rule *Rule) (*Rule, error) {
 			open = append(open, t.start)
 		case t.is(p.source, ")"):
 			if len(open) == 0 {
-				return nil, faultAt(t.start, "nothing is open that this bracket could close")
+				return nil, faultAt(t.start, "unmatched closing parenthesis")
 			}
 			open = open[:len(open)-1]
 		case t.is(p.source, ":"):
-			return nil, faultAt(t.start, "a colon stands after ON and what the rule is about only: does the rule before lack its semicolon?")
+			return nil, faultAt(t.start, "unexpected colon; is the previous rule's semicolon missing?")
 		case t.kind == tokenText && t.end-t.start > maxTextBytes:
 			return nil, faultAt(t.start, "a text of more than %d bytes", maxTextBytes)
 		case t.kind == tokenNumber && !p.exact:
@@ -189,7 +189,7 @@ func (p *parser) parseBody(rule *Rule) (*Rule, error) {
 			}
 		}
 		if len(rule.body) == MaxTokens {
-			return nil, faultAt(t.start, "more than %d words and signs in a rule", MaxTokens)
+			return nil, faultAt(t.start, "a rule can have at most %d tokens", MaxTokens)
 		}
 		rule.body = append(rule.body, t)
 		if err := p.advance(); err != nil {
@@ -198,9 +198,9 @@ func (p *parser) parseBody(rule *Rule) (*Rule, error) {
 	}
 	switch {
 	case len(rule.body) == 0:
-		return nil, faultAt(rule.offset, "the rule says nothing")
+		return nil, faultAt(rule.offset, "the rule is empty")
 	case len(open) > 0:
-		return nil, faultAt(open[len(open)-1], "the bracket is not closed")
+		return nil, faultAt(open[len(open)-1], "unclosed parenthesis")
 	}
 	rule.builtin = builtinOf(p.source, rule.body)
 	if p.look.kind != tokenEnd {
@@ -213,7 +213,7 @@ func (p *parser) parseBody(rule *Rule) (*Rule, error) {
 func checkNumber(digits string, at int) error {
 	hexadecimal := len(digits) > 1 && digits[0] == '0' && digits[1]|0x20 == 'x'
 	if !hexadecimal && strings.ContainsAny(digits, ".eE") {
-		return faultAt(at, "%s would be floating point: write it as text, '%s', for decimal_add and its like", digits, digits)
+		return faultAt(at, "%s would be floating point: write it as text, '%s', and use functions such as decimal_add", digits, digits)
 	}
 	limit, set := 19, "0123456789"
 	if hexadecimal {
@@ -221,9 +221,9 @@ func checkNumber(digits string, at int) error {
 	}
 	switch {
 	case digits == "" || strings.Trim(digits, set) != "":
-		return faultAt(at, "this is no number")
+		return faultAt(at, "invalid number")
 	case len(digits) > limit || !hexadecimal && len(digits) == 19 && digits > "9223372036854775807":
-		return faultAt(at, "the number has more than 64 bits: write it as text, for decimal_add and its like")
+		return faultAt(at, "the number exceeds 64 bits: write it as text, and use functions such as decimal_add")
 	}
 	return nil
 }

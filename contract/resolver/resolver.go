@@ -50,12 +50,12 @@ func Compile(source []byte) (*Resolver, error) {
 // checkText checks the length and the characters of a source.
 func checkText(source []byte) error {
 	if len(source) > MaxSourceBytes {
-		return programError(nil, "", faultAt(0, "%d bytes, more than %d", len(source), MaxSourceBytes))
+		return programError(nil, "", faultAt(0, "the source has %d bytes, but the limit is %d", len(source), MaxSourceBytes))
 	}
 	for i := 0; i < len(source); {
 		c, n := utf8.DecodeRune(source[i:])
 		if c == 0 || c == utf8.RuneError && n == 1 {
-			return programError(source, "", faultAt(i, "not a text in UTF-8"))
+			return programError(source, "", faultAt(i, "the source is not valid UTF-8"))
 		}
 		i += n
 	}

@@ -82,7 +82,7 @@ func (r *Rule) rewrite(source []byte) error {
 			w.calls = w.calls[:len(w.calls)-1]
 		case t.is(source, "collate"):
 			if name := strings.ToLower(w.at(i + 1).name(source)); !slices.Contains(collations[:], name) {
-				return faultAt(t.start, "want COLLATE and one of %s", strings.Join(collations[:], ", "))
+				return faultAt(t.start, "expected COLLATE, followed by one of %s", strings.Join(collations[:], ", "))
 			}
 			i++
 		case t.kind == tokenWord:
@@ -136,19 +136,19 @@ func (w *rewriter) rewriteWord(i int) (int, error) {
 			return 0, nil
 		}
 		if w.is(i-1, "as") {
-			return 0, faultAt(t.start, "%s has a meaning already: choose another name", t.text(w.source))
+			return 0, faultAt(t.start, "%s is a reserved name; choose another", t.text(w.source))
 		}
 		return 0, w.replace(i, i, ref{origin: o})
 	}
 	c := w.at(i + 2)
 	if w.is(i+2, "*") {
-		return 0, faultAt(c.start, "a row has no fixed columns here: name the ones you want")
+		return 0, faultAt(c.start, "* cannot be used here; list the columns that you need")
 	}
 	if c.kind != tokenWord && c.kind != tokenQuoted {
-		return 0, faultAt(t.start, "want a name after %s and the dot", originNames[o])
+		return 0, faultAt(t.start, "expected a name after %s and the dot", originNames[o])
 	}
 	if w.is(i+3, ".") {
-		return 0, faultAt(c.start, `a name with a dot in it is written in quotes, %s."a.b"`, originNames[o])
+		return 0, faultAt(c.start, `quote a name that contains a dot, as in %s."a.b"`, originNames[o])
 	}
 	name := c.name(w.source)
 	if columns := originColumns[o]; columns != nil {
@@ -168,7 +168,7 @@ func (w *rewriter) replace(first, last int, v ref) error {
 	pos := slices.IndexFunc(w.rule.refs, func(r ref) bool { return r.origin == v.origin && r.column == v.column })
 	if pos < 0 {
 		if pos = len(w.rule.refs); pos == maxRefs {
-			return faultAt(w.at(first).start, "the rule looks at more than %d values", maxRefs)
+			return faultAt(w.at(first).start, "the rule reads more than %d values", maxRefs)
 		}
 		w.rule.refs = append(w.rule.refs, v)
 	}
@@ -240,7 +240,7 @@ func (w *rewriter) frame() (head, tail string, err error) {
 				}
 				if slices.ContainsFunc(columns, func(c string) bool { return strings.EqualFold(c, quote(name)) }) {
 					return "", "", faultAt(w.rule.offset,
-						"%s is not the only column of that name in any case of letters: such a rule can't have %s in a FROM", r, originNames[o])
+						"%s differs from another column only in case, so the rule cannot use %s in FROM", r, originNames[o])
 				}
 				columns = append(columns, quote(name))
 				parameters = append(parameters, "?"+strconv.Itoa(i+1))
@@ -272,10 +272,10 @@ func (w *rewriter) checkCommonTables() error {
 		}
 		if name := strings.ToLower(t.name(w.source)); w.isCommonTableName(i) && !slices.Contains(w.rule.common, name) {
 			if _, known := originOf(name); known || isSQLiteTable(name) {
-				return faultAt(t.start, "%s has a meaning already: choose another name", name)
+				return faultAt(t.start, "%s is a reserved name; choose another", name)
 			}
 			if len(w.rule.common) == maxSelects {
-				return faultAt(t.start, "more than %d names that WITH gives", maxSelects)
+				return faultAt(t.start, "WITH defines more than %d names", maxSelects)
 			}
 			w.rule.common = append(w.rule.common, name)
 		}
@@ -289,7 +289,7 @@ func (w *rewriter) checkCommonTables() error {
 			}
 		}
 		if copies *= uses; copies > maxCopies {
-			return faultAt(w.rule.offset, "the names that WITH gives are used too often in each other")
+			return faultAt(w.rule.offset, "the names defined by WITH refer to each other too often")
 		}
 	}
 	return nil

@@ -151,7 +151,7 @@ func (s *Session) recoverPanic(rule *Rule, kind error, err *error) {
 		return
 	}
 	_ = s.Close() // it may be beyond closing
-	*err = s.resolver.errorAt(rule, rule.offset, kind, "SQLite has no memory left for it")
+	*err = s.resolver.errorAt(rule, rule.offset, kind, "SQLite ran out of memory")
 }
 
 // open starts SQLite with nothing in it, and takes away what no rule needs.
@@ -215,7 +215,8 @@ func (s *Session) prepare(rule *Rule) (*sqlite3.Stmt, error) {
 	case err != nil:
 		return nil, s.programError(rule, err)
 	case st == nil || strings.TrimSpace(rest) != "" || st.ColumnCount() != 1 || !st.ReadOnly():
-		return nil, errors.Join(s.resolver.errorAt(rule, rule.offset, ErrProgram, "this is not one expression or SELECT of one column"),
+		return nil, errors.Join(s.resolver.errorAt(rule, rule.offset, ErrProgram,
+			"a rule must be one expression, or a SELECT of one column"),
 			st.Close())
 	}
 	s.statements[rule.pos] = st
@@ -261,11 +262,11 @@ func (s *Session) programError(rule *Rule, err error) error {
 		at = max(len(rule.text)-len(e.SQL())-rule.shift, rule.offset)
 	}
 	if at >= end {
-		return s.resolver.errorAt(rule, end, ErrProgram, "the rule ends too early")
+		return s.resolver.errorAt(rule, end, ErrProgram, "unexpected end of the rule")
 	}
 	detail := plainError(err)
 	if name, ok := strings.CutPrefix(detail, "no such column: "); ok {
-		detail += ": of a row it is ours." + name + ", theirs." + name + " or base." + name
+		detail += ": to read a column, write ours." + name + ", theirs." + name + " or base." + name
 	}
 	return s.resolver.errorAt(rule, at, ErrProgram, "%s", detail)
 }
@@ -359,7 +360,7 @@ func (s *Session) run(ctx context.Context, st *sqlite3.Stmt, rule *Rule, sides c
 	end := s.ending
 	switch {
 	case end != nil && errors.Is(end.err, ErrSteps), steps > s.steps, errors.Is(err, sqlite3.INTERRUPT):
-		return fail(ErrSteps, "more than the %d steps that the case has", s.steps)
+		return fail(ErrSteps, "the limit for one conflict is %d steps", s.steps)
 	case end != nil && end.err != nil:
 		return fail(end.err, "%s", end.reason)
 	case end != nil && end.excluded:
@@ -367,13 +368,13 @@ func (s *Session) run(ctx context.Context, st *sqlite3.Stmt, rule *Rule, sides c
 	case end != nil:
 		return Answer{Value: end.value, Steps: steps}, nil
 	case errors.Is(err, sqlite3.TOOBIG):
-		return fail(ErrSize, "a value of more than the %d bytes that the case has", s.lengthBytes)
+		return fail(ErrSize, "a value exceeds the limit of %d bytes for this conflict", s.lengthBytes)
 	case err != nil:
 		return fail(ErrRun, "%s", plainError(err))
 	case !row:
-		return fail(ErrAnswer, "no row")
+		return fail(ErrAnswer, "the SELECT returned no row")
 	case float:
-		return fail(ErrAnswer, "floating point, %s: integers beyond 64 bits and decimals are for decimal_add, decimal_sub and decimal_mul",
+		return fail(ErrAnswer, "%s is floating point: for decimals and integers beyond 64 bits, use decimal_add, decimal_sub or decimal_mul",
 			d.bytes)
 	}
 	seen := [3]datum{datumOf(sides.ours, &s.scratch), datumOf(sides.theirs, &s.scratch), datumOf(sides.base, &s.scratch)}

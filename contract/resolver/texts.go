@@ -72,7 +72,7 @@ func runLike(s *Session, ctx sqlite3.Context, args []datum) {
 	if len(args) > 2 {
 		e := args[2].text()
 		if utf8.RuneCountInString(e) != 1 {
-			s.stop(ctx, ErrRun, "ESCAPE wants one character")
+			s.stop(ctx, ErrRun, "ESCAPE needs exactly one character")
 			return
 		}
 		escape, _ = utf8.DecodeRuneInString(e)

@@ -103,7 +103,8 @@ func New(t *relation.Table, d lang.Rule) (*Rule, error) {
 		if name, alone := c.Column(); alone {
 			at := slices.IndexFunc(t.Columns, func(c lang.Column) bool { return c.Name == name })
 			if at >= 0 && t.Columns[at].Type != "bool" && t.Columns[at].Type != "any" {
-				return nil, &lang.Error{Message: "column " + name + " is no condition", Help: "write what it is compared with: " + name + " > 0"}
+				return nil, &lang.Error{Message: "column " + name + " is not a condition",
+					Help: "compare it with a value, as in " + name + " > 0"}
 			}
 		}
 		why := c.Never(func(name string) string {

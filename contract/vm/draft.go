@@ -11,7 +11,7 @@ import (
 )
 
 // ErrOtherVersion says that a call means another version of the function than is there.
-var ErrOtherVersion = problem.New("program.other-version", "the function is another version than the caller was written for")
+var ErrOtherVersion = problem.New("program.other-version", "the function has changed since this client was generated")
 
 // Draft returns the transaction of a call, as somebody makes it who sees the view: it names the function that
 // is there. The error wraps a *aergosql.Refusal if there is none.

@@ -48,7 +48,7 @@ func (*Language) Pack(source string) ([]byte, error) {
 	}
 	if out.Len() > MaxPackedBytes {
 		return nil, &lang.Error{
-			Message: fmt.Sprintf("the module is compressed to %d bytes, and the limit is %d", out.Len(), MaxPackedBytes), Help: helpBuild,
+			Message: fmt.Sprintf("the compressed module has %d bytes, but the limit is %d", out.Len(), MaxPackedBytes), Help: helpBuild,
 		}
 	}
 	return out.Bytes(), nil
@@ -62,7 +62,7 @@ func (*Language) Unpack(packed []byte) (string, bool) {
 	return source.String(), err == nil && source.Len() <= most
 }
 
-const helpBuild = "build it with cosmwasm-std 1 to 3, by cargo build --release --lib --target wasm32-unknown-unknown or CosmWasm's optimizer"
+const helpBuild = "build it with cosmwasm-std 1 to 3, using cargo build --release --lib --target wasm32-unknown-unknown or CosmWasm's optimizer"
 
 // Compile implements lang.Language. The program is an lang.TableNamer.
 func (l *Language) Compile(source string) (lang.Program, error) {

@@ -42,11 +42,11 @@ func (p *program) As(name string) lang.Program {
 	// Others may call a module that waits for them: its messages are sent when it has returned.
 	for _, f := range []lang.Function{
 		{Name: instantiate, Comment: "Runs once, when the contract is first set.", Upgrade: true},
-		{Name: migrate, Comment: "Runs once, when the module takes the place of another.", Upgrade: true, Version: checksum},
-		{Name: execute, Comment: "Acts on a message.", Reentrant: true},
-		{Name: pay, Comment: "Takes tokens from the caller, such as 5gold, and acts on a message with them.", Reentrant: true},
-		{Name: query, Comment: "Answers a message.", Reentrant: true, Returns: "any"},
-		{Name: sudo, Comment: "Acts on a message of an administrator."},
+		{Name: migrate, Comment: "Runs once, when the module replaces another.", Upgrade: true, Version: checksum},
+		{Name: execute, Comment: "Executes a message.", Reentrant: true},
+		{Name: pay, Comment: "Takes tokens from the caller, such as 5gold, and executes a message with them.", Reentrant: true},
+		{Name: query, Comment: "Answers a query.", Reentrant: true, Returns: "any"},
+		{Name: sudo, Comment: "Executes a message from an administrator."},
 	} {
 		if _, has := p.module.Exports[entryOf(f.Name)]; !has {
 			continue

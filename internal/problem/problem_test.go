@@ -71,20 +71,20 @@ func TestOf(t *testing.T) {
 		},
 		{
 			"another key", t.Context(), &peer.ChangedKeyError{HostPort: "h:1", File: "known", Line: 3}, "peer.changed-key", problem.ExitNetwork, 502,
-			"the connection may be intercepted: ask the host's operator, and only if the new key is right remove line 3 of known",
+			"someone may be intercepting the connection; if the host's operator confirms the new key, remove line 3 of known",
 		},
 		{
 			"conflict over there", t.Context(), &transfer.RemoteError{Code: transfer.CodeConflict}, "repo.conflict", problem.ExitNo, 409,
-			"push without --strict to leave out the conflicting transactions",
+			"push without --strict to merge now and resolve the conflicts later",
 		},
 		{
 			"denied over there", t.Context(), &transfer.RemoteError{Code: transfer.CodeDenied}, "repo.not-permitted", problem.ExitNotPermitted,
-			403, "an administrator gives the permission: aergo directory grant NAME write; with the permission propose, type aergo propose",
+			403, "ask an administrator to run aergo directory grant NAME write; if you have the propose permission, run aergo propose",
 		},
 		{
 			"no seat over there", t.Context(), &transfer.RemoteError{Code: transfer.CodeDenied, Text: "denied: " + replica.ErrNoSeat.Error()},
 			"repo.not-permitted",
-			problem.ExitNotPermitted, 403, "push to the node of a delegate: aergo network status, typed at any node, says where they are",
+			problem.ExitNotPermitted, 403, "push to a delegate's node; run aergo network status on any node to see their addresses",
 		},
 		{"a bug over there", t.Context(), &transfer.RemoteError{Code: transfer.CodeInternal}, "transfer.remote", problem.ExitNetwork, 502, ""},
 		{

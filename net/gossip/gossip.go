@@ -26,9 +26,9 @@ var (
 	// ErrBusy says that there are too many concurrent requests.
 	ErrBusy = errors.New("too many requests at once")
 	// ErrRefused says that a member has answered a request with an error. Its text follows.
-	ErrRefused = errors.New("the member does not answer the request")
+	ErrRefused = errors.New("the member refused the request")
 	// ErrClosed says that the Net is closed.
-	ErrClosed = errors.New("the network was left")
+	ErrClosed = errors.New("this node has left the network")
 )
 
 // Verdict is the receiver's assessment of a message.

@@ -126,7 +126,7 @@ func (m *member) run() {
 			retries = 0 // the last stream was healthy
 		}
 		wait := backoff.Delay(firstRetry, lastRetry, retries)
-		m.net.log.Debug("no stream to member", "network", m.net.name, "peer", string(m.id), "error", err, "retry", wait)
+		m.net.log.Debug("cannot open a stream to a member", "network", m.net.name, "peer", string(m.id), "error", err, "retry", wait)
 		// Jitter, since other nodes may have lost their streams at the same time.
 		timer := time.NewTimer(backoff.Jitter(wait))
 		select {

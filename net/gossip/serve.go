@@ -47,7 +47,8 @@ func (m *member) score(worth Verdict) {
 		return
 	}
 	if muted := m.account.recordFault(time.Now()); muted > 0 {
-		m.net.log.Warn("member muted", "network", m.net.name, "peer", string(m.id), "for", muted)
+		m.net.log.Warn("temporarily ignoring a member that sent invalid messages", "network", m.net.name, "peer", string(m.id), "for",
+			muted)
 	}
 }
 

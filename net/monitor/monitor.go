@@ -168,7 +168,7 @@ func (m *Monitor) takeSample(ctx context.Context, w *watcher) {
 	if w.isReporting {
 		m.journal.logChanges(v)
 		if !v.Green() {
-			halt = "nothing can become final (" + string(v.State) + ")"
+			halt = "the network cannot make commits final (" + string(v.State) + ")"
 		}
 	}
 

@@ -117,9 +117,9 @@ func TestEachChangeIsLoggedOnce(t *testing.T) {
 	want := `level=WARN msg="network warning" code=absent delegate=d
 level=WARN msg="network warning" code=absent delegate=c
 level=WARN msg="network is not healthy" state=no-quorum
-level=INFO msg="network warning is over" code=absent delegate=d
+level=INFO msg="network warning cleared" code=absent delegate=d
 level=INFO msg="network is healthy again" was=no-quorum
-level=INFO msg="network warning is over" code=absent delegate=c
+level=INFO msg="network warning cleared" code=absent delegate=c
 `
 	if out.String() != want {
 		t.Errorf("the log has\n%s", &out)

@@ -26,7 +26,7 @@ func (j *verdictLog) logChanges(v health.Verdict) {
 	if v.State != health.Stopped && v.State != health.Joining {
 		for _, w := range j.warnings {
 			if !containsWarning(v.Warnings, w) {
-				j.log.Info("network warning is over", "code", w.Code, "delegate", w.Delegate)
+				j.log.Info("network warning cleared", "code", w.Code, "delegate", w.Delegate)
 			}
 		}
 		j.warnings = v.Warnings

@@ -18,7 +18,7 @@ import (
 const Scheme = "aergo://"
 
 // ErrBadAddress says that a text is not an address.
-var ErrBadAddress = problem.New("peer.bad-address", "bad address")
+var ErrBadAddress = problem.New("peer.bad-address", "invalid address")
 
 // Address is where a repository is to be found, in one of three forms:
 //
@@ -70,7 +70,7 @@ func ParseAddress(s string) (Address, error) {
 func parseAddress(s string) (a Address, err error) {
 	rest, ok := strings.CutPrefix(s, Scheme)
 	if !ok || len(s) > maxAddressBytes {
-		return a, fmt.Errorf("want %sHOST:PORT/REPOSITORY", Scheme)
+		return a, fmt.Errorf("expected %sHOST:PORT/REPOSITORY", Scheme)
 	}
 	where, repository, named := strings.Cut(rest, "/")
 	a.Repository = repository
@@ -89,7 +89,7 @@ func parseAddress(s string) (a Address, err error) {
 	}
 	if id != "" || both || hostPort == "" {
 		if a.Peer, err = ParseID(id); err != nil {
-			return a, fmt.Errorf("want HOST:PORT, PEER@HOST:PORT or the id of a peer: %w", err)
+			return a, fmt.Errorf("expected HOST:PORT, PEER@HOST:PORT or a peer ID: %w", err)
 		}
 	}
 	if hostPort == "" && !both {
@@ -103,21 +103,21 @@ func parseAddress(s string) (a Address, err error) {
 func cleanHostPort(s string) (string, error) {
 	host, port, err := net.SplitHostPort(s)
 	if err != nil {
-		return "", errors.New("want HOST:PORT")
+		return "", errors.New("expected HOST:PORT")
 	}
 	n, err := strconv.ParseUint(port, 10, 16)
 	if err != nil || strconv.FormatUint(n, 10) != port {
-		return "", fmt.Errorf("%q is not a port", port)
+		return "", fmt.Errorf("%q is not a valid port", port)
 	}
 	if ip, err := netip.ParseAddr(host); err == nil {
 		if ip.Zone() != "" {
-			return "", errors.New("an IP address with a zone is valid on one machine only")
+			return "", errors.New("IP addresses with a zone are not supported")
 		}
 		return netip.AddrPortFrom(ip.Unmap(), uint16(n)).String(), nil
 	}
 	host = strings.ToLower(host)
 	if !isHostName(host) {
-		return "", fmt.Errorf("%q is not the name of a host", host)
+		return "", fmt.Errorf("%q is not a valid host name", host)
 	}
 	return net.JoinHostPort(host, port), nil
 }

@@ -22,9 +22,9 @@ var (
 	// ErrUnreachable says that a peer could not be reached in time.
 	ErrUnreachable = problem.New("peer.unreachable", "cannot reach the peer")
 	// ErrUnknownPeer says that it is not known where a peer is.
-	ErrUnknownPeer = problem.New("peer.unknown", "the address of this peer is not known")
+	ErrUnknownPeer = problem.New("peer.unknown", "the address of this peer is unknown")
 	// ErrRefused says that a peer was reached and opened no stream.
-	ErrRefused = problem.New("peer.refused", "the peer refuses this kind of stream")
+	ErrRefused = problem.New("peer.refused", "the peer does not support this kind of request")
 )
 
 // Open opens a stream of a protocol to the peer at an address, and returns that peer's ID. The error wraps
@@ -81,7 +81,7 @@ func (h *Host) open(ctx context.Context, id ID, protocolName, called string) (St
 func (h *Host) connect(ctx context.Context, to Address) (ID, error) {
 	switch {
 	case to.HostPort == "" && to.Peer == "":
-		return "", fmt.Errorf("%w: neither a host nor a peer", ErrBadAddress)
+		return "", fmt.Errorf("%w: it names neither a host nor a peer", ErrBadAddress)
 	case to.HostPort == "":
 		return to.Peer, h.connectKnown(ctx, to.Peer)
 	case to.Peer != "":
@@ -109,7 +109,7 @@ func (h *Host) connectKnown(ctx context.Context, id ID) error {
 		return err
 	}
 	if len(places) == 0 {
-		return fmt.Errorf("%s: %w: write %s%s@HOST:PORT/REPOSITORY once", id, ErrUnknownPeer, Scheme, id)
+		return fmt.Errorf("%s: %w: give its full address once, as %s%s@HOST:PORT/REPOSITORY", id, ErrUnknownPeer, Scheme, id)
 	}
 	return h.connectTo(ctx, id, places...)
 }
@@ -158,7 +158,7 @@ func (h *Host) connectTo(ctx context.Context, id ID, places ...string) error {
 		return err
 	}
 	if id == h.ID() {
-		return fmt.Errorf("%s: %w: it is this host itself", id, ErrUnreachable)
+		return fmt.Errorf("%s: %w: it is this host's own ID", id, ErrUnreachable)
 	}
 	if len(places) == 0 {
 		if h.net.Connectedness(p) == network.Connected {

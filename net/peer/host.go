@@ -57,7 +57,7 @@ type Options struct {
 
 // ErrNotLoopback says that a host was to listen where others can reach it, and was not told
 // that it may.
-var ErrNotLoopback = problem.New("peer.not-loopback", "other machines can reach this address")
+var ErrNotLoopback = problem.New("peer.not-loopback", "this address would accept connections from other machines")
 
 // Host is this machine among its peers. It is safe for concurrent use.
 type Host struct {
@@ -98,7 +98,7 @@ func New(opts Options) (*Host, error) {
 		err := out.listen(hostPort)
 		if isUnsupportedWildcard(hostPort, err) {
 			without = err
-			slog.New(opts.Log).Warn("this machine has no such addresses", "listen", hostPort, "error", err.Error())
+			slog.New(opts.Log).Warn("cannot listen: this machine has no address of that kind", "listen", hostPort, "error", err.Error())
 			continue
 		}
 		if err != nil {
@@ -122,7 +122,7 @@ func checkListen(opts Options) error {
 	for _, hostPort := range opts.Listen {
 		at, err := netip.ParseAddrPort(hostPort)
 		if err != nil {
-			return fmt.Errorf("listen at %q: %w: want IP:PORT", hostPort, ErrBadAddress)
+			return fmt.Errorf("listen at %q: %w: expected IP:PORT", hostPort, ErrBadAddress)
 		}
 		if !at.Addr().Unmap().IsLoopback() && !opts.Public {
 			return fmt.Errorf("listen at %s: %w", hostPort, ErrNotLoopback)

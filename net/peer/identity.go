@@ -26,13 +26,13 @@ type ID string
 
 var (
 	// ErrBadID says that something is not the ID of a peer.
-	ErrBadID = problem.New("peer.bad-id", "not the id of a peer")
+	ErrBadID = problem.New("peer.bad-id", "not a valid peer ID")
 	// ErrNoIdentity says that there is no identity file.
-	ErrNoIdentity = problem.New("peer.no-identity", "no identity of a peer")
+	ErrNoIdentity = problem.New("peer.no-identity", "the peer identity does not exist")
 	// ErrIdentityExists says that an identity file is in the way of a new one.
-	ErrIdentityExists = problem.New("peer.identity-exists", "identity of a peer exists already")
+	ErrIdentityExists = problem.New("peer.identity-exists", "the peer identity already exists")
 	// ErrBadIdentity says that a file is not an identity file, or is open to others.
-	ErrBadIdentity = problem.New("peer.bad-identity", "bad identity file")
+	ErrBadIdentity = problem.New("peer.bad-identity", "invalid identity file")
 )
 
 // ParseID reads the ID of a peer with an Ed25519 key. There is one way to write an ID.
@@ -153,13 +153,13 @@ func checkMode(fs billy.Filesystem, f billy.File, name string) error {
 func decodeIdentity(text string) (Identity, error) {
 	lines := strings.Split(text, "\n")
 	if len(text) > identityMaxBytes || len(lines) != 4 || lines[0] != identityHeader || lines[3] != "" {
-		return Identity{}, fmt.Errorf("%w: not three lines, the first of them %q", ErrBadIdentity, identityHeader)
+		return Identity{}, fmt.Errorf("%w: expected three lines, starting with %q", ErrBadIdentity, identityHeader)
 	}
 	id, named := strings.CutPrefix(lines[1], "id ")
 	digits, seeded := strings.CutPrefix(lines[2], "seed ")
 	var seed [ed25519.SeedSize]byte
 	if !named || !seeded || len(digits) != 2*len(seed) || strings.ToLower(digits) != digits {
-		return Identity{}, fmt.Errorf("%w: want an id and a seed of %d hex digits", ErrBadIdentity, 2*len(seed))
+		return Identity{}, fmt.Errorf("%w: expected an ID and a seed of %d hex digits", ErrBadIdentity, 2*len(seed))
 	}
 	if _, err := hex.Decode(seed[:], []byte(digits)); err != nil {
 		return Identity{}, fmt.Errorf("%w: the seed is not hex", ErrBadIdentity)
@@ -169,7 +169,7 @@ func decodeIdentity(text string) (Identity, error) {
 		return Identity{}, err
 	}
 	if string(i.id) != id {
-		return Identity{}, fmt.Errorf("%w: the seed does not belong to the id", ErrBadIdentity)
+		return Identity{}, fmt.Errorf("%w: the seed does not match the ID", ErrBadIdentity)
 	}
 	return i, nil
 }
@@ -193,7 +193,7 @@ func WriteIdentity(fs billy.Filesystem, name string, i Identity) error {
 	temp := name + ".new"
 	f, err := fs.OpenFile(temp, os.O_WRONLY|os.O_CREATE|os.O_EXCL, identityMode)
 	if errors.Is(err, os.ErrExist) {
-		return fmt.Errorf("%s: %w: another process is making it, or was interrupted", temp, ErrIdentityExists)
+		return fmt.Errorf("%s: %w: another process is creating it, or was interrupted", temp, ErrIdentityExists)
 	}
 	if err != nil {
 		return fmt.Errorf("create identity file: %w", err)

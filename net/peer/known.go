@@ -27,9 +27,9 @@ type KnownPeers struct {
 
 var (
 	// ErrBadKnown says that the file of known peers has an invalid line.
-	ErrBadKnown = problem.New("peer.bad-known", "bad file of known peers")
+	ErrBadKnown = problem.New("peer.bad-known", "invalid file of known peers")
 	// ErrChangedKey is matched by every ChangedKeyError.
-	ErrChangedKey = problem.New("peer.changed-key", "a different key than the known one")
+	ErrChangedKey = problem.New("peer.changed-key", "an unexpected key")
 )
 
 // ChangedKeyError says that a host answers with another key than it did.
@@ -42,11 +42,11 @@ type ChangedKeyError struct {
 
 // Error states both keys.
 func (e *ChangedKeyError) Error() string {
-	known := "the address says"
+	known := "the address names"
 	if e.File != "" {
-		known = "it is known with"
+		known = "the saved key is"
 	}
-	return fmt.Sprintf("%s answers with %v: %s %s, it has %s", e.HostPort, ErrChangedKey, known, e.Known, e.Found)
+	return fmt.Sprintf("%s presented %v: %s %s, but the host has %s", e.HostPort, ErrChangedKey, known, e.Known, e.Found)
 }
 
 // Is makes errors.Is(err, ErrChangedKey) true.
@@ -55,9 +55,9 @@ func (e *ChangedKeyError) Is(target error) bool { return target == ErrChangedKey
 // Hint says what to do.
 func (e *ChangedKeyError) Hint() string {
 	if e.File == "" {
-		return "the connection may be intercepted: ask the host's operator for its key"
+		return "someone may be intercepting the connection; ask the host's operator for its key"
 	}
-	return fmt.Sprintf("the connection may be intercepted: ask the host's operator, and only if the new key is right remove line %d of %s",
+	return fmt.Sprintf("someone may be intercepting the connection; if the host's operator confirms the new key, remove line %d of %s",
 		e.Line, e.File)
 }
 
@@ -109,7 +109,7 @@ func parseKnown(name, text string) (all []entry, whole int64, err error) {
 		hostPort, id, _ := strings.Cut(line, " ")
 		clean, err := cleanHostPort(hostPort)
 		if err != nil || clean != hostPort {
-			return nil, 0, fmt.Errorf("%s:%d: %w: want HOST:PORT PEER", name, number, ErrBadKnown)
+			return nil, 0, fmt.Errorf("%s:%d: %w: expected HOST:PORT PEER", name, number, ErrBadKnown)
 		}
 		parsed, err := ParseID(id)
 		if err != nil {

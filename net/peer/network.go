@@ -215,7 +215,7 @@ func (n *connections) serve(id protocol.ID, fn func(s network.Stream)) {
 	n.protocols.AddHandler(id, func(_ protocol.ID, rwc io.ReadWriteCloser) error {
 		s, ok := rwc.(network.Stream)
 		if !ok {
-			return fmt.Errorf("stream of %s: not one of the network's", id)
+			return fmt.Errorf("stream from %s: it does not belong to this network", id)
 		}
 		fn(s)
 		return nil

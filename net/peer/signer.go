@@ -52,7 +52,7 @@ func (id ID) Key() (key.Public, error) {
 }
 
 // errSecret says that a key was to be shown.
-var errSecret = errors.New("the key of an identity is not shown")
+var errSecret = errors.New("an identity's private key cannot be exported")
 
 // signer is a signing key as libp2p uses it, which is for handshakes.
 type signer struct{ private key.Private }

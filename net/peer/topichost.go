@@ -19,10 +19,10 @@ import (
 )
 
 // errNoMember says that somebody does not take part in a topic.
-var errNoMember = errors.New("the peer is no member of the topic")
+var errNoMember = errors.New("the peer is not a member of the topic")
 
 // errNotHere is what a view answers where a router asks for what is not its business.
-var errNotHere = errors.New("a topic makes no connections")
+var errNotHere = errors.New("a topic cannot open connections")
 
 // topicHost is the host as seen by the router of one topic: it shows only the topic's members, and cannot
 // dial. It implements as much of a libp2p host as the router needs.

@@ -63,7 +63,7 @@ func (n *Node) stateAfter(parent *blockState, b *consensus.Block) (*blockState, 
 		return nil, err
 	}
 	if c.History != parent.history.Root() {
-		return nil, fmt.Errorf("block %s: %w: its history is another one", b.ID.Short(), directorytree.ErrInvalid)
+		return nil, fmt.Errorf("block %s: %w: it belongs to a different history", b.ID.Short(), directorytree.ErrInvalid)
 	}
 	if !c.Change.IsEmpty() {
 		s.tree, err = parent.tree.Apply(c.Change)
@@ -72,7 +72,7 @@ func (n *Node) stateAfter(parent *blockState, b *consensus.Block) (*blockState, 
 		}
 	}
 	if s.tree.Hash() != c.Tree {
-		return nil, fmt.Errorf("block %s: %w: it leads to another tree than it says", b.ID.Short(), directorytree.ErrInvalid)
+		return nil, fmt.Errorf("block %s: %w: the resulting tree does not match its header", b.ID.Short(), directorytree.ErrInvalid)
 	}
 	return s, nil
 }

@@ -17,7 +17,7 @@ const farBehind = 500
 
 // errLaterRules is returned when a final tree has blocks or settings that need a later version of this
 // program.
-var errLaterRules = errors.New("the network uses rules that this version of aergo does not know")
+var errLaterRules = errors.New("the network uses rules that this version of aergo does not support")
 
 // catchUpIfBehind starts to catch up from a peer's snapshot if the peer is far ahead.
 func (n *Node) catchUpIfBehind(from peer.ID, s consensus.PeerStatus) {
@@ -33,7 +33,7 @@ func (n *Node) catchUp(from peer.ID, theirs uint64) {
 		return
 	}
 	n.catchingUp = true
-	n.log.Info("far behind", "final", n.final.height, "peer", string(from), "theirs", theirs)
+	n.log.Info("this node is far behind, and is catching up", "final", n.final.height, "peer", string(from), "theirs", theirs)
 
 	n.worker.enqueue(func(ctx context.Context) func() {
 		ahead, err := n.joinFrom(ctx, from)
@@ -49,7 +49,7 @@ func (n *Node) catchUp(from peer.ID, theirs uint64) {
 			if errors.Is(err, errLaterRules) {
 				n.failure = err
 			} else if err != nil {
-				n.log.Warn("still behind", "peer", string(from), "error", err.Error())
+				n.log.Warn("cannot catch up from this peer", "peer", string(from), "error", err.Error())
 			}
 		}
 	})
@@ -59,7 +59,7 @@ func (n *Node) catchUp(from peer.ID, theirs uint64) {
 // carries over this node's vote state and newer blocks. In a later epoch the node has not voted yet.
 func (n *Node) skipTo(ctx context.Context, to *startingPoint) error {
 	if to.finality == nil {
-		return fmt.Errorf("snapshot: %w: it is the beginning", consensus.ErrInvalid)
+		return fmt.Errorf("snapshot: %w: it is of the genesis block", consensus.ErrInvalid)
 	}
 
 	switch here, there := n.rules.Load().height, to.epoch(); {

@@ -113,7 +113,7 @@ func (n *Node) tick() {
 func (n *Node) handleFinalised(out consensus.FinalityEvent) {
 	final := n.states[out.ID]
 	if final == nil {
-		n.failure = fmt.Errorf("block %s: final, and not known here", out.ID.Short())
+		n.failure = fmt.Errorf("block %s is final, but this node does not have it", out.ID.Short())
 		return
 	}
 	line := n.finalize(final)
@@ -144,10 +144,10 @@ func (n *Node) storeEvidence(e consensus.Evidence) {
 	if err != nil {
 		return
 	}
-	n.log.Warn("a delegate has contradicted itself", "key", h.Producer.Short(), "slot", h.Slot)
+	n.log.Warn("a delegate signed conflicting messages", "key", h.Producer.Short(), "slot", h.Slot)
 	n.worker.enqueue(func(ctx context.Context) func() {
 		if err := n.opts.Repo.StoreEvidence(ctx, h.Producer, e); err != nil {
-			n.log.Error("evidence not kept", "error", err.Error())
+			n.log.Error("cannot save the evidence against a delegate", "error", err.Error())
 		}
 		return nil
 	})
@@ -166,14 +166,14 @@ func (n *Node) send(out consensus.Send) {
 // broadcast sends a message to all peers. An error is treated as a lost message.
 func (n *Node) broadcast(message []byte) {
 	if err := n.opts.Peers.Spread(message); err != nil {
-		n.log.Debug("message not sent", "error", err.Error())
+		n.log.Debug("cannot send a message", "error", err.Error())
 	}
 }
 
 // sendTo sends a message to one peer. An error is treated as a lost message.
 func (n *Node) sendTo(id peer.ID, message []byte) {
 	if err := n.opts.Peers.Send(id, message); err != nil {
-		n.log.Debug("message not sent", "peer", string(id), "error", err.Error())
+		n.log.Debug("cannot send a message", "peer", string(id), "error", err.Error())
 	}
 }
 

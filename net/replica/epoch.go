@@ -78,7 +78,7 @@ func (s *blockState) checkDueAmendment() error {
 	if !s.hasDueAmendment() || s.charter.Unknown == nil {
 		return nil
 	}
-	return fmt.Errorf("%w; this node stops at height %d until its program is replaced by a later one", s.charter.Unknown, s.height)
+	return fmt.Errorf("%w; this node stops at height %d until you install a newer version of aergo", s.charter.Unknown, s.height)
 }
 
 // electorateChange returns how the candidates and stakes differ between two trees. It also returns the
@@ -135,7 +135,7 @@ func (n *Node) startTransitionIfClosed() {
 		i--
 	}
 	if i < 0 {
-		n.failure = fmt.Errorf("%w: it lacks the block that has changed the settings", ErrDamaged)
+		n.failure = fmt.Errorf("%w: the block that changed the settings is missing", ErrDamaged)
 		return
 	}
 	last, c := n.recentFinal[i], n.final.charter
@@ -250,7 +250,7 @@ func (n *Node) openIfCertified() {
 			if err == nil && n.transition == c {
 				n.restart(ctx, &startingPoint{snapshot: s})
 			} else if n.transition == c {
-				n.log.Warn("the next epoch does not begin yet", "error", err.Error())
+				n.log.Warn("cannot switch to the network's new settings yet", "error", err.Error())
 			}
 		}
 	})

@@ -18,7 +18,7 @@ import (
 	"aergo/repo/object"
 )
 
-var errNoContent = errors.New("it is not known here")
+var errNoContent = errors.New("this node does not have it")
 
 // blockSources maps recent blocks to the peers that sent them, and that therefore have their objects.
 type blockSources struct {
@@ -142,8 +142,8 @@ func (n *Node) fetchAndExecute(
 	v, err = n.executeFromAny(ctx, b, parent, from, fetchWait<<min(attempt, 6))
 	n.log.Debug("block", "id", b.ID.Short(), "height", b.Height, "slot", b.Slot, "elapsed", n.opts.Clock().Sub(began), "valid", err == nil)
 	if attempt == 0 && (errors.Is(err, ipc.ErrMissing) || errors.Is(err, ipc.ErrVersion) || errors.Is(err, ipc.ErrEnded)) {
-		n.log.Error("block cannot be executed", "block", b.ID.Short(), "error", err.Error(),
-			"hint", "put the aergo-evm of this release beside aergo")
+		n.log.Error("cannot execute a block", "block", b.ID.Short(), "error", err.Error(),
+			"hint", "install the aergo-evm of this release beside aergo")
 	}
 	return v, err
 }
@@ -163,7 +163,7 @@ func (n *Node) followErasures(ctx context.Context, from []peer.ID) {
 			return err
 		})
 		if err != nil {
-			n.log.Debug("erasures not followed", "peer", string(id), "error", err.Error())
+			n.log.Debug("cannot fetch erasures", "peer", string(id), "error", err.Error())
 		}
 		if followed.Load() || ctx.Err() != nil {
 			return
@@ -171,7 +171,7 @@ func (n *Node) followErasures(ctx context.Context, from []peer.ID) {
 	}
 }
 
-var errNoPeers = errors.New("no other node can be asked for it")
+var errNoPeers = errors.New("no other node is available to fetch it from")
 
 // executeFromAny tries the peers in order until a peer yields a result. If a peer makes no progress, the next
 // peer is tried in parallel, because the first may be disconnected while others have all the objects.
@@ -197,7 +197,7 @@ func (n *Node) executeFromAny(
 			if a.err == nil || isInvalid(a.err) || ctx.Err() != nil {
 				return a.executionResult, a.err
 			}
-			n.log.Debug("block not available", "block", b.ID.Short(), "peer", string(a.from), "error", a.err.Error())
+			n.log.Debug("cannot fetch a block", "block", b.ID.Short(), "peer", string(a.from), "error", a.err.Error())
 			inFlight, err = inFlight-1, a.err
 		case <-idle.C:
 			if quiet := time.Since(time.Unix(0, lastProgress.Load())); quiet < stallSlots*n.slotDuration() {
@@ -325,7 +325,7 @@ func (n *Node) fetchState(ctx context.Context, b *consensus.Block, parent *block
 // to the engine's state after the parent. state is nil if the engine no longer has the parent.
 func (n *Node) checkBody(b *consensus.Block, parent *blockState, v executionResult, state []byte) error {
 	if want := n.engine.Body(parent.id, b.Body, v.electorate); !bytes.Equal(want, b.Body) {
-		return fmt.Errorf("block %s: %w: its change of the electorate differs from the Directory's", b.ID.Short(), consensus.ErrInvalid)
+		return fmt.Errorf("block %s: %w: its changes to candidates and votes do not match the Directory", b.ID.Short(), consensus.ErrInvalid)
 	}
 	if b.Content.IsZero() {
 		return nil
@@ -335,7 +335,7 @@ func (n *Node) checkBody(b *consensus.Block, parent *blockState, v executionResu
 		return err
 	}
 	if state != nil && object.Sum(state) != c.Engine {
-		return fmt.Errorf("block %s: %w: it names another state of the engine", b.ID.Short(), consensus.ErrInvalid)
+		return fmt.Errorf("block %s: %w: its consensus state does not match this node's", b.ID.Short(), consensus.ErrInvalid)
 	}
 	return nil
 }

@@ -70,7 +70,7 @@ func (n *Node) replicateFiles(ctx context.Context, files []object.FileRef) error
 		}
 	}
 	if need > 0 {
-		return fmt.Errorf("%w: %d more delegates have to run a version that supports files", statemachine.ErrNetworkFiles, need)
+		return fmt.Errorf("%w: %d more delegates must run a version that supports files", statemachine.ErrNetworkFiles, need)
 	}
 	return nil
 }
@@ -86,7 +86,7 @@ func (n *Node) sendFiles(ctx context.Context, to key.Public, files []object.File
 		if err == nil || errors.Is(err, repo.ErrTakesNoFiles) {
 			return err
 		}
-		n.log.Debug("files not brought", "key", to.Short(), "error", err.Error())
+		n.log.Debug("cannot send files", "key", to.Short(), "error", err.Error())
 		if err := backOff(ctx, attempt); err != nil {
 			return err
 		}
@@ -141,7 +141,7 @@ func (n *Node) checkWithFiles(
 		return check((*statemachine.Sandbox).ProcessFinal)
 	}
 	if absent == nil {
-		n.log.Warn("block waits for its time", "block", b.ID.Short(), "error", err.Error())
+		n.log.Warn("a block is dated in the future; waiting for its time", "block", b.ID.Short(), "error", err.Error())
 		return err
 	}
 	if err := n.fetchFiles(ctx, from, absent.Files, wait); err != nil {
@@ -172,7 +172,7 @@ const (
 // backfillFiles periodically fetches the files that accepted blocks name but this node lacks, until ctx ends.
 func (n *Node) backfillFiles(ctx context.Context) {
 	if err := n.opts.Repo.FindLackingFiles(ctx); err != nil && ctx.Err() == nil {
-		n.log.Error("files not looked for", "error", err.Error())
+		n.log.Error("cannot check for missing files", "error", err.Error())
 	}
 	failures := 0
 	for {
@@ -209,7 +209,7 @@ func (n *Node) backfillFromPeers(ctx context.Context) error {
 		}
 		failed = err
 		if err == nil {
-			failed = fmt.Errorf("%d files are not at %s either", missing, id)
+			failed = fmt.Errorf("%d files are also missing at %s", missing, id)
 		}
 	}
 	return failed

@@ -72,7 +72,7 @@ func (n *Node) join(ctx context.Context) (*startingPoint, error) {
 			}
 			if lastError[id] != err.Error() { // log each error once
 				lastError[id] = err.Error()
-				n.log.Info("no snapshot", "peer", string(id), "error", err.Error())
+				n.log.Info("cannot fetch a snapshot", "peer", string(id), "error", err.Error())
 			}
 		}
 		if err := backOff(ctx, attempt); err != nil {
@@ -107,7 +107,7 @@ func (n *Node) joinFrom(ctx context.Context, id peer.ID) (*startingPoint, error)
 // have been fetched.
 func (n *Node) checkEpoch(ctx context.Context, s *startingPoint) error {
 	if o := s.opening; o != nil && (o.Height > uint64(len(s.blocks)) || s.blocks[o.Height-1] != o.ID) {
-		return fmt.Errorf("snapshot: %w: its opening is no block of the chain", consensus.ErrInvalid)
+		return fmt.Errorf("snapshot: %w: its opening block is not on the chain", consensus.ErrInvalid)
 	}
 	rules, err := n.rulesAt(ctx, &s.journalBase)
 	if err != nil {
@@ -115,7 +115,7 @@ func (n *Node) checkEpoch(ctx context.Context, s *startingPoint) error {
 	}
 	d, err := n.opts.Repo.DirectoryOf(ctx, s.tree)
 	if err == nil && d.Network().Amended != rules.amended {
-		err = fmt.Errorf("snapshot: %w: its opening is that of another epoch", consensus.ErrInvalid)
+		err = fmt.Errorf("snapshot: %w: its opening block belongs to another epoch", consensus.ErrInvalid)
 	}
 	return err
 }
@@ -160,7 +160,7 @@ func (n *Node) fetchBlockIDs(ctx context.Context, id peer.ID, want directorytree
 		}
 	}
 	if got.Root() != want.Root() {
-		return nil, fmt.Errorf("blocks up to height %d: %w: they are not those of the history", got.Size(), directorytree.ErrInvalid)
+		return nil, fmt.Errorf("blocks up to height %d: %w: they do not match the history", got.Size(), directorytree.ErrInvalid)
 	}
 	return ids, nil
 }

@@ -190,7 +190,7 @@ func (j *journal) read() (*journalBase, []journalEntry, error) {
 		rest := data[j.sizeBytes:]
 		payload, whole := nextFrame(rest)
 		if !whole && hasIntactTail(rest) {
-			return nil, nil, fmt.Errorf("%w at byte %d, and not at its end", ErrDamaged, j.sizeBytes)
+			return nil, nil, fmt.Errorf("%w at byte %d, before its end", ErrDamaged, j.sizeBytes)
 		}
 		if !whole {
 			break
@@ -211,7 +211,7 @@ func (j *journal) read() (*journalBase, []journalEntry, error) {
 		j.sizeBytes += frameHeaderBytes + int64(len(payload))
 	}
 	if base == nil {
-		return nil, nil, fmt.Errorf("%w: it does not begin", ErrDamaged) // replace writes the base atomically
+		return nil, nil, fmt.Errorf("%w: its first record is missing", ErrDamaged) // replace writes the base atomically
 	}
 	if err := j.file.Truncate(j.sizeBytes); err != nil {
 		return nil, nil, err

@@ -154,7 +154,7 @@ var (
 	ErrNoSeat = problem.New("replica.no-seat", "this node has no seat among the delegates")
 	// ErrUndecided is returned when a caller stops waiting before the delegates have decided. The change may
 	// still become final.
-	ErrUndecided = errors.New("the delegates have not agreed on it yet")
+	ErrUndecided = errors.New("the delegates have not agreed on the change yet")
 )
 
 // New returns a node. Call Run to start it.
@@ -325,7 +325,7 @@ func (n *Node) start(ctx context.Context) error {
 
 	earlier, err := n.loadSnapshot()
 	if errors.Is(err, ErrDamaged) { // the next final block replaces it
-		n.log.Warn("the snapshot for joining nodes is lost", "error", err.Error())
+		n.log.Warn("cannot load the snapshot for joining nodes", "error", err.Error())
 	} else if err != nil {
 		return err
 	}
@@ -370,7 +370,7 @@ func (n *Node) resume(ctx context.Context, base *journalBase, entries []journalE
 	s := engine.Status()
 	n.head = n.states[s.Head]
 	if n.states[s.Head] == nil || n.states[s.Final] == nil {
-		return fmt.Errorf("%w: it lacks blocks that the engine needs", ErrDamaged)
+		return fmt.Errorf("%w: it lacks blocks that the consensus engine needs", ErrDamaged)
 	}
 	n.recentFinal = n.finalize(n.states[s.Final])
 	n.seated.Store(n.hasSeat())
@@ -417,7 +417,7 @@ func (n *Node) repeatSubmissions(ctx context.Context) {
 
 		switch open, err := n.openSubmissions(ctx); {
 		case err != nil && ctx.Err() == nil:
-			n.log.Error("submissions not repeated", "error", err.Error())
+			n.log.Error("cannot resubmit accepted submissions", "error", err.Error())
 		case err != nil || len(open) == 0:
 		case !n.Seated():
 			n.broadcastSubmissions(open)

@@ -76,7 +76,7 @@ type timeLimitedSource struct {
 	left time.Duration
 }
 
-var errSlow = errors.New("it takes too long")
+var errSlow = errors.New("the transfer timed out")
 
 // Get implements repo.Source.
 func (s *timeLimitedSource) Get(ctx context.Context, id object.Hash) ([]byte, error) {

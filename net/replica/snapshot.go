@@ -71,7 +71,7 @@ func (s *snapshot) isOpening() bool {
 func (s *snapshot) check(g consensus.Genesis) error {
 	if s.finality == nil {
 		if s.tree.Service != g.ID || s.history.Size() != 0 || len(s.state) > 0 || s.opening != nil {
-			return fmt.Errorf("snapshot: %w: nothing shows that it is final", consensus.ErrInvalid)
+			return fmt.Errorf("snapshot: %w: it has no proof that it is final", consensus.ErrInvalid)
 		}
 		return nil
 	}
@@ -87,7 +87,7 @@ func (s *snapshot) check(g consensus.Genesis) error {
 	c := s.finality.Content
 	if s.isOpening() {
 		if len(s.state) > 0 || s.history.Root() != final.Log.Root || s.tree.Hash() != c.Tree {
-			return fmt.Errorf("snapshot: %w: opening %s names another tree or history", consensus.ErrInvalid, final.ID.Short())
+			return fmt.Errorf("snapshot: %w: opening block %s does not match its tree or history", consensus.ErrInvalid, final.ID.Short())
 		}
 		return nil
 	}
@@ -101,7 +101,7 @@ func (s *snapshot) check(g consensus.Genesis) error {
 		return err
 	}
 	if id != h.Parent || object.Sum(s.state) != c.Engine || s.history.Root() != c.History || after.Hash() != c.Tree {
-		return fmt.Errorf("snapshot: %w: block %s names another state, tree or history", consensus.ErrInvalid, final.ID.Short())
+		return fmt.Errorf("snapshot: %w: block %s does not match its state, tree or history", consensus.ErrInvalid, final.ID.Short())
 	}
 	return nil
 }
@@ -182,7 +182,7 @@ func (n *Node) saveFinalityTask(ctx context.Context) func() {
 
 	began := time.Now()
 	if err := n.saveFinality(ctx, s, blocks); err != nil && ctx.Err() == nil {
-		n.log.Error("finality not kept", "error", err.Error())
+		n.log.Error("cannot save the certificate of a final block", "error", err.Error())
 		return nil
 	}
 	next := time.Now().Add(min(savePauseFactor*time.Since(began), n.slotDuration()))
@@ -270,4 +270,4 @@ func (n *Node) Answer(ctx context.Context, _ peer.ID, data []byte) ([]byte, erro
 	return answer, nil
 }
 
-var errNotReady = errors.New("this node is about to start")
+var errNotReady = errors.New("this node is still starting")

@@ -64,7 +64,7 @@ func (n *Node) produce(p consensus.Produce) {
 	n.worker.enqueue(func(ctx context.Context) func() {
 		result, err := n.runTurn(ctx, parent, deadline)
 		if err != nil {
-			n.log.Error("turn", "slot", p.Header.Slot, "error", err.Error())
+			n.log.Error("cannot produce a block", "slot", p.Header.Slot, "error", err.Error())
 			result = &turnResult{tree: parent.tree}
 		}
 		return func() {

@@ -98,7 +98,7 @@ func (n *connection) greet(caller Caller) error {
 		}
 		return f.err()
 	default:
-		return fmt.Errorf("%w: no answer to a greeting", ErrProtocol)
+		return fmt.Errorf("%w: no reply to the handshake", ErrProtocol)
 	}
 }
 

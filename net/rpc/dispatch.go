@@ -35,7 +35,7 @@ var errStopped = errors.New("rpc: stopped")
 func dispatch(ctx context.Context, api repo.API, c call, x *exchange) (values [][]byte, err error) {
 	method, known := reflect.TypeFor[repo.API]().MethodByName(c.Verb)
 	if !known || c.Verb == "Close" {
-		return nil, problem.Usagef("use the same version of aergo on both sides", "rpc: no verb %q", c.Verb)
+		return nil, problem.Usagef("use the same version of aergo on both sides", "the daemon does not support the operation %q", c.Verb)
 	}
 	in, err := arguments(ctx, method.Type, c, x)
 	if err != nil {
@@ -54,7 +54,7 @@ func dispatch(ctx context.Context, api repo.API, c call, x *exchange) (values []
 				return nil, failed
 			}
 			if len(data) > x.valueBytes {
-				return nil, fmt.Errorf("%w: the answer has %d bytes", repo.ErrTooLarge, len(data))
+				return nil, fmt.Errorf("%w: the response has %d bytes", repo.ErrTooLarge, len(data))
 			}
 			values = append(values, data)
 		}

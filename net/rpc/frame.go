@@ -8,7 +8,7 @@ import (
 )
 
 // ErrProtocol means that the other side of a socket sent a malformed or unexpected message.
-var ErrProtocol = errors.New("rpc: the other side breaks the protocol")
+var ErrProtocol = errors.New("protocol error between this command and the daemon")
 
 // kind is what a message is.
 type kind uint8

@@ -64,7 +64,7 @@ func (n *session) greet(conn net.Conn) bool {
 		return n.refuse(err)
 	}
 	if g.Protocol != protocolName || !slices.Contains(g.Versions, protocolVersion) {
-		return n.refuse(fmt.Errorf("%w: this side speaks version %d", ErrProtocol, protocolVersion))
+		return n.refuse(fmt.Errorf("%w: the daemon uses protocol version %d", ErrProtocol, protocolVersion))
 	}
 	n.caller = g.Caller
 	return n.out.sendJSON(kindWelcome, 0, welcome{Version: protocolVersion, Program: n.server.Program}) == nil

@@ -19,10 +19,10 @@ const SocketFile = "daemon.sock"
 const maxSocketPathBytes = 96
 
 // ErrServed says that another process serves the repository already.
-var ErrServed = errors.New("rpc: another process serves the repository")
+var ErrServed = errors.New("another process already serves the repository")
 
 // ErrNoServer says that no process serves the repository that would answer this user.
-var ErrNoServer = errors.New("rpc: nobody serves the repository")
+var ErrNoServer = errors.New("no daemon serves the repository")
 
 // Listen makes the socket of a repository, whose folder is at an absolute path, so that only
 // this user can connect. A socket that nobody listens on is replaced; if somebody does, the

@@ -20,7 +20,7 @@ import (
 )
 
 // errEnacts says that somebody else than the delegate who has the turn wants to enact an amendment.
-var errEnacts = fmt.Errorf("directory: %w: a change of the settings is enacted by itself when it is due", plumbing.ErrNotPermitted)
+var errEnacts = fmt.Errorf("directory: %w: a change of the settings takes effect automatically when it is due", plumbing.ErrNotPermitted)
 
 // CharterOf returns what governs the block after the one that has led to a tree.
 func (m Machine) CharterOf(ctx context.Context, t *directorytree.Tree) (*governance.Charter, error) {
@@ -165,9 +165,9 @@ func (t *transition) checkEnactment(ctx context.Context, c *governance.Charter, 
 	alone := len(change.Branches)+len(change.Tags)+len(change.Removed) == 0 && after.Height == c.Directory.Height+1
 	switch {
 	case c.Due == nil && after.Network().Amended != c.Directory.Network().Amended:
-		return fmt.Errorf("%w: it enacts an amendment, and none is due", directorytree.ErrInvalid)
+		return fmt.Errorf("%w: it applies a change of the settings, but none is due", directorytree.ErrInvalid)
 	case c.Due != nil && (!alone || after.Amendments()[c.Due.Number-1].Enacted == 0):
-		return fmt.Errorf("%w: amendment %d is due, and has a turn to itself", directorytree.ErrInvalid, c.Due.Number)
+		return fmt.Errorf("%w: change %d of the settings is due, and must be alone in its block", directorytree.ErrInvalid, c.Due.Number)
 	}
 	return nil
 }

@@ -25,7 +25,7 @@ import (
 //   - and a node looks at a later block only after it has erased the values.
 
 // ErrUnsettled says that the values of an erasure on which the delegates have agreed are still here.
-var ErrUnsettled = errors.New("an erasure is not final here yet")
+var ErrUnsettled = errors.New("an erasure is not yet final on this node")
 
 // erasuresIn returns the erasures among some tags, whose records are here.
 func erasuresIn(ctx context.Context, objects object.Getter, tags []ref.Tag) ([]erasure.SignedRecord, error) {
@@ -50,7 +50,7 @@ func checkErasureAlone(change *directorytree.Change, erased []erasure.SignedReco
 	if len(erased) == 0 || len(erased) == len(change.Tags) && len(change.Branches)+len(change.Removed) == 0 && change.Service.IsZero() {
 		return nil
 	}
-	return fmt.Errorf("%w: an erasure comes with other changes", directorytree.ErrInvalid)
+	return fmt.Errorf("%w: an erasure must be alone in its block", directorytree.ErrInvalid)
 }
 
 // checkErasures checks the erasures among the tags of a proposal, which are here.

@@ -56,22 +56,22 @@ func TestErasuresThatNobodyTakes(t *testing.T) {
 		want string
 	}{
 		"with a block": {
-			x.turn(x.at, func(r *repo.Repo) { erase(r); repotest.Put(t, r, "b", "n", 1) }), "with other changes",
+			x.turn(x.at, func(r *repo.Repo) { erase(r); repotest.Put(t, r, "b", "n", 1) }), "must be alone in its block",
 		},
 		"by somebody who may only read": {forged("mallory", same), "only an administrator"},
 		"by an earlier Directory": {
-			forged("ada", func(g *object.Tag, _ *erasure.Record) { g.Block = x.earlier.Service }), "not in force",
+			forged("ada", func(g *object.Tag, _ *erasure.Record) { g.Block = x.earlier.Service }), "outdated block",
 		},
 		"another state in the place of one": {
-			forged("ada", func(_ *object.Tag, e *erasure.Record) { e.States[0].By = e.States[0].Object }), "something other",
+			forged("ada", func(_ *object.Tag, e *erasure.Record) { e.States[0].By = e.States[0].Object }), "changes more than",
 		},
 		"a state too few": {
-			forged("ada", func(_ *object.Tag, e *erasure.Record) { e.States = e.States[1:] }), "something other",
+			forged("ada", func(_ *object.Tag, e *erasure.Record) { e.States = e.States[1:] }), "changes more than",
 		},
 		"a block too many": {
-			forged("ada", func(_ *object.Tag, e *erasure.Record) { e.Blocks = append(e.Blocks, x.head(x.at, "side")) }), "something other",
+			forged("ada", func(_ *object.Tag, e *erasure.Record) { e.Blocks = append(e.Blocks, x.head(x.at, "side")) }), "changes more than",
 		},
-		"no values": {forged("ada", func(_ *object.Tag, e *erasure.Record) { e.Values = nil }), "something other"},
+		"no values": {forged("ada", func(_ *object.Tag, e *erasure.Record) { e.Values = nil }), "changes more than"},
 	} {
 		err := x.examine(c.next, "ada", repo.AsRemote(x.ada).Objects())
 		if !errors.Is(err, directorytree.ErrInvalid) || !strings.Contains(fmt.Sprint(err), c.want) {

@@ -17,7 +17,7 @@ import (
 )
 
 // ErrAbsent says that a tree names blocks that are not in the repository. FetchTree gets them.
-var ErrAbsent = errors.New("blocks are not here")
+var ErrAbsent = errors.New("this node does not have the blocks")
 
 // FetchTree fetches the blocks that a tree names, with all their ancestors, and verifies them. The refs stay
 // as they are.

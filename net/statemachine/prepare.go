@@ -51,7 +51,7 @@ func (s *Sandbox) Execute(ctx context.Context, caller *repo.Repo, verb func(r *r
 			return nil, nil
 		}
 		if !errors.Is(refusal, governance.ErrDenied) {
-			refusal = fmt.Errorf("%w, who would refuse it: %w", plumbing.ErrDelegated, refusal)
+			refusal = fmt.Errorf("%w, who would refuse the change: %w", plumbing.ErrDelegated, refusal)
 		}
 	}
 	if change := directorytree.Diff(before, after); change.IsEmpty() {

@@ -89,7 +89,7 @@ func (s *Sandbox) process(
 			return err
 		}
 		if len(tags) < len(change.Tags) {
-			return fmt.Errorf("%w: a tag names a block that is not here", directorytree.ErrInvalid)
+			return fmt.Errorf("%w: a tag points to a block that this node does not have", directorytree.ErrInvalid)
 		}
 		if err := s.checkErasures(ctx, c, rc.Ledger.Objects, &change); err != nil {
 			return err

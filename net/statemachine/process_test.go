@@ -219,41 +219,41 @@ func TestTreesThatNobodyTakes(t *testing.T) {
 			next := x.turn(at, onMaster)
 			return x.branch("master", func(b *ref.Branch) { b.Head = x.head(next, "master") })
 		}},
-		"a block of somebody whose turn it is not": {want: "another delegate made", by: "bob", next: func() *directorytree.Tree {
+		"a block of somebody whose turn it is not": {want: "produced by another delegate", by: "bob", next: func() *directorytree.Tree {
 			return x.turn(x.at, onMaster)
 		}},
-		"a head of another branch": {want: "of another branch", next: func() *directorytree.Tree {
+		"a head of another branch": {want: "belongs to another branch", next: func() *directorytree.Tree {
 			next := x.turn(x.at, func(r *repo.Repo) { x.on(r, "merged", func() { onMaster(r) }) })
 			return x.branch("master", func(b *ref.Branch) { b.Head = x.head(next, "merged") })
 		}},
-		"a block by what the Directory said before": {want: "not in force", next: func() *directorytree.Tree {
+		"a block by what the Directory said before": {want: "not in effect", next: func() *directorytree.Tree {
 			next := x.turn(x.earlier, onMaster)
 			return x.branch("master", func(b *ref.Branch) { b.Head = x.head(next, "master") })
 		}},
-		"a block by what the Directory says from now on": {want: "not in force", next: func() *directorytree.Tree {
+		"a block by what the Directory says from now on": {want: "not in effect", next: func() *directorytree.Tree {
 			return x.turn(x.at, func(r *repo.Repo) {
 				x.w.Change(r, directory.Change{Allot: &directory.Allotment{Name: "bob", Amount: 70}})
 				onMaster(r)
 			})
 		}},
-		"a branch with another name": {want: "its id is not", next: func() *directorytree.Tree {
+		"a branch with another name": {want: "its ID does not match", next: func() *directorytree.Tree {
 			return x.branch("side", func(b *ref.Branch) { b.Name = "renamed" })
 		}},
-		"a branch with another id": {want: "takes its name", next: func() *directorytree.Tree {
+		"a branch with another id": {want: "another branch with the same name", next: func() *directorytree.Tree {
 			return x.branch("side", func(b *ref.Branch) { b.ID[0] ^= 1 })
 		}},
 		"a branch with another root": {want: "only its head may change", next: func() *directorytree.Tree {
 			return x.branch("side", func(b *ref.Branch) { b.Root = b.Head })
 		}},
-		"a new branch with a wrong id": {want: "its id is not", next: func() *directorytree.Tree {
+		"a new branch with a wrong id": {want: "its ID does not match", next: func() *directorytree.Tree {
 			return x.edit(func(t *editableTree) {
 				t.Branches = append(t.Branches, ref.Branch{Name: "new", ID: object.Hash{1}, Root: t.Service, Head: t.Service})
 			})
 		}},
-		"a new branch that begins with the Directory": {want: "begins with a block of the Directory", next: func() *directorytree.Tree {
+		"a new branch that begins with the Directory": {want: "starts at a block of the Directory", next: func() *directorytree.Tree {
 			return x.created(x.at.Service, x.at.Service)
 		}},
-		"a new branch of blocks made aside": {want: "no branch has the block", next: func() *directorytree.Tree {
+		"a new branch of blocks made aside": {want: "a block that is on no branch", next: func() *directorytree.Tree {
 			aside := x.head(x.turn(x.earlier, onMaster), "master")
 			return x.created(aside, aside)
 		}},
@@ -268,7 +268,7 @@ func TestTreesThatNobodyTakes(t *testing.T) {
 				t.Tags = append(t.Tags, ref.Tag{Name: "v2", Object: t.Tags[0].Object, Block: t.Tags[0].Block})
 			})
 		}},
-		"a branch that takes its work along": {want: "is on no other branch", next: func() *directorytree.Tree {
+		"a branch that takes its work along": {want: "not merged into another branch", next: func() *directorytree.Tree {
 			return x.edit(func(t *editableTree) {
 				t.Branches = slices.DeleteFunc(t.Branches, func(b ref.Branch) bool { return b.Name == "side" })
 			})
@@ -301,7 +301,7 @@ func TestTreesThatNobodyTakes(t *testing.T) {
 				h.Entries = pieces[len(pieces)-1].Hash
 			})
 		}},
-		"a batch of somebody who may only read": {want: "may not", next: x.unauthorised},
+		"a batch of somebody who may only read": {want: "has no write access", next: x.unauthorised},
 		"a record that cannot be read": {want: "", next: func() *directorytree.Tree {
 			return x.forged(func(w store.Writer, h *object.Header) {
 				h.Entries = h.Receipts

@@ -86,7 +86,7 @@ func (t *transition) checkBranch(ctx context.Context, b ref.Branch) error {
 		return t.checkNewBranch(ctx, b)
 	}
 	if old.ID != b.ID {
-		return fmt.Errorf("%w: another branch takes its name", directorytree.ErrInvalid)
+		return fmt.Errorf("%w: it is replaced by another branch with the same name", directorytree.ErrInvalid)
 	}
 	moved := old
 	if moved.Head = b.Head; moved != b {
@@ -98,21 +98,21 @@ func (t *transition) checkBranch(ctx context.Context, b ref.Branch) error {
 func (t *transition) checkNewBranch(ctx context.Context, b ref.Branch) error {
 	// Only branches from before the network was founded may begin with a block of their own.
 	if b.ID != object.BranchID(t.ledger.Directory.Genesis, b.Root, string(b.Name), b.Nonce) {
-		return fmt.Errorf("%w: its id is not that of its root and name", directorytree.ErrInvalid)
+		return fmt.Errorf("%w: its ID does not match its root and name", directorytree.ErrInvalid)
 	}
 	root, err := t.ledger.Block(ctx, b.Root)
 	if err != nil {
 		return err
 	}
 	if root.Branch.IsZero() {
-		return fmt.Errorf("%w: it begins with a block of the Directory", directorytree.ErrInvalid)
+		return fmt.Errorf("%w: it starts at a block of the Directory", directorytree.ErrInvalid)
 	}
 	native, err := edit.CanAdopt(ctx, t.repo, t.ledger, root)
 	if err != nil {
 		return err
 	}
 	if !native {
-		return fmt.Errorf("%w: it begins with a block of another repository", directorytree.ErrInvalid)
+		return fmt.Errorf("%w: it starts at a block of another repository", directorytree.ErrInvalid)
 	}
 	if err := t.checkRoot(ctx, root); err != nil {
 		return err
@@ -139,7 +139,7 @@ func (t *transition) checkRoot(ctx context.Context, root branch.Block) error {
 	if err != nil || has {
 		return err
 	}
-	return fmt.Errorf("%w: no branch has the block that it begins with", directorytree.ErrInvalid)
+	return fmt.Errorf("%w: it starts at a block that is on no branch", directorytree.ErrInvalid)
 }
 
 // checkBlocks checks the blocks of a branch after one block up to a new head: the delegate whose turn it is
@@ -159,13 +159,13 @@ func (t *transition) checkBlocks(ctx context.Context, head, after, id object.Has
 		case n == t.maxBlocks:
 			return fmt.Errorf("%w: more than %d blocks in one turn", directorytree.ErrInvalid, t.maxBlocks)
 		case b.Branch != id:
-			return fmt.Errorf("%w: block %s is of another branch", directorytree.ErrInvalid, at.Short())
+			return fmt.Errorf("%w: block %s belongs to another branch", directorytree.ErrInvalid, at.Short())
 		case b.Height <= start.Height:
 			return fmt.Errorf("%w: block %s does not descend from %s", directorytree.ErrInvalid, head.Short(), after.Short())
 		case b.Producer.Key != t.producer:
-			return fmt.Errorf("%w: another delegate made block %s", directorytree.ErrInvalid, at.Short())
+			return fmt.Errorf("%w: block %s was produced by another delegate", directorytree.ErrInvalid, at.Short())
 		case !id.IsZero() && b.Directory != t.from.Service:
-			return fmt.Errorf("%w: block %s cites a block of the Directory that is not in force", directorytree.ErrInvalid, at.Short())
+			return fmt.Errorf("%w: block %s refers to a Directory block that is not in effect", directorytree.ErrInvalid, at.Short())
 		}
 		body, err := t.ledger.Body(ctx, b)
 		if err != nil {
@@ -193,7 +193,7 @@ func (t *transition) checkRemoved(ctx context.Context, name ref.Name) error {
 	if err != nil || kept {
 		return err
 	}
-	return fmt.Errorf("%w: its head is on no other branch", directorytree.ErrInvalid)
+	return fmt.Errorf("%w: it cannot be deleted, because it is not merged into another branch", directorytree.ErrInvalid)
 }
 
 // isReachable reports whether a block is an ancestor of a branch or tag of a tree, merges included.

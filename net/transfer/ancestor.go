@@ -44,7 +44,7 @@ func (c *Client) Ancestor(ctx context.Context, block object.Hash, height uint64)
 		return nil
 	})
 	if err == nil && !isKnown {
-		err = fmt.Errorf("the other side cannot look up ancestors: %w", errors.ErrUnsupported)
+		err = fmt.Errorf("the remote cannot look up ancestors: %w", errors.ErrUnsupported)
 	}
 	return at.Block, err
 }

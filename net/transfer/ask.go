@@ -43,7 +43,7 @@ func (a *objectRequester) receive(fn func(reply) error) error {
 		return err
 	}
 	if len(a.unanswered) == 0 || len(part.Sizes)/2 > a.unanswered[0] {
-		return fmt.Errorf("%w: objects that nobody asked for", ErrProtocol)
+		return fmt.Errorf("%w: received objects that were not requested", ErrProtocol)
 	}
 	if a.unanswered[0] -= len(part.Sizes) / 2; a.unanswered[0] == 0 {
 		a.unanswered = a.unanswered[1:]
@@ -79,7 +79,7 @@ func (a *objectRequester) history(heads []object.Hash, limit int) ([]object.Hash
 		return nil, err
 	}
 	if len(b.IDs) > limit {
-		return nil, fmt.Errorf("%w: %d blocks listed, asked for %d", ErrProtocol, len(b.IDs), limit)
+		return nil, fmt.Errorf("%w: %d blocks were listed, but %d were requested", ErrProtocol, len(b.IDs), limit)
 	}
 	return b.IDs, nil
 }
@@ -88,7 +88,7 @@ func (a *objectRequester) history(heads []object.Hash, limit int) ([]object.Hash
 func (a *objectRequester) message(maxBytes int) (message, error) {
 	m, err := a.w.receive(maxBytes, a.w.timeouts.Turn)
 	if errors.Is(err, io.EOF) {
-		err = fmt.Errorf("%w: the other side has ended the conversation", ErrCut)
+		err = fmt.Errorf("%w: the other side closed the connection", ErrCut)
 	}
 	return m, err
 }
@@ -99,13 +99,13 @@ func unexpected(m message) error {
 	if r, ok := m.(*refusal); ok {
 		return r.err()
 	}
-	return fmt.Errorf("%w: a message of the type %T is out of place", ErrProtocol, m)
+	return fmt.Errorf("%w: unexpected message of type %T", ErrProtocol, m)
 }
 
 // checkReply checks that an object is what was asked for.
 func checkReply(h object.Hash, r reply) error {
 	if actual := object.Sum(r.data); actual != h {
-		return fmt.Errorf("object %s: %w: what came has the hash %s", h.Short(), ErrProtocol, actual.Short())
+		return fmt.Errorf("object %s: %w: the received data has the hash %s", h.Short(), ErrProtocol, actual.Short())
 	}
 	return nil
 }

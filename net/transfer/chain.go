@@ -88,7 +88,7 @@ func (g *gatherer) headers(ctx context.Context, lacking, listed []object.Hash) e
 				h := part[0]
 				part = part[1:]
 				if len(r.data) > 0 && !linked[h] {
-					return fmt.Errorf("block %s: %w: it was listed, but nothing leads to it", h.Short(), ErrProtocol)
+					return fmt.Errorf("block %s: %w: it was listed, but is not in the history", h.Short(), ErrProtocol)
 				}
 				link(r.data)
 				return g.store(h, r)

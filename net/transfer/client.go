@@ -89,7 +89,7 @@ func Open(ctx context.Context, dial Dialer, repository string, opts ClientOption
 		return nil, err
 	}
 	if opts.Spool == nil {
-		return nil, errors.New("transfer: no folder for a spool")
+		return nil, errors.New("transfer: no folder for temporary files")
 	}
 	opts = opts.withDefaults()
 	codec, err := newCodec()
@@ -140,7 +140,7 @@ func (c *Client) greet(ctx context.Context, w *wire) (*welcome, error) {
 	}
 	m, err := w.receive(2*maxTextBytes, w.timeouts.Turn)
 	if isEnd(err) {
-		err = fmt.Errorf("%w: the other side hung up", ErrCut)
+		err = fmt.Errorf("%w: the remote closed the connection", ErrCut)
 	}
 	if err != nil {
 		return nil, err
@@ -150,9 +150,9 @@ func (c *Client) greet(ctx context.Context, w *wire) (*welcome, error) {
 	case !ok:
 		return nil, unexpected(m)
 	case home.Version < 1 || home.Version > Version:
-		return nil, fmt.Errorf("%w: it chose %d", ErrVersion, home.Version)
+		return nil, fmt.Errorf("%w: the remote chose version %d", ErrVersion, home.Version)
 	case home.Lineage.IsZero() || !want.IsZero() && home.Lineage != want:
-		return nil, fmt.Errorf("%w: it answers with the lineage %s", ErrProtocol, home.Lineage.Short())
+		return nil, fmt.Errorf("%w: the remote is an unrelated repository, with lineage %s", ErrProtocol, home.Lineage.Short())
 	}
 	return home, nil
 }
@@ -262,7 +262,7 @@ func (c *Client) Refs(ctx context.Context) (repo.RemoteRefs, error) {
 			return err
 		}
 		if r.Lineage != c.home.Lineage { // its Directory may have grown
-			return fmt.Errorf("%w: it lists the refs of another repository", ErrProtocol)
+			return fmt.Errorf("%w: the remote listed the branches of another repository", ErrProtocol)
 		}
 		out = r.RemoteRefs
 		return nil
@@ -325,7 +325,7 @@ func (c *Client) Close() error {
 	if c.w != nil {
 		c.w.stream.Close()
 	}
-	c.dial = func(context.Context) (Stream, error) { return nil, errors.New("transfer: the conversation is over") }
+	c.dial = func(context.Context) (Stream, error) { return nil, errors.New("transfer: the connection is closed") }
 	return c.spool.close(c.keep)
 }
 

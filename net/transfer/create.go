@@ -103,7 +103,7 @@ func (s *Server) create(ctx context.Context, w *wire, peer string, m *create) er
 	creator, ok := s.opts.Host.(Creator)
 	switch {
 	case m.Version < versionCreate:
-		return fmt.Errorf("%w: version %d makes no repositories", ErrVersion, m.Version)
+		return fmt.Errorf("%w: protocol version %d cannot create repositories", ErrVersion, m.Version)
 	case !ok:
 		return fmt.Errorf("peers %w", ErrNoCreator)
 	}

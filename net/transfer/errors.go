@@ -71,15 +71,15 @@ var (
 	// ErrDenied says that a peer may not do what it asked. It is what a Host's Allow wraps.
 	ErrDenied = problem.New("transfer.denied", "denied")
 	// ErrNoCreator says that a peer may not make repositories.
-	ErrNoCreator = problem.New("transfer.no-creator", "may not make repositories here")
+	ErrNoCreator = problem.New("transfer.no-creator", "may not create repositories on this host")
 	// ErrTaken says that the name of a new repository, or a prefix of it, is in use.
-	ErrTaken = problem.New("transfer.taken", "is taken on the host")
+	ErrTaken = problem.New("transfer.taken", "already exists on the host")
 	// ErrBusy says that a server has reached its limit of conversations.
-	ErrBusy = problem.New("transfer.busy", "the other side is busy")
+	ErrBusy = problem.New("transfer.busy", "the remote is busy")
 	// ErrTooLarge says that a transfer exceeds a limit.
 	ErrTooLarge = problem.New("transfer.too-large", "transfer too large")
 	// ErrVersion says that two sides speak no version of the protocol in common.
-	ErrVersion = problem.New("transfer.version", "no version of the protocol in common")
+	ErrVersion = problem.New("transfer.version", "the two sides have no protocol version in common")
 )
 
 // HintQuota says what helps when a quota is used up.
@@ -95,64 +95,64 @@ type codeMapping struct {
 // codeMappings lists the more specific errors first, since the first match decides.
 func codeMappings() []codeMapping {
 	return []codeMapping{
-		{CodeNoTurn, governance.ErrDenied, "push to the node of that delegate: aergo network status says where it is"},
-		{CodeLacking, repo.ErrRemotePartial, "go to the repository that it was cloned from"},
+		{CodeNoTurn, governance.ErrDenied, "push to that delegate's node; aergo network status shows its address"},
+		{CodeLacking, repo.ErrRemotePartial, "use the full repository that it was cloned from"},
 		{CodeLacking, repo.ErrBeyond, ""},
 		{CodeLacking, repo.ErrLeftOut, ""},
-		{CodeNoContent, blobstore.ErrNotHere, "aergo file get fetches the contents of the files, if a remote has them; then push again"},
-		{CodeNoFiles, remote.ErrNetworkFiles, "try again when more of its delegates run aergo 0.2 or later"},
-		{CodeErased, erase.ErrErased, "aergo pull erases it here, too; then push again"},
-		{CodeUpgrade, branch.ErrUpgrade, "its owner, or each of its delegates, types aergo upgrade there"},
+		{CodeNoContent, blobstore.ErrNotHere, "run aergo file get to fetch the files' contents from a remote that has them, then push again"},
+		{CodeNoFiles, remote.ErrNetworkFiles, "try again when more of the network's delegates run aergo 0.2 or later"},
+		{CodeErased, erase.ErrErased, "run aergo pull to erase it here too, then push again"},
+		{CodeUpgrade, branch.ErrUpgrade, "the remote's owner, or each of its delegates, must run aergo upgrade there"},
 		{
 			CodeAhead, branch.ErrAhead,
-			"date -u shows the clock of a machine: set the wrong one; then wait for that time, or sign it again (aergo reset takes a block back)",
+			"compare the clocks with date -u and fix the wrong one; then wait until that time, or run aergo reset HEAD~1 and commit again",
 		},
 		{CodeVersion, ErrVersion, "use the same version of aergo on both sides"},
-		{CodeVersion, object.ErrLater, "use the version of aergo that made it, or a later one"},
+		{CodeVersion, object.ErrLater, "install the version that wrote this data, or a newer one"},
 		{CodeProtocol, ErrProtocol, "use the same version of aergo on both sides"},
 		{CodeBusy, ErrBusy, "try again later"},
 		{CodeBusy, mempool.ErrBusy, ""},
-		{CodeTooLarge, ErrTooLarge, "push in parts, or ask for a higher limit"},
-		{CodeTooLarge, repo.ErrTooLarge, "push in parts, or ask for a higher limit"},
-		{CodeFull, repo.ErrFull, "try again when the next block is made"},
+		{CodeTooLarge, ErrTooLarge, "push fewer commits at a time, or ask the host's operator for a higher limit"},
+		{CodeTooLarge, repo.ErrTooLarge, "push fewer commits at a time, or ask the host's operator for a higher limit"},
+		{CodeFull, repo.ErrFull, "try again after the branch's next commit"},
 		{CodeQuota, plumbing.ErrQuota, HintQuota},
 		{CodeNoCreator, ErrNoCreator, ""},
 		{CodeTaken, ErrTaken, ""},
-		{CodeProtected, plumbing.ErrProtected, "aergo propose asks for it to be reviewed and merged"},
-		{CodeProposal, proposal.ErrRefused, "aergo proposals show NUMBER says how it stands"},
-		{CodeNoRef, proposal.ErrNotFound, "aergo proposals --all lists them"},
+		{CodeProtected, plumbing.ErrProtected, "run aergo propose to have your commits reviewed and merged"},
+		{CodeProposal, proposal.ErrRefused, "run aergo proposals show NUMBER to see its status"},
+		{CodeNoRef, proposal.ErrNotFound, "run aergo proposals --all to list all proposals"},
 		{
-			CodeDenied, ErrDenied, "an administrator gives the permission: aergo directory grant NAME write; with the permission propose, type aergo propose",
+			CodeDenied, ErrDenied, "ask an administrator to run aergo directory grant NAME write; if you have the propose permission, run aergo propose",
 		},
-		{CodeDenied, repo.ErrNotPermitted, "an administrator gives the permission: aergo directory grant NAME write"},
-		{CodeConflict, repo.ErrConflict, "push without --strict to leave out the conflicting transactions"},
-		{CodeUnmergeable, edit.ErrKeyChanged, "merge it here first: aergo pull; then push again"},
-		{CodeUnmergeable, merges.ErrSchemaConflict, "merge it here first: aergo pull; then push again"},
-		{CodeUnmergeable, execution.ErrResolver, "merge it here first: aergo pull; then push again"},
-		{CodeForeign, branch.ErrForeign, "only clones of one repository share transactions"},
-		{CodeSignature, key.ErrBadSignature, "aergo verify says which block is not sound"},
-		{CodeInvalid, branch.ErrInvalid, "aergo verify says which block is not sound"},
+		{CodeDenied, repo.ErrNotPermitted, "ask an administrator to run aergo directory grant NAME write"},
+		{CodeConflict, repo.ErrConflict, "push without --strict to merge now and resolve the conflicts later"},
+		{CodeUnmergeable, edit.ErrKeyChanged, "run aergo pull to merge here first, then push again"},
+		{CodeUnmergeable, merges.ErrSchemaConflict, "run aergo pull to merge here first, then push again"},
+		{CodeUnmergeable, execution.ErrResolver, "run aergo pull to merge here first, then push again"},
+		{CodeForeign, branch.ErrForeign, "only clones of the same repository can exchange commits"},
+		{CodeSignature, key.ErrBadSignature, "run aergo verify to find the invalid commit"},
+		{CodeInvalid, branch.ErrInvalid, "run aergo verify to find the invalid commit"},
 		{
 			CodeNoRepository, repo.ErrNoRepository,
-			"check the name; a private repository answers only keys that it knows: aergo directory key prints yours",
+			"check the name; if the repository is private, send the output of aergo directory key to its administrator",
 		},
 		{
 			CodeNoRepository, repo.ErrNoRemote,
-			"check the name; a private repository answers only keys that it knows: aergo directory key prints yours",
+			"check the name; if the repository is private, send the output of aergo directory key to its administrator",
 		},
-		{CodeNoKey, key.ErrNoKey, "the other side lacks the key that signs its blocks"},
+		{CodeNoKey, key.ErrNoKey, "the remote lacks the key that signs its commits; ask its operator to restore that key"},
 		{CodeNoRef, ref.ErrNotFound, ""},
 		{CodeNoRef, repo.ErrNoSubmission, ""},
 		{CodeExists, ref.ErrExists, ""},
 		{CodeBadName, ref.ErrBadName, ""},
-		{CodeNoSpace, syscall.ENOSPC, "ask the operator of the other side to make room; nothing was changed"},
-		{CodeNoSpace, syscall.EDQUOT, "ask the operator of the other side to make room; nothing was changed"},
-		{CodeReadOnly, syscall.EROFS, "ask the operator of the other side to check its disk; nothing was changed"},
-		{CodeStale, branch.ErrStale, "pending transactions on the other side are in the way"},
+		{CodeNoSpace, syscall.ENOSPC, "ask the remote's operator to free disk space; nothing was changed"},
+		{CodeNoSpace, syscall.EDQUOT, "ask the remote's operator to free disk space; nothing was changed"},
+		{CodeReadOnly, syscall.EROFS, "ask the remote's operator to check its disk; nothing was changed"},
+		{CodeStale, branch.ErrStale, "the remote has uncommitted changes that conflict; ask its owner to commit or stash them"},
 		{CodeBusy, lock.ErrBusy, "try again later"},
-		{CodeDamaged, store.ErrCorrupt, "aergo fsck says what is damaged"},
-		{CodeMalformed, object.ErrMalformed, "aergo fsck says what is damaged"},
-		{CodeDamaged, state.ErrCorrupt, "aergo fsck says what is damaged"},
+		{CodeDamaged, store.ErrCorrupt, "run aergo fsck to find the damage"},
+		{CodeMalformed, object.ErrMalformed, "run aergo fsck to find the damage"},
+		{CodeDamaged, state.ErrCorrupt, "run aergo fsck to find the damage"},
 	}
 }
 
@@ -209,7 +209,7 @@ const noSeat = "has no seat among the delegates"
 // Hint returns what may help, or nothing.
 func (e *RemoteError) Hint() string {
 	if e.Code == CodeDenied && strings.HasSuffix(e.Text, noSeat) {
-		return "push to the node of a delegate: aergo network status, typed at any node, says where they are"
+		return "push to a delegate's node; run aergo network status on any node to see their addresses"
 	}
 	if e.Code == CodeDenied && strings.HasSuffix(e.Text, governance.ErrOpenGovernor.Error()) {
 		return governance.HintOpenGovernor
@@ -239,13 +239,13 @@ func refuse(err error) *refusal {
 		}
 		switch m.code { // their texts name files
 		case CodeNoSpace:
-			return &refusal{Code: m.code, Text: "the disk on the other side is full"}
+			return &refusal{Code: m.code, Text: "the remote's disk is full"}
 		case CodeReadOnly:
-			return &refusal{Code: m.code, Text: "the disk on the other side cannot be written"}
+			return &refusal{Code: m.code, Text: "the remote's disk is not writable"}
 		}
 		return &refusal{Code: m.code, Fault: branch.FaultOf(err), Text: err.Error()}
 	}
-	return &refusal{Code: CodeInternal, Text: "something went wrong on the other side; its log says what"}
+	return &refusal{Code: CodeInternal, Text: "internal error on the remote; its log has the details"}
 }
 
 // refusalOf returns the field Failed of an answer: zero for no error.

@@ -51,7 +51,7 @@ func (c *Client) TakeFiles(ctx context.Context, from repo.Source, branch ref.Nam
 		var out *bringReply
 		err := c.withStream(ctx, func(w *wire) (err error) {
 			if c.home.Version < versionFiles {
-				return fmt.Errorf("%w: it speaks version %d", repo.ErrTakesNoFiles, c.home.Version)
+				return fmt.Errorf("%w: it uses protocol version %d", repo.ErrTakesNoFiles, c.home.Version)
 			}
 			if err := w.send(&bring{branch, some}); err != nil {
 				return err

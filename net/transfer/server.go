@@ -152,7 +152,7 @@ func (s *Server) converse(ctx context.Context, w *wire, peer string, report *Rep
 
 	opening, err := w.receive(2*maxTextBytes, min(helloWait, w.timeouts.Turn))
 	if isEnd(err) {
-		err = fmt.Errorf("%w: %w before it said hello", ErrCut, io.ErrUnexpectedEOF)
+		err = fmt.Errorf("%w: %w before the handshake", ErrCut, io.ErrUnexpectedEOF)
 	}
 	if err != nil {
 		return err
@@ -219,7 +219,7 @@ func (s *Server) admit(peer string) (leave func(), err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.total >= s.opts.MaxConversations || s.perPeer[peer] >= s.opts.MaxPerPeer {
-		return nil, fmt.Errorf("%w: %d conversations, %d of them with you", ErrBusy, s.total, s.perPeer[peer])
+		return nil, fmt.Errorf("%w: it has %d open connections, %d of them yours", ErrBusy, s.total, s.perPeer[peer])
 	}
 	s.total++
 	s.perPeer[peer]++
@@ -240,7 +240,7 @@ func (s *Server) greet(ctx context.Context, w *wire, peer string, m message) (r 
 	case !ok:
 		return nil, "", unexpected(m)
 	case h.Min > Version || h.Max < 1:
-		return nil, "", fmt.Errorf("%w: you speak %d to %d, this side 1 to %d", ErrVersion, h.Min, h.Max, Version)
+		return nil, "", fmt.Errorf("%w: the client supports versions %d to %d, the server 1 to %d", ErrVersion, h.Min, h.Max, Version)
 	}
 	if err := CheckRepository(h.Repository); err != nil {
 		return nil, "", err
@@ -261,7 +261,8 @@ func (s *Server) greet(ctx context.Context, w *wire, peer string, m message) (r 
 	}
 	if !h.Lineage.IsZero() && h.Lineage != home.Lineage {
 		return nil, name, &RemoteError{
-			Code: CodeForeign, Text: fmt.Sprintf("foreign lineage: %q is of %s, not of %s", name, home.Lineage.Short(), h.Lineage.Short()),
+			Code: CodeForeign, Text: fmt.Sprintf("unrelated repositories: %q has lineage %s, not %s",
+				name, home.Lineage.Short(), h.Lineage.Short()),
 		}
 	}
 	w.version = min(h.Max, Version)

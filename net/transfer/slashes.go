@@ -46,7 +46,7 @@ func mergeFor(version uint64, req repo.RemoteMerge) (repo.RemoteMerge, error) {
 		return req, nil
 	}
 	if hasSlash(req.Branch) {
-		return req, fmt.Errorf("branch %s: %w that has names with a slash", req.Branch, ErrVersion)
+		return req, fmt.Errorf("branch %s: %w that supports names with a slash", req.Branch, ErrVersion)
 	}
 	req.Tags = withoutSlashes(req.Tags)
 	return req, nil

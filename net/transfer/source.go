@@ -65,7 +65,7 @@ func (s *source) object(ctx context.Context, h object.Hash) (data, seal []byte, 
 
 	s.singles.Add(1)
 	if data == nil {
-		return nil, nil, fmt.Errorf("%s: %w on the other side", h, store.ErrNotFound)
+		return nil, nil, fmt.Errorf("%s: %w on the remote", h, store.ErrNotFound)
 	}
 	return data, seal, nil
 }

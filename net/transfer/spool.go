@@ -106,7 +106,7 @@ func (s *spool) scan(number uint64, f billy.File) {
 func prefix(h object.Hash) uint64 { return binary.BigEndian.Uint64(h[:]) }
 
 // errRecord says that no record is where one was looked for.
-var errRecord = errors.New("no record of a spool")
+var errRecord = errors.New("invalid record in the temporary transfer file")
 
 // record is an object in a spool.
 type record struct {

@@ -155,7 +155,7 @@ func (c *Client) Govern(ctx context.Context, s repo.Submission) (repo.DirectoryC
 	s.Branch = ""
 	out, err := c.Submit(ctx, s)
 	if err == nil && (out.Batch != object.Sum(s.Batch) || !out.Held()) {
-		err = fmt.Errorf("%w: the answer is to another change", ErrProtocol)
+		err = fmt.Errorf("%w: the response is for a different change", ErrProtocol)
 	}
 	return repo.DirectoryChangeResult{Block: out.Block, Height: out.Height, Batch: out.Batch}, err
 }

@@ -37,7 +37,7 @@ func (c *Client) Watch(ctx context.Context, known uint64) (changes uint64, err e
 		return err
 	})
 	if err == nil && changes == 0 {
-		err = fmt.Errorf("the other side cannot watch for changes: %w", errors.ErrUnsupported)
+		err = fmt.Errorf("the remote cannot watch for changes: %w", errors.ErrUnsupported)
 	}
 	return changes, err
 }

@@ -30,7 +30,7 @@ type Stream interface {
 var ErrCut = problem.New("transfer.cut", "connection lost")
 
 // ErrProtocol is wrapped when the other side breaks a rule of the protocol.
-var ErrProtocol = problem.New("transfer.protocol", "the other side breaks the protocol")
+var ErrProtocol = problem.New("transfer.protocol", "the other side violated the protocol")
 
 const (
 	// MaxFrameBytes is the size of the largest frame, without its head.

@@ -25,11 +25,11 @@ func ParseAddress(typed string) (Address, error) {
 		return Address{}, ErrAddress
 	case u.User != nil:
 		return Address{}, withHint(tokenHint(u.Host),
-			fmt.Errorf("%w: it contains a name or a password, which would be stored and shown with it", ErrAddress))
+			fmt.Errorf("%w: it must not contain a user name or password, because it is stored and displayed", ErrAddress))
 	case u.RawQuery != "" || u.Fragment != "" || strings.Contains(u.Path, "/-/"):
 		path, _, _ := strings.Cut(u.Path, "/-/")
 		whole := url.URL{Scheme: u.Scheme, Host: u.Host, Path: path}
-		return Address{}, withHint("the repository is at "+whole.String(), fmt.Errorf("%w: it is the address of a page", ErrAddress))
+		return Address{}, withHint("the repository is at "+whole.String(), fmt.Errorf("%w: it points to a web page", ErrAddress))
 	}
 	return Address{url.URL{Scheme: u.Scheme, Host: u.Host, Path: strings.TrimRight(u.Path, "/")}}, nil
 }

@@ -67,7 +67,7 @@ func checkConnect(_ context.Context, proxy *url.URL, _ *http.Request, resp *http
 	if resp.StatusCode == http.StatusProxyAuthRequired {
 		return err
 	}
-	return withHint("check the address; then ask the proxy's operator to let you reach it, or name the host in NO_PROXY", err)
+	return withHint("check the address; then ask the proxy's operator to allow it, or add the host to NO_PROXY", err)
 }
 
 // Close closes the connections that no stream uses.
@@ -79,7 +79,7 @@ func (c *Client) Close() error {
 // Open opens a stream of a protocol. ctx bounds the opening only. The error wraps one of this package's.
 func (c *Client) Open(ctx context.Context, protocol string) (*Stream, error) {
 	if c.opts.Token != "" && !c.to.isAuthenticated() {
-		return nil, withHint("write https://", fmt.Errorf("%w: without TLS, anybody on the way could take it", ErrToken))
+		return nil, withHint("use an address that starts with https://", fmt.Errorf("%w: it would be sent without TLS, where it could be intercepted", ErrToken))
 	}
 	id, err := c.begin(ctx)
 	if err != nil {
@@ -122,13 +122,13 @@ func (c *Client) greet(stream *Stream, protocol string) error {
 	case err != nil:
 		return fmt.Errorf("%w: %w", ErrRefused, err)
 	case answer.Refusal == refusedToken:
-		return fmt.Errorf("%w: %s does not know it", ErrToken, c.to.Host())
+		return fmt.Errorf("%w: %s does not recognize it", ErrToken, c.to.Host())
 	case answer.Refusal == refusedProtocol:
-		return fmt.Errorf("%w: it does not speak %s", ErrRefused, protocol)
+		return fmt.Errorf("%w: it does not support %s", ErrRefused, protocol)
 	case answer.Refusal != "":
-		return fmt.Errorf("%w: it says %q", ErrRefused, answer.Refusal)
+		return fmt.Errorf("%w: %q", ErrRefused, answer.Refusal)
 	case !c.to.matchesName(answer.Repository):
-		return withHint("ask the proxy's operator to pass on the repository's name as it is",
+		return withHint("ask the proxy's operator to forward the repository's name unchanged",
 			fmt.Errorf("%w: the address leads to another repository, %q", ErrRefused, answer.Repository))
 	}
 

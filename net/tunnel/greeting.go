@@ -86,7 +86,7 @@ func (s *Stream) writeMessage(what any) error {
 		return err
 	}
 	if len(text) > math.MaxUint16 {
-		return fmt.Errorf("the greeting has %d bytes, which is too many", len(text))
+		return fmt.Errorf("the handshake is too large: %d bytes", len(text))
 	}
 	_, err = s.Write(append(binary.BigEndian.AppendUint16(nil, uint16(len(text))), text...))
 	return err

@@ -39,9 +39,9 @@ const (
 )
 
 var (
-	errAbandoned = errors.New("no more requests have come")
-	errDisplaced = errors.New("the client has not said who it is, and others wait")
-	errStopping  = errors.New("the server stops")
+	errAbandoned = errors.New("the client stopped sending requests")
+	errDisplaced = errors.New("the client did not authenticate, and other clients are waiting")
+	errStopping  = errors.New("the server is stopping")
 )
 
 // Server is the other end of clients' streams. It is safe for concurrent use.
@@ -99,13 +99,13 @@ func (s *Server) Answer(w http.ResponseWriter, r *http.Request) bool {
 		return false
 	}
 	if r.Header.Get("Content-Type") != mediaType { // which no page of another site can have a browser send
-		http.Error(w, "this address takes "+mediaType, http.StatusUnsupportedMediaType)
+		http.Error(w, "this address accepts only "+mediaType, http.StatusUnsupportedMediaType)
 		return true
 	}
 
 	body, err := io.ReadAll(http.MaxBytesReader(w, r.Body, int64(requestBytes+maxSendBytes)))
 	if tooLarge := new(http.MaxBytesError); errors.As(err, &tooLarge) {
-		http.Error(w, "this is more than is taken at once", http.StatusRequestEntityTooLarge)
+		http.Error(w, "the request is too large", http.StatusRequestEntityTooLarge)
 		return true
 	}
 	req, data, ok := parseRequest(body)

@@ -310,8 +310,8 @@ func TestStreamsAreBounded(t *testing.T) {
 
 func TestWhatProxiesSayIsTold(t *testing.T) {
 	for status, want := range map[int]string{
-		http.StatusOK:         "200 OK with something else",
-		http.StatusFound:      `302 Found, and points to "https://login.invalid/in"`,
+		http.StatusOK:         "200 OK with unexpected content",
+		http.StatusFound:      `302 Found, redirecting to "https://login.invalid/in"`,
 		http.StatusForbidden:  "403 Forbidden",
 		http.StatusBadGateway: "502 Bad Gateway",
 	} {

@@ -121,11 +121,11 @@ func (v *View) addBranch(p part, prefix, below string) {
 func label(n *repo.ScheduleNode, parts int) string {
 	switch {
 	case n.Kind == "series":
-		return formatNumber(parts) + " in order"
+		return formatNumber(parts) + " in sequence"
 	case n.Kind == "parallel":
-		return formatNumber(parts) + " side by side"
+		return formatNumber(parts) + " in parallel"
 	case n.Kind == "cut":
-		return formatNumber(parts) + " at once, by cuts"
+		return formatNumber(parts) + " in parallel, by cuts"
 	case n.Count == 1:
 		return formatNumber(n.First)
 	}

@@ -26,7 +26,7 @@ func List(from billy.Filesystem, folder string) ([]os.FileInfo, error) {
 			return nil, err
 		}
 		if tries == listTries {
-			return nil, fmt.Errorf("list %s: its files keep disappearing", folder)
+			return nil, fmt.Errorf("list %s: files were removed during every attempt to list them", folder)
 		}
 	}
 }

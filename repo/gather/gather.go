@@ -205,7 +205,7 @@ func send(to Target, group []*Ticket) (out mempool.SubmittedLines, err error) {
 	}()
 	out, err = to.Submit(ctx, &text)
 	if err == nil && len(out.Lines) != lines {
-		err = fmt.Errorf("submit: the answer covers %d lines, want %d", len(out.Lines), lines)
+		err = fmt.Errorf("submit: the response covers %d lines, expected %d", len(out.Lines), lines)
 	}
 	return out, err
 }

@@ -22,15 +22,15 @@ var (
 	// ErrNoKey is wrapped when a key file does not exist.
 	ErrNoKey = problem.New("key.missing", "no such key")
 	// ErrExists is wrapped when a key file is in the way of a new one.
-	ErrExists = problem.New("key.exists", "key exists already")
+	ErrExists = problem.New("key.exists", "key already exists")
 	// ErrPermissions is wrapped when a key file is readable or writable by the group or
 	// by others.
-	ErrPermissions = problem.New("key.permissions", "key file is open to others")
+	ErrPermissions = problem.New("key.permissions", "key file is accessible to other users")
 	// ErrBadKeyFile is wrapped when a file is not a key file, or a damaged one. The
 	// message names file and line, and never shows its content.
-	ErrBadKeyFile = problem.New("key.bad-key-file", "bad key file")
+	ErrBadKeyFile = problem.New("key.bad-key-file", "invalid key file")
 	// ErrLater is wrapped when a later version of the program has written a key file.
-	ErrLater = problem.New("key.later", "key file was made by a later version of aergo")
+	ErrLater = problem.New("key.later", "key file was created by a newer version of aergo")
 )
 
 // A key file is text, four lines, each ended by a line feed:
@@ -68,7 +68,7 @@ func WriteFile(fs billy.Filesystem, path, name string, priv Private) error {
 	temp := path + ".new"
 	f, err := fs.OpenFile(temp, os.O_WRONLY|os.O_CREATE|os.O_EXCL, fileMode)
 	if errors.Is(err, os.ErrExist) {
-		return fmt.Errorf("%s: %w: another process is making this key, or was interrupted", temp, ErrExists)
+		return fmt.Errorf("%s: %w: another process is creating this key, or was interrupted", temp, ErrExists)
 	}
 	if err != nil {
 		return fmt.Errorf("create key file: %w", err)
@@ -153,7 +153,7 @@ func decodeFile(text []byte) (name string, priv Private, err error) {
 	var values [4]string
 	for i, key := range [...]string{fileHeader, "name ", "public ", "seed "} {
 		if i >= len(lines) {
-			return fail(i+1, "line is missing")
+			return fail(i+1, "a line is missing")
 		}
 		line, ended := strings.CutSuffix(lines[i], "\n")
 		value, ok := strings.CutPrefix(line, key)
@@ -161,7 +161,7 @@ func decodeFile(text []byte) (name string, priv Private, err error) {
 			return fail(i+1, fmt.Sprintf("want %q", strings.TrimSpace(key)))
 		}
 		if !ended {
-			return fail(i+1, "line does not end")
+			return fail(i+1, "the line has no final newline")
 		}
 		values[i] = value
 	}
@@ -186,7 +186,7 @@ func decodeFile(text []byte) (name string, priv Private, err error) {
 	}
 	priv = FromSeed(seed)
 	if priv.Public() != public {
-		return fail(4, "seed does not belong to the public key")
+		return fail(4, "the seed does not match the public key")
 	}
 	return values[1], priv, nil
 }

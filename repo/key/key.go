@@ -32,9 +32,9 @@ var (
 	// ErrPrivate is wrapped when something tries to marshal a private key.
 	ErrPrivate = errors.New("private keys are not marshalled")
 	// ErrNoHandshake says that a message to be signed is not part of a handshake.
-	ErrNoHandshake = errors.New("a key signs records and handshakes only")
+	ErrNoHandshake = errors.New("a key signs only records and handshakes")
 	// ErrNoNote says that a text to be signed is not the checkpoint of a ledger.
-	ErrNoNote = errors.New("a key signs the checkpoints of ledgers only")
+	ErrNoNote = errors.New("a key signs only ledger checkpoints")
 )
 
 // Public is an Ed25519 public key, as the 32 bytes of RFC 8032. The zero Public is a

@@ -17,7 +17,7 @@ import (
 
 // ErrBadName is wrapped when a text is not a valid identity name; the message says which rule it
 // breaks.
-var ErrBadName = problem.New("key.bad-name", "bad identity name")
+var ErrBadName = problem.New("key.bad-name", "invalid identity name")
 
 const nameMaxBytes = 64
 
@@ -34,11 +34,11 @@ func CheckName(name string) error {
 	case name[0] == '.' || name[0] == '-':
 		rule = "begins with a dot or a dash"
 	case strings.Contains(name, ".."):
-		rule = `has ".." in it`
+		rule = `contains ".."`
 	}
 	for _, c := range name {
 		if !isNameRune(c) && rule == "" {
-			rule = fmt.Sprintf("has %q in it; letters, digits and . _ - @ + are allowed", c)
+			rule = fmt.Sprintf("contains %q; only letters, digits and . _ - @ + are allowed", c)
 		}
 	}
 	if rule != "" {
@@ -96,7 +96,7 @@ func (k *Keyring) Add(ctx context.Context, name string, priv Private) error {
 	}
 	// The folder is private as well, if it is ours to make.
 	if err := k.fs.MkdirAll(".", 0o700); err != nil {
-		return fmt.Errorf("make keyring: %w", err)
+		return fmt.Errorf("create keyring: %w", err)
 	}
 	return WriteFile(k.fs, name+keySuffix, name, priv)
 }

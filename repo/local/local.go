@@ -60,7 +60,7 @@ func Find(path string) (string, error) {
 			return "", err
 		}
 		if at == filepath.Dir(at) {
-			return "", fmt.Errorf("%s: %w, nor in a folder above", path, repo.ErrNoRepository)
+			return "", fmt.Errorf("%s: %w, nor in any parent folder", path, repo.ErrNoRepository)
 		}
 	}
 }

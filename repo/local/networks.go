@@ -21,7 +21,7 @@ import (
 const networksFile = "networks"
 
 // ErrNetworks says that the file of named networks has a malformed line.
-var ErrNetworks = errors.New("want NAME ADDRESS")
+var ErrNetworks = errors.New("expected NAME ADDRESS")
 
 // Networks are the networks that a user has named.
 type Networks struct {

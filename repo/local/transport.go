@@ -41,7 +41,8 @@ func (c *connector) transportFor(ctx context.Context, typed string) (transport, 
 
 // noRepositoryError is the error for the address of a daemon that names no repository.
 func noRepositoryError(address fmt.Stringer) error {
-	return problem.Usagef("add its name to the address: "+address.String()+"/REPOSITORY", "%s: no repository is named", address)
+	return problem.Usagef("add the repository's name to the address: "+address.String()+"/REPOSITORY",
+		"%s: the address does not name a repository", address)
 }
 
 // peerTransport connects over libp2p.
@@ -79,7 +80,7 @@ func (u User) newPeerTransport(typed string, private key.Private) (transport, er
 // noteNewHost tells the user about a host that is met for the first time.
 func (u User) noteNewHost(hostPort string, id peer.ID) error {
 	if u.Note != nil {
-		u.Note(fmt.Sprintf("%s is new here: from now on only its key %s is accepted", hostPort, id))
+		u.Note(fmt.Sprintf("first connection to %s; saved its key %s", hostPort, id))
 	}
 	return nil
 }

@@ -76,7 +76,7 @@ func (u User) withDefaults() (User, error) {
 	if u.Home == "" {
 		config, err := ConfigHome()
 		if err != nil {
-			return u, fmt.Errorf("no folder for keys: %w", err)
+			return u, fmt.Errorf("cannot find a folder for your keys: %w", err)
 		}
 		u.Home = filepath.Join(config, HomeFolder)
 	}
@@ -217,7 +217,7 @@ func (u User) Key(ctx context.Context) (key.Private, error) {
 		return keys.Load(ctx, u.Identity) // another command was faster
 	}
 	if err == nil && u.Note != nil {
-		u.Note(fmt.Sprintf("made identity %s (key %s), kept in %s", u.Identity, made.Public().Short(), folder))
+		u.Note(fmt.Sprintf("created identity %s (key %s) in %s", u.Identity, made.Public().Short(), folder))
 	}
 	return made, err
 }

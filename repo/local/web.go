@@ -76,8 +76,8 @@ func (u User) tokenFor(host string) (string, error) {
 		for i, entry := range strings.Fields(strings.ReplaceAll(source.text, ",", " ")) {
 			token, at, _ := strings.Cut(entry, "@")
 			if token == "" || at == "" { // the message does not show what may be a secret
-				return "", problem.Usagef("write each as TOKEN@HOST, as in aergo-...@"+host,
-					"%s: entry %d is not a token with its host", source.name, i+1)
+				return "", problem.Usagef("write each entry as TOKEN@HOST, such as aergo-...@"+host,
+					"%s: entry %d is not of the form TOKEN@HOST", source.name, i+1)
 			}
 			if strings.EqualFold(at, host) {
 				return token, nil
@@ -98,7 +98,7 @@ func (u User) certPool() (*x509.CertPool, error) {
 		return nil, nil
 	}
 	if err != nil {
-		return nil, fmt.Errorf("the certificates of authorities cannot be read: %w", err)
+		return nil, fmt.Errorf("cannot read the root certificates: %w", err)
 	}
 
 	pool, err := x509.SystemCertPool()
@@ -106,7 +106,7 @@ func (u User) certPool() (*x509.CertPool, error) {
 		pool = x509.NewCertPool() // a system without any
 	}
 	if !pool.AppendCertsFromPEM(text) {
-		return nil, problem.Usagef("openssl x509 -inform der -in FILE writes a certificate as PEM", "%s holds no certificate in PEM", path)
+		return nil, problem.Usagef("to convert a certificate to PEM, run openssl x509 -inform der -in FILE", "%s contains no PEM certificate", path)
 	}
 	return pool, nil
 }

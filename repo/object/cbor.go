@@ -25,7 +25,7 @@ var ErrMalformed = problem.New("object.malformed", "malformed record")
 
 // ErrLater is wrapped when data is unreadable because a later version of aergo wrote it, not because it is
 // damaged.
-var ErrLater = problem.New("object.later", "made by a later version of aergo")
+var ErrLater = problem.New("object.later", "created by a newer version of aergo")
 
 // laterError reports an unknown, later format version. It matches ErrLater, and also ErrMalformed for callers
 // that check only that.

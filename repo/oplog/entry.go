@@ -41,7 +41,7 @@ var (
 	ErrDamaged = problem.New("oplog.damaged", "operation log is damaged")
 	// ErrBadEntry is wrapped when an entry cannot be stored: too large, or with a value
 	// that is not JSON.
-	ErrBadEntry = problem.New("oplog.bad-entry", "bad operation")
+	ErrBadEntry = problem.New("oplog.bad-entry", "invalid operation")
 )
 
 // Entry is one operation.
@@ -130,11 +130,11 @@ func encode(e Entry) ([]byte, error) {
 func decode(line []byte) (Entry, error) {
 	var e Entry
 	if len(line) < crcDigits+2 || line[crcDigits] != ' ' || line[len(line)-1] != '\n' {
-		return Entry{}, errors.New("not a line of the log")
+		return Entry{}, errors.New("not a valid log entry")
 	}
 	text := line[crcDigits+1 : len(line)-1]
 	if string(line[:crcDigits]) != fmt.Sprintf("%08x", checksum(text)) {
-		return Entry{}, errors.New("checksum does not fit")
+		return Entry{}, errors.New("checksum does not match")
 	}
 	if err := CheckVersion(text); err != nil {
 		return Entry{}, err
@@ -144,7 +144,7 @@ func decode(line []byte) (Entry, error) {
 	}
 	e = e.unpackTags()
 	if again, err := encode(e); err != nil || !bytes.Equal(again, line) {
-		return Entry{}, errors.New("not the canonical form")
+		return Entry{}, errors.New("not in canonical format")
 	}
 	return e, nil
 }

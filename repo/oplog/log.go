@@ -144,7 +144,7 @@ func (l *Log) each(ctx context.Context, fn func(Entry) bool) error {
 			e, err = decode(line)
 		}
 		if err == nil && e.N != newer.N-1 {
-			err = fmt.Errorf("operation %d stands before %d", e.N, newer.N)
+			err = fmt.Errorf("operation %d comes before operation %d", e.N, newer.N)
 		}
 		if err != nil {
 			return l.damageError(offset, err)
@@ -201,7 +201,7 @@ func (l *Log) lastSound(f billy.File) (last Entry, end, size int64, err error) {
 
 // truncatedError returns the error for a log that ends before an entry that it once had.
 func (l *Log) truncatedError(end int64, newest uint64) error {
-	return l.damageError(end, fmt.Errorf("it ends before operation %d, which it had", newest))
+	return l.damageError(end, fmt.Errorf("it is truncated: operation %d is missing", newest))
 }
 
 // damageError returns the error for an unreadable line. A line of a later version is not reported as damage.

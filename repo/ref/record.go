@@ -195,7 +195,7 @@ func (r *reader) value(key string) string {
 	}
 	line, rest, ok := strings.Cut(r.rest, "\n")
 	if !ok {
-		r.fail("ends early")
+		r.fail("the file is truncated")
 		return ""
 	}
 	value, ok := strings.CutPrefix(line, key+" ")
@@ -262,7 +262,7 @@ func decode[R record](text []byte, parse func(*reader) R) (R, error) {
 	rec := parse(&r)
 	covered := text[:len(text)-len(r.rest)]
 	if got := r.value("crc"); r.err == nil && got != fmt.Sprintf("%08x", checksum(covered)) {
-		r.fail("checksum does not fit")
+		r.fail("checksum does not match")
 	}
 	if r.err == nil && r.rest != "" {
 		r.line++
@@ -273,7 +273,7 @@ func decode[R record](text []byte, parse func(*reader) R) (R, error) {
 	}
 	// A hash of 64 zeros would be written as "-".
 	if r.err == nil && string(encode(rec)) != string(text) {
-		r.err = errors.New("not the canonical form")
+		r.err = errors.New("not in canonical format")
 	}
 	if r.err != nil {
 		return none, r.err

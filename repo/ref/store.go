@@ -22,9 +22,9 @@ var (
 	// ErrNotFound is wrapped when a ref does not exist.
 	ErrNotFound = problem.New("ref.not-found", "not found")
 	// ErrExists is wrapped when a ref that is to be made exists.
-	ErrExists = problem.New("ref.exists", "exists already")
+	ErrExists = problem.New("ref.exists", "already exists")
 	// ErrConflict is wrapped when a ref is not what the caller expected it to be.
-	ErrConflict = problem.New("ref.conflict", "changed in the meantime")
+	ErrConflict = problem.New("ref.conflict", "was changed by another command")
 	// ErrDamaged is wrapped when a file is not what the Store would have written. The
 	// message names the file.
 	ErrDamaged = problem.New("ref.damaged", "damaged")
@@ -189,7 +189,7 @@ func (s *Store) DeleteRemoteBranch(ctx context.Context, old RemoteBranch) error 
 func (s *Store) Head(ctx context.Context) (Head, error) {
 	h, err := get(ctx, s, Head{}, parseHead)
 	if errors.Is(err, ErrNotFound) {
-		err = hint.With(err, "aergo fsck --repair sets it to what the operation log says")
+		err = hint.With(err, "run aergo fsck --repair to restore it from the operation log")
 	}
 	return h, err
 }

@@ -14,7 +14,7 @@ type TwinError struct {
 }
 
 func (e *TwinError) Error() string {
-	return fmt.Sprintf("%s: %v: there is %s, and this file system does not tell the two names apart", e.Wanted, ErrNotFound, e.There)
+	return fmt.Sprintf("%s: %v: %s exists, and this file system treats the two names as the same", e.Wanted, ErrNotFound, e.There)
 }
 
 // Is makes errors.Is(err, ErrNotFound) true.
@@ -22,7 +22,7 @@ func (e *TwinError) Is(target error) bool { return target == ErrNotFound }
 
 // Taken is the error for an attempt to create the ref.
 func (e *TwinError) Taken() error {
-	return fmt.Errorf("%s: %w: as %s, and this file system does not tell the two names apart", e.Wanted, ErrExists, e.There)
+	return fmt.Errorf("%s: %w as %s, and this file system treats the two names as the same", e.Wanted, ErrExists, e.There)
 }
 
 // isTwin reports whether a file that can be opened is listed under another name.

@@ -164,43 +164,43 @@ func OfConflict(c repo.Conflict) Dispute {
 	return out
 }
 
-// Rule says in words what a reason means.
+// Rule describes, for people, why a transaction was excluded.
 func Rule(r object.Reason) string {
 	switch r {
 	case object.ReasonFieldChanged:
-		return "the field holds another value than the author saw"
+		return "both sides changed this field"
 	case object.ReasonRowGone:
-		return "the row that the author saw is not there"
+		return "the row was deleted on this branch"
 	case object.ReasonRowExists:
-		return "a row is there where the author saw none"
+		return "both sides added a row with this key"
 	case object.ReasonRowChanged:
-		return "the row has changed since the author saw it"
+		return "the row was changed on this branch"
 	case object.ReasonRowMissing:
-		return "there is no row to add to or take from"
+		return "the row to update does not exist"
 	case object.ReasonType:
-		return "the value does not fit the column, or the operation does not fit the field"
+		return "the value or the operation does not match the column's type"
 	case object.ReasonNoColumn:
-		return "the table's schema has no such column"
+		return "the table has no such column"
 	case object.ReasonLimit:
-		return "the row would be larger than a row may be"
+		return "the row would exceed the size limit"
 	case object.ReasonOurs:
-		return "it conflicted, and the merge was told to keep ours"
+		return "it conflicted, and the merge kept our value (--ours)"
 	case object.ReasonSuperseded:
-		return "it conflicted, and whoever merged forced its changes in a new batch"
+		return "it conflicted, and the merge applied its values as a new change (--theirs)"
 	case object.ReasonInherited:
-		return "it was excluded on the source already"
+		return "it was already excluded on the source branch"
 	case object.ReasonMalformed:
 		return "the transaction cannot be read"
 	case object.ReasonBadKey:
-		return "the row's key does not fit the table's key columns"
+		return "the row's key does not match the table's key columns"
 	case object.ReasonResolver:
-		return "the branch's merge logic leaves it out"
+		return "the branch's merge logic rejected it"
 	case object.ReasonRevoked:
 		return "its author's key is revoked"
 	case object.ReasonRule:
 		return "it would break a rule of the table"
 	case object.ReasonContract:
-		return "the contract that it calls refuses it"
+		return "the contract refused the call"
 	}
 	return r.String()
 }

@@ -99,7 +99,8 @@ type Protection struct {
 
 // String says what the rule means, as a sentence.
 func (p Protection) String() string {
-	return p.Branch + " moves by proposals alone, with " + approval.DescribeRule(&directory.Protection{Approvals: p.Approvals, From: p.From})
+	return p.Branch + " can only be changed by proposals, with " + approval.DescribeRule(&directory.Protection{Approvals: p.Approvals,
+		From: p.From})
 }
 
 // OfProtection returns the shape of a rule.

@@ -47,6 +47,6 @@ func StaleWords(s derived.Stale) string {
 	if s.Count > namedRows {
 		rows += fmt.Sprintf(" and %d more", s.Count-namedRows)
 	}
-	return words.Clean(fmt.Sprintf("column %s of %s has stale results of a formula in %s; "+
+	return words.Clean(fmt.Sprintf("column %s of %s has outdated formula results in %s; "+
 		"to recalculate them, save the workbook in a spreadsheet and run aergo sync", s.Column, s.Table, rows))
 }

@@ -56,7 +56,7 @@ func SchemaNotes(ctx context.Context, r repo.Reader, tableName, at string, s *ta
 	var notes []string
 	for _, c := range s.Columns {
 		if c.Wants != "" {
-			notes = append(notes, fmt.Sprintf("column %s is to be called %s, as another one is: aergo schema %s --rename %s=NAME",
+			notes = append(notes, fmt.Sprintf("column %s cannot be named %s, because another column has that name; run aergo schema %s --rename %s=NAME",
 				c.Name, c.Wants, tableName, c.Name))
 		}
 	}
@@ -65,7 +65,7 @@ func SchemaNotes(ctx context.Context, r repo.Reader, tableName, at string, s *ta
 		return notes, err
 	}
 	names := mapSlice(keys, keytext.Format)
-	return append(notes, fmt.Sprintf("two rows have one key, written differently: %s; aergo schema %s --merge-keys makes one of them",
+	return append(notes, fmt.Sprintf("two rows have the same key, spelled differently: %s; to combine them, run aergo schema %s --merge-keys",
 		strings.Join(names, ", "), tableName)), nil
 }
 

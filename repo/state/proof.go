@@ -19,7 +19,7 @@ const (
 )
 
 // ErrBadProof is wrapped when a proof does not belong to the given root.
-var ErrBadProof = errors.New("proof does not hold")
+var ErrBadProof = errors.New("invalid proof")
 
 // Proof is the subset of a tree's nodes that is needed to look up some keys or to read a range. [Proof.Open]
 // turns it into a partial Tree, so presence, absence, values, counts and ranges are all verified by the

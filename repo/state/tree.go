@@ -11,7 +11,7 @@ import (
 )
 
 // ErrNoNode is wrapped when a node is missing from a proof, or from an Overlay with no underlying reader.
-var ErrNoNode = problem.New("state.no-node", "state node is not there")
+var ErrNoNode = problem.New("state.no-node", "part of the stored data is missing")
 
 func errNoNode(h object.Hash) error { return fmt.Errorf("%w: %s", ErrNoNode, h.Short()) }
 

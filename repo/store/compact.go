@@ -184,7 +184,7 @@ func (w *diskWriter) copyFrame(p *pack, s *slot, live int) (copied bool, err err
 
 func (w *diskWriter) copyObject(p *pack, s *slot, f *packfile.Frame, pos int) error {
 	if pos >= len(f.Objects) {
-		return p.corrupt(s.offset, "frame does not hold what its index says")
+		return p.corrupt(s.offset, "frame does not match its index")
 	}
 	o := &f.Objects[pos]
 	if actual, ok := f.Verify(pos); !ok {

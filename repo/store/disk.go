@@ -336,7 +336,7 @@ func (d *Disk) frame(at location, h object.Hash) (*packfile.Frame, error) {
 // checkHash returns an error unless the frame has the expected hash at this location.
 func (at location) checkHash(f *packfile.Frame, h object.Hash) error {
 	if int(at.Pos) >= len(f.Objects) || f.Objects[at.Pos].Hash != h {
-		damage := at.pack.corrupt(at.slot.offset, "frame does not hold what its index says")
+		damage := at.pack.corrupt(at.slot.offset, "frame does not match its index")
 		damage.Object = h
 		return damage
 	}

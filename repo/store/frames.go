@@ -122,7 +122,7 @@ func (d *Disk) partOf(p *pack, s *slot, positions []uint16) ([]byte, error) {
 	var plain, seals []byte
 	for _, pos := range positions {
 		if int(pos) >= len(f.Objects) {
-			return nil, p.corrupt(s.offset, "frame does not hold what its index says")
+			return nil, p.corrupt(s.offset, "frame does not match its index")
 		}
 		entries = append(entries, f.Objects[pos].DirEntry)
 		plain, seals = append(plain, f.Data(int(pos))...), append(seals, f.Seal(int(pos))...)

@@ -218,7 +218,7 @@ func (c *checker) checkIndex(p *pack, s *scanner) (*packfile.Table, error) {
 	p.applyScan(s)
 	if built := packfile.NewTable(p.number, p.salt, p.end, extentsOf(p.slots.made),
 		p.index.(*packfile.LazyIndex).Whole().All()); !bytes.Equal(built.Raw, raw) {
-		return t, c.reportProblem(&CorruptError{File: name, Reason: "index does not describe its pack"})
+		return t, c.reportProblem(&CorruptError{File: name, Reason: "index does not match its pack"})
 	}
 	return t, nil
 }

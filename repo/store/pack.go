@@ -86,7 +86,7 @@ func (p *pack) open(dir *packDir) (billy.File, error) {
 	if !p.checked {
 		head := make([]byte, packfile.PackHeaderBytes)
 		if err := dir.ReadAt(p.file, head, 0); err != nil {
-			return nil, p.corrupt(0, "pack ends inside its header")
+			return nil, p.corrupt(0, "pack is truncated in its header")
 		}
 		h, err := packfile.DecodePackHeader(head, p.number)
 		if errors.Is(err, object.ErrLater) {
@@ -125,7 +125,7 @@ func (p *pack) corrupt(offset int64, reason string) *CorruptError {
 }
 
 func (p *pack) noFrame(i int) *CorruptError {
-	return p.corrupt(0, fmt.Sprintf("index does not say where frame %d lies", i))
+	return p.corrupt(0, fmt.Sprintf("index has no offset for frame %d", i))
 }
 
 func (p *pack) badObject(offset int64, stated, actual object.Hash) *CorruptError {

@@ -252,7 +252,7 @@ func (s *scanner) commit(b []byte) error {
 		return err
 	}
 	if c.GroupStart != s.group.start || int(c.Frames) != len(s.frames)-s.group.first {
-		return errors.New("commit record does not fit the frames before it")
+		return errors.New("commit record does not match the frames before it")
 	}
 	// A mismatch is a torn group at the end of the pack; in a group before that, the one
 	// bad frame is found by whoever reads it, and the others are good.

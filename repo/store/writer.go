@@ -152,7 +152,7 @@ func (d *Disk) prepare(ctx context.Context) error {
 	}
 	if last.size > last.end {
 		if err := d.dir.Truncate(last.name, last.end); err != nil {
-			return fmt.Errorf("cut the torn tail of %s: %w", last.name, err)
+			return fmt.Errorf("remove an interrupted write from the end of %s: %w", last.name, err)
 		}
 		last.size = last.end
 	}

@@ -27,7 +27,7 @@ func (j *jobSettings) parseCall(setting, typed string) (*call, error) {
 	if typed == "" {
 		return nil, nil
 	}
-	bad := fmt.Errorf(`%s is written like "CONTRACT.FUNCTION({name}, 'text', 12, NULL)"`, setting)
+	bad := fmt.Errorf(`%s must have the format "CONTRACT.FUNCTION({name}, 'text', 12, NULL)"`, setting)
 	name, rest, _ := strings.Cut(strings.TrimSpace(typed), "(")
 	rest, isClosed := strings.CutSuffix(rest, ")")
 
@@ -77,7 +77,7 @@ func (c *call) resolve(offered *lang.Interface) (*lang.Function, error) {
 	for _, p := range f.Parameters {
 		names = append(names, p.Name)
 	}
-	return nil, fmt.Errorf("it is called as %s(%s)", c, strings.Join(names, ", "))
+	return nil, fmt.Errorf("wrong number of arguments; the function is %s(%s)", c, strings.Join(names, ", "))
 }
 
 // line returns the call as a line to submit. The error is a failure.

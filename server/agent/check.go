@@ -47,7 +47,7 @@ func (a *Agent) checkRemote(ctx context.Context) error {
 
 	remotes, err := api.Remotes(ctx)
 	if err == nil && a.Settings.Remote == nil && len(remotes) > 0 {
-		return a.Settings.invalidf(fmt.Errorf(`say whose branch counts: remote = "%s", or remote = "" for this repository's`, remotes[0].Name))
+		return a.Settings.invalidf(fmt.Errorf(`choose which repository to follow: remote = "%s", or remote = "" for this one`, remotes[0].Name))
 	}
 	return err
 }
@@ -77,7 +77,7 @@ func (j *jobSettings) check(ctx context.Context, l *ledger) error {
 
 		name, _, _ := strings.Cut(u.name, ".")
 		if !slices.Contains(there, name) {
-			return fmt.Errorf("%s: there is no {%s}, but {%s}", u.setting, name, strings.Join(there, "}, {"))
+			return fmt.Errorf("%s: unknown placeholder {%s}; available are {%s}", u.setting, name, strings.Join(there, "}, {"))
 		}
 	}
 	return nil
@@ -118,9 +118,9 @@ func (j *jobSettings) names(ctx context.Context, l *ledger) ([]string, error) {
 
 	switch {
 	case len(others) == 0:
-		return nil, fmt.Errorf("contract %s emits no event", j.contract)
+		return nil, fmt.Errorf("contract %s emits no events", j.contract)
 	case !slices.Contains(others, j.event):
-		return nil, fmt.Errorf("contract %s emits no %s, but %s", j.contract, j.event, strings.Join(others, ", "))
+		return nil, fmt.Errorf("contract %s has no event %s; its events are %s", j.contract, j.event, strings.Join(others, ", "))
 	}
 	return slices.Concat(names, numbers, []string{"@id", "@place", "@time", "@millis", "@source"}), nil
 }

@@ -120,7 +120,7 @@ func (j *job) runTask(ctx context.Context, t task) error {
 			return err
 		}
 		if err != nil {
-			report.Error += "; the ledger is not told: " + err.Error()
+			report.Error += "; the failure is not recorded in the ledger: " + err.Error()
 		}
 	}
 
@@ -264,7 +264,7 @@ func (j *job) submit(ctx context.Context) error {
 	case errors.Is(err, branch.ErrInvalid), err == nil && !out.Held():
 		// No block will ever hold it, as when the one that it was signed on is taken back.
 		j.Signed, j.InBatch = nil, 0
-		return errors.Join(fmt.Errorf("%w, and is signed anew: %s", repo.ErrRefused, out.Refusal), err, j.saveState())
+		return errors.Join(fmt.Errorf("%w, and will be signed again: %s", repo.ErrRefused, out.Refusal), err, j.saveState())
 	case err != nil:
 		return err
 	}

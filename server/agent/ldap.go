@@ -33,7 +33,7 @@ func (d *ldapAction) readServer(s *Settings) error {
 		return fmt.Errorf("ldap.url: %w", err)
 	}
 	if d.Base == "" || (d.Bind == "") != (d.Password == "") {
-		return errors.New("ldap takes a base, and with a bind its password")
+		return errors.New("ldap needs a base, and a password if bind is set")
 	}
 
 	password, err := s.secret("ldap.password", d.Password)
@@ -55,7 +55,7 @@ func (d *ldapAction) readForSignIn(s *Settings) (source string, err error) {
 		return "", fmt.Errorf("ldap.groups: %w", err)
 	}
 	if d.Attributes != nil {
-		return "", errors.New("ldap.attributes is for a search, and not for signin")
+		return "", errors.New("ldap.attributes cannot be used with signin")
 	}
 	return d.URL, nil
 }
@@ -76,9 +76,9 @@ func (d *ldapAction) read(s *Settings, j *jobSettings) (source string, err error
 	case !ldap.IsFilter(d.filter.withPlaceholder("x")):
 		return "", errors.New("ldap.filter must be an LDAP filter, such as (uid={name})")
 	case len(d.Attributes) == 0 || slices.ContainsFunc(d.Attributes, isUnfit):
-		return "", errors.New("ldap.attributes must name each attribute to read, and no password")
+		return "", errors.New("ldap.attributes must list the attributes to read, and must not include passwords")
 	case d.Name != "" || d.Groups != "":
-		return "", errors.New("ldap.name and ldap.groups are for a job with signin")
+		return "", errors.New("ldap.name and ldap.groups need a job with signin")
 	}
 	return d.URL, nil
 }

@@ -34,7 +34,7 @@ func (m *mailAction) read(s *Settings, j *jobSettings) (source string, err error
 	}
 	from, err := mail.ParseAddress(m.From)
 	if err != nil || mailer.CheckAddress(from.Address) != nil {
-		return "", errors.New(`mail.from is an address such as "Shop <shop@example.org>"`)
+		return "", errors.New(`mail.from must be an address such as "Shop <shop@example.org>"`)
 	}
 	m.from = *from
 
@@ -52,7 +52,7 @@ func (m *mailAction) read(s *Settings, j *jobSettings) (source string, err error
 		return "", errors.New("mail.subject is missing")
 	case strings.Contains(to[strings.LastIndexByte(to, '@')+1:], "\x00"):
 		if len(m.Domains) == 0 {
-			return "", errors.New(`mail.to lets a value choose the domain: mail.domains says which there are, or is ["*"] for any`)
+			return "", errors.New(`mail.to takes its domain from a value, so mail.domains must list the allowed domains, or be ["*"] for any`)
 		}
 	default:
 		if err := mailer.CheckAddress(m.to.withPlaceholder("x")); err != nil {
@@ -77,7 +77,7 @@ func (m *mailAction) act(ctx context.Context, t task) (any, error) {
 
 	session, err := m.server.Dial(ctx)
 	if errors.Is(err, mailer.ErrClear) {
-		return nil, errors.New("the server offers no STARTTLS, and mail.clear is not true")
+		return nil, errors.New("the server does not offer STARTTLS; set mail.clear = true to send without encryption")
 	}
 	if err != nil {
 		return nil, err

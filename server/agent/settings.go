@@ -91,7 +91,7 @@ func Read(file string, getenv func(name string) string) (*Settings, error) {
 
 // invalidf returns the error for what is wrong with the file.
 func (s *Settings) invalidf(err error) error {
-	return problem.Usagef("aergo help agent lists the settings", "%s: %s", filepath.Base(s.file), s.redact(err.Error()))
+	return problem.Usagef("run aergo help agent to see the settings", "%s: %s", filepath.Base(s.file), s.redact(err.Error()))
 }
 
 func (s *Settings) read(text string) error {
@@ -101,7 +101,7 @@ func (s *Settings) read(text string) error {
 	}
 	for _, key := range known.Undecoded() {
 		if !slices.Contains(key[:len(key)-1], "body") {
-			return fmt.Errorf("there is no setting %s", key)
+			return fmt.Errorf("unknown setting %s", key)
 		}
 	}
 
@@ -110,7 +110,7 @@ func (s *Settings) read(text string) error {
 		return fmt.Errorf("branch: %w", err)
 	}
 	if s.Delay != 0 && s.Delay < time.Second {
-		return errors.New(`delay is a second or more, and is written like "30s"`)
+		return errors.New(`delay must be at least a second, such as "30s"`)
 	}
 	if err := s.readAuthorities(); err != nil {
 		return fmt.Errorf("ca: %w", err)
@@ -127,7 +127,7 @@ func (s *Settings) read(text string) error {
 		}
 	}
 	if len(s.jobs) == 0 {
-		return errors.New("there is no job: each begins with a line [job.NAME]")
+		return errors.New("no job is defined; start each job with a line [job.NAME]")
 	}
 	return s.checkAddress()
 }
@@ -151,7 +151,7 @@ func (s *Settings) readAuthorities() error {
 
 	s.tls = &tls.Config{RootCAs: x509.NewCertPool(), MinVersion: tls.VersionTLS12}
 	if !s.tls.RootCAs.AppendCertsFromPEM(text) {
-		return errors.New("the file has no certificate in PEM")
+		return errors.New("the file contains no PEM certificate")
 	}
 	return nil
 }
@@ -207,7 +207,7 @@ func (s *Settings) redact(text string) string {
 
 func (j *jobSettings) read(s *Settings) (err error) {
 	if !regexp.MustCompile(`^[a-z0-9][a-z0-9_-]{0,39}$`).MatchString(j.name) {
-		return errors.New("a name has up to 40 small letters, digits, - and _")
+		return errors.New("a job's name must be up to 40 lowercase letters, digits, - and _")
 	}
 	if err := j.readTrigger(); err != nil {
 		return err
@@ -223,7 +223,7 @@ func (j *jobSettings) read(s *Settings) (err error) {
 		return err
 	}
 	if j.action == nil && j.answer == nil {
-		return errors.New("it does nothing: give it an answer, or one of http, webhook, mail, sql and ldap")
+		return errors.New("the job does nothing; give it an answer, or one of http, webhook, mail, sql and ldap")
 	}
 	return nil
 }
@@ -234,19 +234,19 @@ func (j *jobSettings) readTrigger() error {
 
 	switch {
 	case countTrue(j.On != "", j.Every != 0, j.SignIn) != 1:
-		return errors.New(`it takes one of on = "CONTRACT.EVENT", every = "1h" and signin = true`)
+		return errors.New(`a job needs exactly one trigger: on = "CONTRACT.EVENT", every = "1h" or signin = true`)
 	case j.On != "" && (j.contract == "" || j.event == ""):
-		return errors.New(`on is written like "CONTRACT.EVENT"`)
+		return errors.New(`the setting on must have the format "CONTRACT.EVENT"`)
 	case j.On == "" && (j.When != nil || j.After != ""):
-		return errors.New("when and after are for a job with on")
+		return errors.New("the settings when and after need the setting on")
 	case j.Every != 0 && (j.Every < time.Second || j.Every%time.Second != 0):
-		return errors.New(`every is a number of whole seconds, and is written like "90s" or "1h"`)
+		return errors.New(`the setting every must be whole seconds, such as "90s" or "1h"`)
 	case j.Missed != "" && (j.Every == 0 || j.Missed != missedLast && j.Missed != missedAll):
-		return errors.New(`missed is "last" or "all", and is for a job with every`)
+		return errors.New(`the setting missed must be "last" or "all", and needs the setting every`)
 	case j.GiveUp < time.Second:
-		return errors.New(`give_up is a second or more, and is written like "10m"`)
+		return errors.New(`give_up must be at least a second, such as "10m"`)
 	case j.SignIn && (j.Answer == "" || j.Failure != ""):
-		return errors.New("a job with signin has an answer, and no failure")
+		return errors.New("a job with signin must set answer, and must not set failure")
 	}
 
 	for name := range j.When {
@@ -259,9 +259,9 @@ func (j *jobSettings) readAction(s *Settings) (err error) {
 	source := "agent"
 	switch {
 	case countTrue(j.HTTP != nil, j.Webhook != nil, j.Mail != nil, j.SQL != nil, j.LDAP != nil, j.OIDC != nil) > 1:
-		return errors.New("it takes one of http, webhook, mail, sql, ldap and oidc, and no more")
+		return errors.New("a job can have only one of http, webhook, mail, sql, ldap and oidc")
 	case j.SignIn && j.LDAP == nil && j.OIDC == nil:
-		return errors.New("signin takes ldap or oidc")
+		return errors.New("signin needs ldap or oidc")
 	case j.OIDC != nil:
 		source, err = j.OIDC.read(s, j)
 	case j.SignIn:
@@ -294,7 +294,7 @@ func (j *jobSettings) pattern(setting, typed string, s *Settings) (pattern, erro
 	for i, each := range p {
 		switch {
 		case each.isSecret() && s == nil:
-			return nil, fmt.Errorf("%s: {%s} is a secret, which others would see there", setting, each.name)
+			return nil, fmt.Errorf("%s: {%s} is a secret, and would be visible to others there", setting, each.name)
 		case each.isSecret():
 			secret, err := s.lookUp(each.name)
 			if err != nil {

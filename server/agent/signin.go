@@ -37,7 +37,7 @@ type oidcSource struct {
 
 func (p *oidcSource) read(s *Settings, j *jobSettings) (source string, err error) {
 	if u, err := url.Parse(p.Issuer); err != nil || !oidc.IsSafe(u) || p.Client == "" || !j.SignIn {
-		return "", errors.New("oidc takes an issuer with https:// and a client, and is for a job with signin")
+		return "", errors.New("oidc needs an https:// issuer, a client, and a job with signin")
 	}
 
 	secret, err := s.secret("oidc.secret", p.Secret)
@@ -51,13 +51,13 @@ func (p *oidcSource) read(s *Settings, j *jobSettings) (source string, err error
 // checkAddress allows passwords and tokens in clear text on the loopback only.
 func (s *Settings) checkAddress() error {
 	if slices.ContainsFunc(s.jobs, func(j *jobSettings) bool { return j.SignIn }) != (s.Listen != "") {
-		return errors.New(`a job with signin goes with an address, such as listen = "127.0.0.1:7850"`)
+		return errors.New(`signin and listen must be set together, as in listen = "127.0.0.1:7850"`)
 	}
 	if _, _, err := net.SplitHostPort(s.Listen); s.Listen != "" && (err != nil || !oidc.IsSafe(&url.URL{Scheme: "http", Host: s.Listen})) {
-		return errors.New(`listen is a port of the loopback, such as "127.0.0.1:7850": others come through a proxy with HTTPS`)
+		return errors.New(`listen must be a loopback address, such as "127.0.0.1:7850"; other machines must connect through an HTTPS proxy`)
 	}
 	if u, err := url.Parse(s.URL); s.URL != "" && (err != nil || !oidc.IsSafe(u)) {
-		return errors.New("url is the address of that proxy, with https://")
+		return errors.New("url must be the https:// address of the proxy")
 	}
 	return nil
 }
@@ -106,7 +106,7 @@ type signInHandler struct {
 func (d signInHandler) checkPassword(w http.ResponseWriter, r *http.Request) {
 	name, password, _ := r.BasicAuth()
 	if !d.LDAP.guesses.Try(name, d.agent.now()) {
-		reply(w, http.StatusTooManyRequests, "error", "too many passwords were tried for this name")
+		reply(w, http.StatusTooManyRequests, "error", "too many failed sign-in attempts for this name; try again later")
 		return
 	}
 
@@ -185,7 +185,7 @@ func (d signInHandler) issueToken(w http.ResponseWriter, r *http.Request, accoun
 	default:
 		report.Outcome, report.Error = Failed, err.Error()
 		d.agent.report(report)
-		reply(w, http.StatusBadGateway, "error", "the sign-in does not work now, and the agent's log says why")
+		reply(w, http.StatusBadGateway, "error", "sign-in is unavailable; see the agent's log")
 	}
 }
 
@@ -209,7 +209,7 @@ func (d signInHandler) write(ctx context.Context, v values) (block string, err e
 	case err != nil:
 		return "", err
 	case out.Applied == 0:
-		return "", fmt.Errorf("%w by its block", repo.ErrRefused)
+		return "", fmt.Errorf("%w when it was committed", repo.ErrRefused)
 	}
 	return out.Batch.Block.String(), nil
 }

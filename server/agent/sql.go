@@ -27,9 +27,9 @@ type sqlAction struct {
 func (q *sqlAction) read(s *Settings, j *jobSettings) (source string, err error) {
 	switch {
 	case countTrue(q.Query != "", q.Execute != "") != 1:
-		return "", errors.New("sql takes a query or an execute")
+		return "", errors.New("sql needs either query or execute")
 	case (q.Execute != "") != regexp.MustCompile(`^\w+(\.\w+)?$`).MatchString(q.Done):
-		return "", errors.New("sql.execute goes with sql.done, the name of a table (id TEXT PRIMARY KEY) by which it is done once")
+		return "", errors.New("sql.execute needs sql.done, the name of a table (id TEXT PRIMARY KEY) that records which events are done")
 	}
 	if err := q.open(s); err != nil {
 		return "", err
@@ -63,7 +63,7 @@ func (q *sqlAction) open(s *Settings) error {
 		address = s.path(address)
 		_, err = os.Stat(address)
 	case regexp.MustCompile(`://[^/@]*:[^/]*@|[?&]password=`).MatchString(address):
-		err = errors.New("it has a password in it, which is for sql.password")
+		err = errors.New("it must not contain a password; use sql.password")
 	}
 
 	if err == nil {

@@ -90,9 +90,9 @@ func (j *job) nextEvents(ctx context.Context) (due []task, more bool, err error)
 		found, isAll, err = j.readEvents(ctx, j.Acted)
 	}
 	if errors.Is(err, contracts.ErrPosition) {
-		hint := fmt.Sprintf(`bring it back, or let the job go on behind a block of aergo log: after = "%s"`, j.ledger.head.ID.Short())
+		hint := fmt.Sprintf(`restore that commit, or let the job continue after a commit from aergo log: after = "%s"`, j.ledger.head.ID.Short())
 		return nil, false, problem.WithHint(hint,
-			fmt.Errorf("the job has acted on a block that %s no longer has: %w", j.agent.Settings.Branch, err))
+			fmt.Errorf("the job has acted on a commit that is no longer on %s: %w", j.agent.Settings.Branch, err))
 	}
 	if err != nil {
 		return nil, false, err

@@ -47,10 +47,10 @@ func (w *webRequest) read(s *Settings, j *jobSettings) (source string, err error
 		method = http.MethodPost
 	}
 	if w.Method = cmp.Or(w.Method, method); !slices.Contains([]string{"GET", "POST", "PUT", "PATCH", "DELETE"}, w.Method) {
-		return "", fmt.Errorf("%s.method is GET, POST, PUT, PATCH or DELETE", kind)
+		return "", fmt.Errorf("%s.method must be GET, POST, PUT, PATCH or DELETE", kind)
 	}
 	if w.Body != nil && w.Form != nil {
-		return "", fmt.Errorf("%s takes a body or a form, and not both", kind)
+		return "", fmt.Errorf("%s can have a body or a form, but not both", kind)
 	}
 
 	var errs [4]error
@@ -73,7 +73,7 @@ func (w *webRequest) read(s *Settings, j *jobSettings) (source string, err error
 		return "", fmt.Errorf("%s.url: %w", kind, err)
 	}
 	if len(s.secrets) > secrets && !oidc.IsSafe(host) {
-		return "", fmt.Errorf("%s.url: secrets go by https://, or to this machine", kind)
+		return "", fmt.Errorf("%s.url: secrets can only be sent over https://, or to this machine", kind)
 	}
 	if err := w.readSecret(s, kind); err != nil {
 		return "", err
@@ -90,7 +90,7 @@ func (w *webRequest) read(s *Settings, j *jobSettings) (source string, err error
 // token.
 func (w *webRequest) host() (*url.URL, error) {
 	if !regexp.MustCompile(`^[^/\x00]*//[^/?#\x00]*([/?]|$)`).MatchString(w.address.withPlaceholder("\x00")) {
-		return nil, errors.New("it begins with http:// or https:// and a host, and values may appear only after the next / or ?")
+		return nil, errors.New("it must start with http:// or https:// and a host, and values may appear only after the next / or ?")
 	}
 	if err := webhook.CheckURL(w.address.withPlaceholder("x")); err != nil {
 		return nil, err
@@ -108,7 +108,7 @@ func (w *webRequest) readSecret(s *Settings, kind string) (err error) {
 		return err
 	}
 	if _, err := webhook.Sign(w.Secret, "", time.Time{}, nil); err != nil {
-		return fmt.Errorf("%s.secret is in base64, with whsec_ before it or without", kind)
+		return fmt.Errorf("%s.secret must be base64, optionally prefixed with whsec_", kind)
 	}
 	return nil
 }
@@ -147,10 +147,10 @@ func mapLeaves[T any](tree any, fn func(T) (any, error)) (_ any, err error) {
 		return out, nil
 	case float64:
 		if math.IsNaN(tree) || math.IsInf(tree, 0) {
-			return nil, errors.New("a body has a number that JSON cannot hold")
+			return nil, errors.New("the body has a number that JSON cannot represent")
 		}
 	case []map[string]any:
-		return nil, errors.New("a list of tables in a body is written in brackets: [{...}, {...}]")
+		return nil, errors.New("write a list of tables in the body with brackets: [{...}, {...}]")
 	}
 	return tree, nil
 }

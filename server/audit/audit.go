@@ -56,10 +56,10 @@ type Filter struct {
 
 func (f Filter) check() error {
 	if _, err := path.Match(f.Repository, ""); err != nil {
-		return problem.Usagef("name a repository, or some, as in finance/*", "%q is not a valid pattern", f.Repository)
+		return problem.Usagef("give a repository's name, or a pattern such as finance/*", "%q is not a valid pattern", f.Repository)
 	}
 	if !slices.Contains([]Kind{"", Access, Data, Review}, f.Kind) {
-		return problem.Usagef("the kinds are access, data and review", "there is no kind %q", f.Kind)
+		return problem.Usagef("the kinds are access, data and review", "unknown kind %q", f.Kind)
 	}
 	return nil
 }

@@ -51,7 +51,8 @@ func (l repoCollector) collectDirectory(ctx context.Context) error {
 
 		e := Event{Time: b.Time, Who: b.Producer.Name, Kind: Access, Verb: "directory", Repository: l.name, Block: b.ID.String()}
 		if b.ID == chain.Directory.Genesis {
-			e.Who, e.Verb, e.What = cmp.Or(quota.Creator(l.repo.Inside().FS), e.Who), "create", l.name+" is made, and "+e.Who+" owns it"
+			e.Who, e.Verb, e.What = cmp.Or(quota.Creator(l.repo.Inside().FS), e.Who), "create",
+				l.name+" was created, with "+e.Who+" as its owner"
 			l.add(e)
 			return errReached
 		}
@@ -82,7 +83,7 @@ func (l repoCollector) emitDifferences(block Event, before, after *directory.Vie
 
 	for _, now := range after.Protections() {
 		if was := before.ProtectionOf(now.ID); was == nil || approval.DescribeRule(was) != approval.DescribeRule(now) {
-			emit("protect", now.Branch, "moves with %s", approval.DescribeRule(now))
+			emit("protect", now.Branch, "now requires %s", approval.DescribeRule(now))
 		}
 	}
 	for _, was := range before.Protections() {
@@ -92,7 +93,7 @@ func (l repoCollector) emitDifferences(block Event, before, after *directory.Vie
 	}
 
 	if !emitted {
-		block.What = cmp.Or(block.What, "the Directory is changed")
+		block.What = cmp.Or(block.What, "the Directory was changed")
 		l.add(block)
 	}
 }
@@ -109,25 +110,25 @@ func identityDifferences(emit emitFunc, before, after *directory.View, now *dire
 	was := before.Identity(now.Name)
 	switch {
 	case was == nil:
-		emit("add", now.Name, "is let in with the key %s, in %s", key.Public(now.Key).Short(), teams)
+		emit("add", now.Name, "was added with the key %s, in %s", key.Public(now.Key).Short(), teams)
 		return
 	case now.Key == directory.Key{} && was.Key != now.Key:
-		emit("revoke", now.Name, "is revoked")
+		emit("revoke", now.Name, "was revoked")
 		return
 	case !slices.Equal(was.Roles, now.Roles):
 		emit("teams", now.Name, "is now in %s", teams)
 	}
 	if was.Since != now.Since || was.Until != now.Until {
-		emit("validity", now.Name, "is let in for another time")
+		emit("validity", now.Name, "has a new validity period")
 	}
 
 	for _, k := range after.Keys(now.Name) {
 		switch was := before.KeyState(k.Key); {
 		case was == k.State:
 		case k.State == directory.Current:
-			emit("add-key", now.Name, "gets the key %s", key.Public(k.Key).Short())
+			emit("add-key", now.Name, "was given the key %s", key.Public(k.Key).Short())
 		default:
-			emit("remove-key", now.Name, "loses the key %s", key.Public(k.Key).Short())
+			emit("remove-key", now.Name, "lost the key %s", key.Public(k.Key).Short())
 		}
 	}
 }
@@ -142,13 +143,13 @@ func grantDifferences(emit emitFunc, before, after []directory.Grant) {
 	for _, g := range after {
 		at := place{g.Subject, g.Pattern}
 		if had[at] != g.May {
-			emit("grant", g.Subject, "may %s on %s", g.May, g.Pattern)
+			emit("grant", g.Subject, "was granted %s on %s", g.May, g.Pattern)
 		}
 		delete(had, at)
 	}
 	for _, g := range before {
 		if _, lost := had[place{g.Subject, g.Pattern}]; lost {
-			emit("grant", g.Subject, "may no longer %s on %s", g.May, g.Pattern)
+			emit("grant", g.Subject, "lost the permission %s on %s", g.May, g.Pattern)
 		}
 	}
 }

@@ -86,11 +86,11 @@ func describeMove(e Event, kind string, from, to object.Hash) Event {
 	e.Block = cmp.Or(to, from).String()
 	switch {
 	case from.IsZero():
-		e.What = fmt.Sprintf("%s %s is made at %s", kind, e.Subject, to.Short())
+		e.What = fmt.Sprintf("%s %s was created at %s", kind, e.Subject, to.Short())
 	case to.IsZero():
-		e.What = fmt.Sprintf("%s %s is deleted at %s", kind, e.Subject, from.Short())
+		e.What = fmt.Sprintf("%s %s was deleted (was %s)", kind, e.Subject, from.Short())
 	default:
-		e.What = fmt.Sprintf("%s %s moves from %s to %s", kind, e.Subject, from.Short(), to.Short())
+		e.What = fmt.Sprintf("%s %s moved from %s to %s", kind, e.Subject, from.Short(), to.Short())
 	}
 	return e
 }
@@ -162,7 +162,7 @@ func (l repoCollector) collectReviews(ctx context.Context, e Event, from, to obj
 		e.Subject = fmt.Sprintf("proposal %d", act.Number)
 		e.What = fmt.Sprintf("%s: %s at %s", e.Subject, act.Kind, act.Head.Short())
 		if act.Kind == proposal.Open {
-			e.What = fmt.Sprintf("%s asks for %s to be merged into %s: %s", e.Subject, act.From, act.Into, act.Title)
+			e.What = fmt.Sprintf("%s was opened to merge %s into %s: %s", e.Subject, act.From, act.Into, act.Title)
 		}
 		l.add(e)
 	}

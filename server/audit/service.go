@@ -59,8 +59,8 @@ func (s *Service) allow(v gateway.Visit) error {
 	if owner, err := s.host.Owner(v.Context()); err == nil && owner.Key == who.Key {
 		return nil
 	}
-	return gateway.NewError(http.StatusForbidden, "not-permitted", who.Name+" does not manage this host",
-		"the operator can change that: aergo people join "+who.Name+" "+people.Admins)
+	return gateway.NewError(http.StatusForbidden, "not-permitted", who.Name+" is not an administrator of this host",
+		"ask the operator to run aergo people join "+who.Name+" "+people.Admins)
 }
 
 // read returns the trail that a visit asks for.
@@ -78,7 +78,7 @@ func (s *Service) read(v gateway.Visit, limit int) (trail Trail, err error) {
 	}
 	if typed := v.Param("limit"); typed != "" {
 		if f.Limit, err = strconv.Atoi(typed); err != nil || f.Limit < 1 || f.Limit > MaxEvents {
-			return Trail{}, problem.Usagef("ask for limit=1000", "the limit is from 1 to %d", MaxEvents)
+			return Trail{}, problem.Usagef("use limit=1000", "the limit must be 1 to %d", MaxEvents)
 		}
 	}
 	return Read(v.Context(), s.registry, s.host, f)
@@ -115,14 +115,14 @@ func (s *Service) route(v gateway.Visit) (gateway.Answer, error) {
 			Next  *string `json:"next"`
 		}{trail.Events, trail.next()}), err
 	}
-	return gateway.Answer{}, problem.Usagef("the formats are csv and jsonl", "there is no format %q", v.Param("format"))
+	return gateway.Answer{}, problem.Usagef("the formats are csv and jsonl", "unknown format %q", v.Param("format"))
 }
 
 // export answers with a file. One that would be cut without being asked to is refused: a file cannot say so.
 func (s *Service) export(v gateway.Visit, contentType string, write func(io.Writer, []Event) error) (gateway.Answer, error) {
 	trail, err := s.read(v, MaxEvents)
 	if err == nil && trail.More && v.Param("limit") == "" {
-		err = problem.Usagef("ask for a shorter time, by since and until; aergo daemon audit has no bound",
+		err = problem.Usagef("narrow the period with since and until, or run aergo daemon audit, which has no limit",
 			"there are more than %d events", MaxEvents)
 	}
 	return gateway.Answer{

@@ -37,7 +37,7 @@ func (a Rights) Allow(ctx context.Context, r *repo.Repo, req Request) error {
 	if req.Action == transfer.Write {
 		err := r.MayPush(ctx, req.Who, string(req.Branch))
 		if errors.Is(err, repo.ErrNoRepository) {
-			err = fmt.Errorf("branch %s: %w: key %s may not write here", req.Branch, repo.ErrNotPermitted, req.Who.Short())
+			err = fmt.Errorf("branch %s: %w: key %s has no write access", req.Branch, repo.ErrNotPermitted, req.Who.Short())
 		}
 		return asDenial(err)
 	}
@@ -50,7 +50,7 @@ func (a Rights) Allow(ctx context.Context, r *repo.Repo, req Request) error {
 			return nil
 		}
 	}
-	return fmt.Errorf("%w: the key %s may not read it", transfer.ErrDenied, req.Who.Short())
+	return fmt.Errorf("%w: key %s has no read access", transfer.ErrDenied, req.Who.Short())
 }
 
 // asDenial turns a refusal by the Directory into one that a transfer.Server recognises.

@@ -90,7 +90,7 @@ func (r *Repositories) checkVacant(name string) error {
 		return err
 	}
 	if !filepath.IsLocal(filepath.FromSlash(name)) {
-		return &ref.NameError{Name: name, Rule: "must be a name that folders can have here"}
+		return &ref.NameError{Name: name, Rule: "must be a valid folder name on the host"}
 	}
 
 	above := ""

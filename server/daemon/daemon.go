@@ -56,7 +56,7 @@ const (
 )
 
 // ErrServed says that another daemon serves the root.
-var ErrServed = errors.New("another daemon serves this folder")
+var ErrServed = errors.New("another daemon already serves this folder")
 
 // Daemon is a running daemon. It is safe for concurrent use.
 type Daemon struct {
@@ -246,7 +246,7 @@ func (d *Daemon) lockRoot() (own string, err error) {
 		return "", err
 	}
 	if _, err := os.Stat(filepath.Join(root, repositoryFolder)); err == nil {
-		return "", fmt.Errorf("root %s: %w: it is a repository; the root is a folder around repositories", root, ErrBadSetting)
+		return "", fmt.Errorf("root %s: %w: it is a repository, but the root must be a folder that contains repositories", root, ErrBadSetting)
 	}
 	own = filepath.Join(root, ownFolder)
 	if err := os.MkdirAll(own, 0o700); err != nil {
@@ -254,7 +254,7 @@ func (d *Daemon) lockRoot() (own string, err error) {
 	}
 	unlock, holder, err := lock.NewFile(filepath.Join(own, rootLockFile), "aergo daemon").Try()
 	if errors.Is(err, lock.ErrBusy) {
-		return "", problem.WithHint("use the daemon that runs, or end it first", fmt.Errorf("%s: %w (%s): %w", root, ErrServed, holder, err))
+		return "", problem.WithHint("use the running daemon, or stop it first", fmt.Errorf("%s: %w (%s): %w", root, ErrServed, holder, err))
 	}
 	if err != nil {
 		return "", err

@@ -76,11 +76,11 @@ func (all *pgDatabases) connect(ctx context.Context, login postgres.Login) (*dat
 }
 
 func errNoDatabase(name string) error {
-	const hint = "a database is a repository that you may read, as in shop, shop/BRANCH or shop@REVISION"
+	const hint = "use the name of a repository that you can read, as in shop, shop/BRANCH or shop@REVISION"
 	return problem.WithHint(hint, fmt.Errorf("database %.80q: %w", name, repo.ErrNoRepository))
 }
 
-var errToken = problem.WithHint("the password is a token, which the operator makes: aergo daemon token NAME", postgres.ErrPassword)
+var errToken = problem.WithHint("use a token as the password; the operator creates one with aergo daemon token NAME", postgres.ErrPassword)
 
 // identify returns who the token stands for now.
 func (g *pgClient) identify(ctx context.Context) (object.Identity, error) {
@@ -144,21 +144,21 @@ func (g *pgClient) readableRepositories(ctx context.Context) ([]string, error) {
 // May implements database.Writer.
 func (g *pgClient) May(ctx context.Context, r *repo.Repo, branch ref.Name) error {
 	if g.token == "" {
-		return database.ReadOnlyError("connect with your name, and a token for the password", "it has no token")
+		return database.ReadOnlyError("connect with your name, and a token as the password", "it was opened without a token")
 	}
 	if _, err := g.identify(ctx); err != nil {
 		return err
 	}
 	if err := g.allow(ctx, r, transfer.Write, branch); errors.Is(err, transfer.ErrDenied) {
-		return database.ReadOnlyError("an administrator can change that: aergo directory grant "+g.who.Name+" write",
-			"%s may not write on branch %s", g.who.Name, branch)
+		return database.ReadOnlyError("ask an administrator to run aergo directory grant "+g.who.Name+" write",
+			"%s has no write access to branch %s", g.who.Name, branch)
 	} else if err != nil {
 		return err
 	}
 
 	if signer, err := r.Inside().Signer(ctx, r.Inside().Opts.Identity); err != nil || signer.Identity != g.who {
-		const hint = "the operator can give you an identity whose key the daemon holds: aergo daemon token --help"
-		return database.ReadOnlyError(hint, "the daemon holds no key of %s to sign changes with", g.who.Name)
+		const hint = "ask the operator for an identity whose key the daemon holds; see aergo daemon token --help"
+		return database.ReadOnlyError(hint, "the daemon has no key to sign changes as %s", g.who.Name)
 	}
 	return nil
 }
@@ -181,7 +181,7 @@ func (g *pgClient) Write(
 	submitted, err = servedRepo{g.d, g.repository}.Submission(ctx, branch, submitted.Batch, repo.UntilFinal)
 	if err != nil {
 		err = fmt.Errorf("%w: %w", database.ErrUnknown, err)
-		return out, problem.WithHint("SELECT * FROM aergo_log shows whether it has happened", err)
+		return out, problem.WithHint("run SELECT * FROM aergo_log to see whether it was committed", err)
 	}
 	return out, database.CheckApplied(submitted)
 }

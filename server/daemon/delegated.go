@@ -77,7 +77,7 @@ func (d *delegatedRepo) checkWrite(ctx context.Context, name ref.Name) error {
 		err = d.MayPush(ctx, who.Identity.Key, string(name))
 	}
 	if errors.Is(err, repo.ErrNoRepository) {
-		return fmt.Errorf("%s: %w: %s (%x) may not write here", name, repo.ErrNotPermitted, who.Identity.Name, who.Identity.Key[:4])
+		return fmt.Errorf("%s: %w: %s (%x) has no write access", name, repo.ErrNotPermitted, who.Identity.Name, who.Identity.Key[:4])
 	}
 	return err
 }
@@ -85,7 +85,7 @@ func (d *delegatedRepo) checkWrite(ctx context.Context, name ref.Name) error {
 // withUndecidedHint adds a hint to the error of a caller that has stopped waiting for the delegates.
 func withUndecidedHint(err error) error {
 	if errors.Is(err, replica.ErrUndecided) {
-		return problem.WithHint("it may still happen when enough delegates are there: check aergo log before you run it again", err)
+		return problem.WithHint("it may still take effect once enough delegates are online; check aergo log before you run it again", err)
 	}
 	return err
 }
@@ -123,10 +123,12 @@ func (d *delegatedRepo) Commit(ctx context.Context, req repo.CommitRequest) (rep
 	s, err := d.Submission(ctx, accepted.Branch, accepted.Batch, repo.UntilFinal)
 	if err != nil {
 		return repo.CommitResult{},
-			withUndecidedHint(fmt.Errorf("commit: batch %s is handed over: %w: %w", accepted.Batch.Short(), replica.ErrUndecided, err))
+			withUndecidedHint(fmt.Errorf("commit: the changes were submitted as batch %s: %w: %w",
+				accepted.Batch.Short(), replica.ErrUndecided, err))
 	}
 	if !s.Held() {
-		return repo.CommitResult{}, fmt.Errorf("commit: %w: no block takes batch %s: %s", repo.ErrRefused, s.Batch.Short(), s.Refusal)
+		return repo.CommitResult{},
+			fmt.Errorf("commit: %w: the delegates rejected batch %s: %s", repo.ErrRefused, s.Batch.Short(), s.Refusal)
 	}
 	return repo.CommitResult{
 		Branch: s.Branch, Block: s.Block, Height: s.Height, Batch: s.Batch, Transactions: transactions, Excluded: s.Exclusions(),

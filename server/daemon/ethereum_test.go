@@ -50,7 +50,7 @@ func TestEthereumInANetwork(t *testing.T) {
 	send := func() string {
 		return askEthereum(t, urls["d0"], "eth_sendRawTransaction", fmt.Sprintf(`"%#x"`, tx.Encode()))
 	}
-	if got := send(); !strings.HasPrefix(got, "bob may not write on branch master") {
+	if got := send(); !strings.HasPrefix(got, "bob has no write access to branch master") {
 		t.Errorf("before bob is let in: %s", got)
 	}
 

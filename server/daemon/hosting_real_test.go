@@ -154,7 +154,7 @@ func TestRealHosting(t *testing.T) {
 	m, site := newManual(t)
 	began, pages, api := time.Now(), site+"/r/prices/-/", site+"/api/v1/repositories/prices/-/"
 	kill := m.serve()
-	m.follow("aergo-host people add", "ada is added")
+	m.follow("aergo-host people add", "ada was added")
 
 	ada := m.browser(site)
 	ada.Wants(200, "Sign in", site, nil)
@@ -189,12 +189,12 @@ func TestRealHosting(t *testing.T) {
 	t.Logf("from the daemon's start to the merged proposal in ada's file: %v", time.Since(began))
 
 	program := m.browser(site)
-	program.Token = found(t, `(aergo-[\w-]{43})`, ben.Wants(200, "shown once", site+"/people/add-token", url.Values{}))
+	program.Token = found(t, `(aergo-[\w-]{43})`, ben.Wants(200, "shown only once", site+"/people/add-token", url.Values{}))
 	m.follow("aergo-host daemon audit --who", "Bolts cost more")
 	m.follow("aergo-host daemon audit --kind", `"ada","access","grant","prices","'@finance"`)
 	m.follow("aergo-host daemon search", "bolt")
 	trail := ada.Wants(200, `"verb":"approve"`, site+"/api/v1/audit", nil)
-	ada.Wants(200, "master moves with 1 approval", site+"/audit", nil)
+	ada.Wants(200, "master now requires 1 approval", site+"/audit", nil)
 
 	m.follow("aergo-host daemon backup", "1 repository")
 	kill()
@@ -211,6 +211,6 @@ func TestRealHosting(t *testing.T) {
 	m.browser(site).Wants(200, "/r/prices", site+"/signin", password("ben", "ben's password"))
 	m.follow("aergo pull", "")
 
-	m.follow("aergo-host people revoke", "ben is revoked")
+	m.follow("aergo-host people revoke", "ben was revoked")
 	program.Wants(401, "", site+accountAPI, nil)
 }

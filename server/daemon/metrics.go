@@ -42,16 +42,16 @@ func newMetrics(d *Daemon) *metrics {
 	}
 	m := &metrics{
 		registry:      registry,
-		conversations: seconds("aergo_conversation_seconds", "Conversations with peers, by outcome.", "outcome"),
-		merges:        seconds("aergo_merge_seconds", "Merges of pushes, by outcome.", "outcome"),
+		conversations: seconds("aergo_conversation_seconds", "Duration of connections from peers, by outcome.", "outcome"),
+		merges:        seconds("aergo_merge_seconds", "Duration of merges of pushes, by outcome.", "outcome"),
 		calls:         seconds("aergo_call_seconds", "Calls from commands on this machine, by verb and outcome.", "verb", "outcome"),
 		requests:      seconds("aergo_request_seconds", "HTTP requests, by route and status.", "route", "status"),
-		submissions:   seconds("aergo_submission_seconds", "Submissions until their receipt, by outcome.", "outcome"),
+		submissions:   seconds("aergo_submission_seconds", "Time from a submission to its receipt, by outcome.", "outcome"),
 		statements:    seconds("aergo_postgres_seconds", "Postgres logins and statements, by verb and SQLSTATE.", "verb", "outcome"),
-		sealed:        counter("aergo_sealed_batches_total", "Submitted batches that are in blocks.").WithLabelValues(),
-		bytes:         counter("aergo_transfer_bytes_total", "Bytes of conversations with peers, by direction.", "direction"),
+		sealed:        counter("aergo_sealed_batches_total", "Submitted batches that have been committed.").WithLabelValues(),
+		bytes:         counter("aergo_transfer_bytes_total", "Bytes exchanged with peers, by direction.", "direction"),
 		denials:       counter("aergo_denials_total", "Requests that were denied, by verb.", "verb"),
-		panics:        counter("aergo_panics_total", "Conversations that a bug has ended.").WithLabelValues(),
+		panics:        counter("aergo_panics_total", "Peer connections ended by an internal error.").WithLabelValues(),
 	}
 
 	gauge := func(name, help string, value func() int) prometheus.Collector {
@@ -59,14 +59,15 @@ func newMetrics(d *Daemon) *metrics {
 	}
 	m.registry.MustRegister(
 		gauge("aergo_peers", "Peers that are connected.", func() int { return len(d.peers.Peers()) }),
-		gauge("aergo_conversations", "Conversations in progress.", func() int { return int(d.activeConversations.Load()) }),
-		gauge("aergo_postgres_connections", "Clients of Postgres that have logged in.", d.postgresConnections),
+		gauge("aergo_conversations", "Peer requests in progress.", func() int { return int(d.activeConversations.Load()) }),
+		gauge("aergo_postgres_connections", "Postgres clients that are logged in.", d.postgresConnections),
 		gauge("aergo_merging", "Merges in progress or waiting.", func() int { return int(d.activeMerges.Load()) }),
 		gauge("aergo_open_repositories", "Repositories that are open.", func() int { return len(d.repositories.Open()) }),
 		&ledgerCollector{d: d,
 			height: prometheus.NewDesc("aergo_branch_height",
-				"Height of a branch of a repository that is open.", []string{"repository", "branch"}, nil),
-			pool: prometheus.NewDesc("aergo_pool_transactions", "Transactions pending on a branch.", []string{"repository", "branch"}, nil),
+				"Height of each branch of the open repositories.", []string{"repository", "branch"}, nil),
+			pool: prometheus.NewDesc("aergo_pool_transactions", "Uncommitted transactions on each branch.",
+				[]string{"repository", "branch"}, nil),
 		},
 		monitor.Collector(d.networkSamples),
 		collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))

@@ -93,7 +93,7 @@ func TestQuotas(t *testing.T) {
 	ben := c.hire("ben", "finance")
 	c.followed()
 
-	const full = "shop may take 100 kB"
+	const full = "shop is limited to 100 kB"
 	refused := func(what string, err error) {
 		t.Helper()
 		if !errors.Is(err, plumbing.ErrQuota) || !strings.Contains(err.Error(), full) {
@@ -128,9 +128,9 @@ func TestQuotas(t *testing.T) {
 	ben.Wants(200, "", submitToShop, repotest.PutLine("a", 1)) // what was refused has left nothing
 
 	ben.Wants(200, "", "/new", url.Values{"name": {"own"}})
-	ben.Wants(413, "as many repositories", "/api/v1/repositories", map[string]string{"name": "second"})
+	ben.Wants(413, "repositories per person", "/api/v1/repositories", map[string]string{"name": "second"})
 	putFile("own", 200_000, 200, "")
-	putFile("own", 300_000, 413, "400 kB together")
+	putFile("own", 300_000, 413, "400 kB in total")
 	c.visitor().Wants(200, `aergo_quota_used_ratio{repository="shop"} 0.`, c.d.StatusURL()+"/metrics", nil)
 
 	// Above its quota a repository takes nothing, and people can still be put out of it.
@@ -138,8 +138,8 @@ func TestQuotas(t *testing.T) {
 	c.d = c.start(func(o *Options) {
 		o.Settings.Gateway, service.Find[*quota.Service](o.Settings.Services).Host = "127.0.0.1:0", "1kB"
 	})
-	ben.Wants(413, "1 kB together", submitToShop, repotest.PutLine("b", 1))
-	ben.Wants(413, "1 kB together", "/api/v1/repositories", map[string]string{"name": "second"})
+	ben.Wants(413, "1 kB in total", submitToShop, repotest.PutLine("b", 1))
+	ben.Wants(413, "1 kB in total", "/api/v1/repositories", map[string]string{"name": "second"})
 	c.do(people.Request{Verb: people.Revoke, Person: "ben"})
 	if troubles := c.followed(); len(troubles) > 0 {
 		t.Errorf("the repositories do not follow: %v", troubles)

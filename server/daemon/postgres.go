@@ -75,7 +75,7 @@ func postgresTLS(settings Settings, own string) (*tls.Config, error) {
 	}
 	config, err := postgres.TLSConfig(certificate, key)
 	if err != nil {
-		return nil, problem.Usagef("name a certificate and its key, both in PEM", "%s and %s: %v", certificatePath, keyPath, err)
+		return nil, problem.Usagef("give a certificate and its key, both as PEM files", "%s and %s: %v", certificatePath, keyPath, err)
 	}
 	return config, nil
 }

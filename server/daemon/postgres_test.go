@@ -117,7 +117,7 @@ func TestPostgresRights(t *testing.T) {
 
 	w.grant(d, "team/shop", "cyd", directory.Write)
 	cyd := w.connectSQL(d, "cyd", "team/shop")
-	if !strings.Contains(fmt.Sprint(cyd.notices), "the daemon holds no key of cyd") {
+	if !strings.Contains(fmt.Sprint(cyd.notices), "the daemon has no key to sign changes as cyd") {
 		t.Errorf("cyd has heard %q", cyd.notices)
 	}
 	cyd.check(t, "INSERT INTO notes VALUES (1, 'a')", "25006")

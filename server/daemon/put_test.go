@@ -59,8 +59,8 @@ func TestAPageOfAnotherSitePutsFiles(t *testing.T) {
 		{"GET", "bob", app, "/r/a", "", "", 200, "<html", ""},
 		{"POST", "ada", app, "/api/v1/repositories", "Sec-Fetch-Site: cross-site", `{"name":"b"}`, 201, `"b"`, app},
 		{"POST", "ada", "https://other.test", "/api/v1/repositories", "Sec-Fetch-Site: cross-site", `{"name":"c"}`, 403, "another site", ""},
-		{"POST", "ada", "", "/api/v1/repositories", "", `{"name":"b"}`, 409, "taken", ""},
-		{"POST", "bob", "", "/api/v1/repositories", "", `{"name":"c"}`, 403, "may not make", ""},
+		{"POST", "ada", "", "/api/v1/repositories", "", `{"name":"b"}`, 409, "already exists", ""},
+		{"POST", "bob", "", "/api/v1/repositories", "", `{"name":"c"}`, 403, "may not create", ""},
 	} {
 		r, err := http.NewRequestWithContext(t.Context(), c.method, d.GatewayURL()+c.target, strings.NewReader(c.body))
 		must.Do(t, err)

@@ -143,11 +143,11 @@ func (s *Settings) Paths() []*string {
 func (s Settings) check() error {
 	switch {
 	case s.LogFormat != "text" && s.LogFormat != "json":
-		return fmt.Errorf("log_format: %w: text or json", ErrBadSetting)
+		return fmt.Errorf("log_format: %w: it must be text or json", ErrBadSetting)
 	case s.OpenRepositories < 1 || s.Conversations < 1 || s.PushBytes < 1:
 		return fmt.Errorf("%w: open_repositories, conversations and push_bytes must be at least 1", ErrBadSetting)
 	case (s.PostgresCertificate == "") != (s.PostgresKey == ""):
-		return fmt.Errorf("%w: postgres_certificate and postgres_key go together", ErrBadSetting)
+		return fmt.Errorf("%w: postgres_certificate and postgres_key must be set together", ErrBadSetting)
 	case s.EthereumDev != "" && s.Ethereum == "":
 		return fmt.Errorf("ethereum_dev: %w: it needs an address, as in --ethereum 127.0.0.1:8545", ErrBadSetting)
 	case s.EthereumDev != "" && (s.Public || len(s.GatewayNames)+len(s.Proxies) > 0):
@@ -194,7 +194,7 @@ func (s Settings) proxies() ([]netip.Prefix, error) {
 func (s Settings) level() (slog.Level, error) {
 	var l slog.Level
 	if err := l.UnmarshalText([]byte(s.LogLevel)); err != nil {
-		return 0, fmt.Errorf("log_level: %w: debug, info, warn or error", ErrBadSetting)
+		return 0, fmt.Errorf("log_level: %w: it must be debug, info, warn or error", ErrBadSetting)
 	}
 	return l, nil
 }

@@ -51,7 +51,7 @@ func TestRealBrowser(t *testing.T) {
 
 	step("Use a token", chromedp.Navigate(host+"/account"))
 	step("@finance", chromedp.Click(`a[href^="/signin-oidc"]`))
-	step("shown once", press("/people/add-token"))
+	step("shown only once", press("/people/add-token"))
 	step("Everybody", chromedp.Click(`a[href="/people"]`))
 	step("invited", chromedp.SendKeys(`[name=person]`, "ben"), press("/people/add"))
 	step("as the owner", chromedp.Navigate(host+"/r/shop/-/access"))

@@ -31,7 +31,7 @@ func TestRealOpenID(t *testing.T) {
 	c := newCompany(t, func(c *signin.Config) {
 		c.OIDC.Issuer, c.OIDC.Client, c.OIDCSecretFile = "http://"+at, accounts.Client, hosttest.SecretFile(t, accounts.Secret)
 	})
-	c.visitor().Wants(502, "cannot be asked", "/signin-oidc", nil)
+	c.visitor().Wants(502, "the request to the sign-in server failed", "/signin-oidc", nil)
 
 	node := exec.Command("node",
 		"--input-type=module", "-e", accounts.ProviderProgram, at, accounts.Secret, c.d.GatewayURL()+"/signin-callback")
@@ -48,7 +48,7 @@ func TestRealOpenID(t *testing.T) {
 	ben, cyd := signIn("ben", 200, "ben@example.org"), signIn("cyd", 200, "@"+people.Admins)
 
 	program := c.visitor()
-	program.Token = regexp.MustCompile(`aergo-[\w-]{43}`).FindString(ben.Wants(200, "shown once", "/people/add-token", url.Values{}))
+	program.Token = regexp.MustCompile(`aergo-[\w-]{43}`).FindString(ben.Wants(200, "shown only once", "/people/add-token", url.Values{}))
 	program.Wants(200, "", submitToShop, repotest.PutLine("a", 1))
 	ben.Wants(200, `"author":"ben"`, shopAPI+"blame?table=t&key=a", nil)
 
@@ -59,5 +59,5 @@ func TestRealOpenID(t *testing.T) {
 
 	undecided := c.visitor()
 	undecided.Wants(200, "Sign-in", "/signin-oidc", nil)
-	undecided.Wants(403, "the provider says", undecided.At.String()+"/abort", nil)
+	undecided.Wants(403, "the provider returned", undecided.At.String()+"/abort", nil)
 }

@@ -56,7 +56,7 @@ func TestSignInByOpenID(t *testing.T) {
 
 	c.do(people.Request{Verb: people.Revoke, Person: "ben"})
 	ben.Wants(401, "", accountAPI, nil)
-	ben.Wants(403, "ben has left", "/signin-oidc", nil)
+	ben.Wants(403, "the access of ben to this host was revoked", "/signin-oidc", nil)
 }
 
 // staffEntries are those of the company's LDAP server.
@@ -91,13 +91,13 @@ func checkLDAP(t *testing.T, url, certificate string) {
 		{"ben", ""}, {"ben", "cyd's password"}, {"", ""}, {"nobody", "x"}, {"be*", "ben's password"}, {"*", "ben's password"},
 		{"ben)(uid=*", "ben's password"}, {"ben\x00", "ben's password"}, {"twin", "twin's password"},
 	} {
-		v.Wants(403, "The name or the password is wrong", "/signin", password(wrong[0], wrong[1]))
+		v.Wants(403, "Wrong name or password", "/signin", password(wrong[0], wrong[1]))
 	}
 	v.Wants(403, "not in the group staff", "/signin", password("dan", "dan's password"))
 
 	v.Wants(200, "shop", "/signin", password("BEN", "ben's password"))
 	v.Wants(200, `"name":"ben","state":"active","email":"ben@example.org","teams":["finance"]`, accountAPI, nil)
-	v.Wants(403, "does not manage", "/people", nil)
+	v.Wants(403, "is not an administrator of this host", "/people", nil)
 	v.Wants(200, "", "/signin", password("cyd", "cyd's password"))
 	v.Wants(200, "ben@example.org", "/people", nil)
 
@@ -108,7 +108,7 @@ func checkLDAP(t *testing.T, url, certificate string) {
 
 	another, _ := accounts.Certificate(t)
 	mistrusting := newCompany(t, withLDAP(t, url, another))
-	mistrusting.visitor().Wants(502, "cannot be asked", "/signin", password("ben", "ben's password"))
+	mistrusting.visitor().Wants(502, "the request to the sign-in server failed", "/signin", password("ben", "ben's password"))
 	if log := c.log.String() + mistrusting.log.String(); !strings.Contains(log, "certificate") || strings.Contains(log, "'s password") {
 		t.Errorf("the log is %s", log)
 	}

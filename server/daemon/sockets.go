@@ -50,7 +50,7 @@ func (d *Daemon) startSockets() error {
 	s.all.Go(func() {
 		jobs.Every(s.ctx, lookEvery, func() {
 			if err := s.refresh(); err != nil {
-				d.log.Warn("looking for repositories", "error", err.Error())
+				d.log.Warn("cannot scan for repositories", "error", err.Error())
 			}
 			d.joinPacks(s.ctx)
 		})
@@ -65,9 +65,9 @@ func (d *Daemon) joinPacks(ctx context.Context) {
 			return maintenance.JoinPacks(ctx, r.Inside(), maintenance.ManyPacks)
 		})
 		if err != nil && ctx.Err() == nil {
-			d.log.Log(ctx, logLevel(ctx, err), "joining packs", "repository", name, "error", err.Error())
+			d.log.Log(ctx, logLevel(ctx, err), "cannot combine pack files", "repository", name, "error", err.Error())
 		} else if joined {
-			d.log.Info("packs joined", "repository", name)
+			d.log.Info("combined pack files", "repository", name)
 		}
 	}
 }
@@ -112,7 +112,7 @@ func (s *socketSet) listen(name string) {
 		if errors.Is(err, rpc.ErrServed) {
 			level = s.d.log.Debug
 		}
-		level("no socket", "repository", name, "error", err.Error())
+		level("cannot open the repository's socket", "repository", name, "error", err.Error())
 		return
 	}
 	ctx, end := context.WithCancel(s.ctx)

@@ -34,7 +34,7 @@ type Tokens struct {
 const tokensFile = "tokens"
 
 // ErrBadTokens means that the file of tokens is malformed.
-var ErrBadTokens = errors.New("bad file of tokens")
+var ErrBadTokens = errors.New("invalid token file")
 
 // TokensOf returns the tokens of a daemon's root.
 func TokensOf(root string) Tokens {
@@ -75,7 +75,7 @@ func (t Tokens) Add(identity object.Identity) (token string, err error) {
 	line := tokenLine{people.HashToken(token), identity}.String()
 	if info, err := os.Stat(t.path); err == nil && info.Size()+int64(len(line)) > int64(t.maxBytes) {
 		err := fmt.Errorf("%s: %w: it has %d tokens", t.path, repo.ErrTooLarge, len(all))
-		return "", problem.WithHint("end tokens that nobody uses: aergo daemon token NAME --revoke", err)
+		return "", problem.WithHint("revoke unused tokens with aergo daemon token NAME --revoke", err)
 	}
 
 	f, err := os.OpenFile(t.path, os.O_WRONLY|os.O_CREATE|os.O_APPEND, 0o600)
@@ -161,7 +161,7 @@ func (t Tokens) read() ([]tokenLine, error) {
 		line, err := parseToken(words)
 		if err != nil {
 			err = fmt.Errorf("%s: %w: %w", t.path, ErrBadTokens, err)
-			return nil, problem.WithHint("remove the line, and make a new token: aergo daemon token NAME", err)
+			return nil, problem.WithHint("remove the line, and create a new token with aergo daemon token NAME", err)
 		}
 		all = append(all, line)
 	}
@@ -170,7 +170,7 @@ func (t Tokens) read() ([]tokenLine, error) {
 
 func parseToken(words []string) (tokenLine, error) {
 	if len(words) != 3 || len(words[0]) != 2*sha256.Size {
-		return tokenLine{}, errors.New("want a hash, a key and a name")
+		return tokenLine{}, errors.New("expected a hash, a key and a name")
 	}
 	public, err := key.ParsePublic(words[1])
 	if err != nil {

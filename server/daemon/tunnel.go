@@ -30,7 +30,7 @@ func (d *Daemon) newTunnel() *tunnel.Server {
 func (d *Daemon) keyOfToken(ctx context.Context, token string) (key.Public, error) {
 	who, err := gatewayRepos{d}.Authenticate(ctx, token)
 	if errors.Is(err, gateway.ErrBadToken) {
-		d.log.Warn("denied", "reason", "the token of a stream is not known")
+		d.log.Warn("denied", "reason", "rejected a connection with an unknown token")
 		return key.Public{}, tunnel.ErrToken
 	}
 	if err != nil {

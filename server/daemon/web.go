@@ -33,7 +33,7 @@ type webServer struct {
 func (d *Daemon) listen(setting, at string) (net.Listener, error) {
 	addr, err := netip.ParseAddrPort(at)
 	if err != nil {
-		return nil, fmt.Errorf("%s %q: %w: want IP:PORT", setting, at, ErrBadSetting)
+		return nil, fmt.Errorf("%s %q: %w: expected IP:PORT", setting, at, ErrBadSetting)
 	}
 	if !addr.Addr().Unmap().IsLoopback() && !d.opts.Settings.Public {
 		return nil, fmt.Errorf("%s at %s: %w", setting, at, peer.ErrNotLoopback)

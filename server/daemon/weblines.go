@@ -37,7 +37,7 @@ func (d *Daemon) optionsAs(ctx context.Context, who object.Identity, repository,
 
 	if opts.Keys, err = d.keysFor(ctx, who, opts.Keys); err != nil {
 		err := fmt.Errorf("%s as %s: %w: the daemon has no key to sign with", operation, who.Name, repo.ErrNotPermitted)
-		return opts, problem.WithHint("sign it yourself: aergo submit, with the address of the daemon", err)
+		return opts, problem.WithHint("sign it with your own key: run aergo submit --to with the daemon's address", err)
 	}
 	opts.Identity, opts.Who = who.Name, who.Name
 	return opts, d.syncDirectory(ctx, repository)

@@ -46,7 +46,7 @@ func statusOf(err error) int {
 // maxNameParts bounds the slashes in the name of a repository, each of which costs a look.
 const maxNameParts = 16
 
-const needsToken = "add ?token=TOKEN to the address; the operator makes one with aergo daemon token NAME"
+const needsToken = "add ?token=TOKEN to the address; the operator creates one with aergo daemon token NAME"
 
 // admit returns the endpoint of a request whose sender may read there. To other senders the repository does
 // not exist.
@@ -63,7 +63,7 @@ func (s *Server) admit(r *http.Request) (at endpoint, err error) {
 		return endpoint{at.who, s.opts.Development, name, true}, nil
 	}
 	if path == "" {
-		return at, httpErrorf(http.StatusNotFound, "the address has to end with /REPOSITORY, or with /REPOSITORY/BRANCH")
+		return at, httpErrorf(http.StatusNotFound, "the address must end with /REPOSITORY or /REPOSITORY/BRANCH")
 	}
 
 	// Both names may have slashes, but no repository lies in another one.
@@ -85,14 +85,14 @@ func (s *Server) admit(r *http.Request) (at endpoint, err error) {
 func (s *Server) checkSite(r *http.Request) error {
 	host := strings.ToLower((&url.URL{Host: r.Host}).Hostname())
 	if len(s.opts.Hosts) > 0 && !slices.Contains(s.opts.Hosts, host) {
-		return httpErrorf(http.StatusMisdirectedRequest, "this daemon is not known by that name: see --gateway-names")
+		return httpErrorf(http.StatusMisdirectedRequest, "this daemon does not accept that host name; the operator can add it with --gateway-names")
 	}
 
 	origin := r.Header.Get("Origin")
 	scheme, _, _ := strings.Cut(origin, "://")
 	isWallet := scheme == "chrome-extension" || scheme == "moz-extension" || scheme == "safari-web-extension"
 	if origin != "" && !isWallet && !s.opts.Origins.Has(r) {
-		return httpErrorf(http.StatusForbidden, "pages of %.80q may not ask: the operator names those that may with --origins", origin)
+		return httpErrorf(http.StatusForbidden, "requests from %.80q are not allowed; the operator can allow them with --origins", origin)
 	}
 	return nil
 }
@@ -112,7 +112,7 @@ func (s *Server) identify(r *http.Request) (object.Identity, error) {
 
 	who, err := s.opts.Access.Authenticate(r.Context(), token)
 	if errors.Is(err, gateway.ErrBadToken) {
-		err = httpErrorf(http.StatusUnauthorized, "unknown token: the operator makes one with aergo daemon token NAME")
+		err = httpErrorf(http.StatusUnauthorized, "unknown token: the operator creates one with aergo daemon token NAME")
 	}
 	return who, err
 }
@@ -123,13 +123,13 @@ func (v *visit) checkWrite() error {
 	case v.isDeveloper:
 		return nil
 	case v.isAnonymous():
-		return errRefused("sending needs a token: %s", needsToken)
+		return errRefused("sending a transaction needs a token: %s", needsToken)
 	}
 
 	err := v.opts.Access.Allow(v.ctx, v.who, v.repository, gateway.Propose, v.branch)
 	if errors.Is(err, gateway.ErrDenied) {
-		hint := fmt.Sprintf("an administrator can change that: aergo directory grant %s write", v.who.Name)
-		return errRefused("%s may not write on branch %s: %s", v.who.Name, v.branch, hint)
+		hint := fmt.Sprintf("ask an administrator to run aergo directory grant %s write", v.who.Name)
+		return errRefused("%s has no write access to branch %s: %s", v.who.Name, v.branch, hint)
 	}
 	return err
 }

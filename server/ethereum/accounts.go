@@ -26,7 +26,7 @@ func (v *visit) accounts(jsonrpc.Params) (any, error) {
 func (v *visit) signer(address wire.Address) (wallet.Account, error) {
 	at := slices.IndexFunc(v.dev.accounts, func(a wallet.Account) bool { return a.Address == address })
 	if at < 0 {
-		return wallet.Account{}, errRefused("unknown account %s: eth_accounts lists those whose keys are here", address)
+		return wallet.Account{}, errRefused("unknown account %s: eth_accounts lists the accounts that this server can sign for", address)
 	}
 	return v.dev.accounts[at], nil
 }
@@ -140,7 +140,7 @@ func (v *visit) sendTransaction(p jsonrpc.Params) (any, error) {
 		all, err := c.Receipts(sent.Block)
 		at := slices.IndexFunc(all, func(r *receipts.Receipt) bool { return r.From == d.From })
 		if at < 0 {
-			return nil, cmp.Or(err, errRefused("the transaction's block has been taken back"))
+			return nil, cmp.Or(err, errRefused("the transaction's block was reverted"))
 		}
 		return all[at].Hash, nil
 	})
@@ -158,7 +158,7 @@ func (v *visit) complete(d *txArgs) (*wire.Transaction, error) {
 	}
 	if d.Nonce != nil && *d.Nonce != a.nonce {
 		side := map[bool]string{true: "low", false: "high"}[*d.Nonce < a.nonce]
-		return nil, errRefused("nonce too %s: the next one of %s is %d", side, d.From, a.nonce)
+		return nil, errRefused("nonce too %s: the next nonce of %s is %d", side, d.From, a.nonce)
 	}
 
 	typ := wire.DynamicFee

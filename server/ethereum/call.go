@@ -34,9 +34,9 @@ func (d *txArgs) check() error {
 	case d.Data != nil && d.Input != nil && !bytes.Equal(d.Data, d.Input):
 		return errInvalidParams("both data and input are set, and they differ")
 	case len(d.Blobs) > 0:
-		return errRefused("transaction type not supported: there are no blobs")
+		return errRefused("transaction type not supported: blob transactions")
 	case len(d.AuthorizationList) > 0:
-		return errRefused("a transaction with authorizations cannot be tried: state its gas, sign it and send it")
+		return errRefused("a transaction with authorizations cannot be simulated: set its gas, then sign and send it")
 	case d.Input != nil:
 		d.Data = d.Input
 	}
@@ -50,7 +50,7 @@ func (v *visit) readTxArgs(p jsonrpc.Params) (d txArgs, n blockName, err error) 
 		return d, n, err
 	}
 	if len(state)+len(block) > 0 {
-		err = errInvalidParams("overrides are not offered: make the changes on a development branch, and ask there")
+		err = errInvalidParams("state overrides are not supported: make the changes on a development branch, and call there")
 	}
 	return d, n, err
 }

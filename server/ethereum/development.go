@@ -90,7 +90,8 @@ func (s *Server) createDevBranch(ctx context.Context) error {
 
 	err := s.visit(ctx, at, func(v *visit) error {
 		if v.repo.Inside().Config().Network {
-			return problem.WithHint("develop in a clone: aergo clone", fmt.Errorf("%w: a network takes no block back", repo.ErrNotPermitted))
+			return problem.WithHint("run aergo clone, and use the clone for development",
+				fmt.Errorf("%w: a network's blocks cannot be reverted", repo.ErrNotPermitted))
 		}
 		if _, err := v.repo.CreateBranch(ctx, v.branch, ""); err != nil && !errors.Is(err, ref.ErrExists) {
 			return err
@@ -98,7 +99,7 @@ func (s *Server) createDevBranch(ctx context.Context) error {
 		return v.fund()
 	})
 	if errors.Is(err, repo.ErrNoRepository) {
-		err = problem.WithHint("name a repository below the daemon's root, or make one there with aergo init NAME", err)
+		err = problem.WithHint("name a repository below the daemon's root, or create one there with aergo init NAME", err)
 	}
 	if err != nil {
 		return fmt.Errorf("branch %s of %s: %w", at.branch, at.repository, err)
@@ -183,7 +184,7 @@ func (v *visit) planNextTime(at wire.Uint) error {
 	case err != nil:
 		return err
 	case at <= last || at > maxSeconds:
-		return errInvalidParams("timestamp %d is not after that of the previous block, %d, and before the year 10000", at, last)
+		return errInvalidParams("timestamp %d must be after the previous block's, %d, and before the year 10000", at, last)
 	}
 	v.dev.planned.Store(v.branch, at)
 	return nil
@@ -220,7 +221,7 @@ func (v *visit) mineBlocks(p jsonrpc.Params) (_ any, err error) {
 		return nil, err
 	}
 	if count > maxMined || interval > maxSeconds/maxMined {
-		return nil, errInvalidParams("each block is a real one: ask for at most %d, at most %d seconds apart", maxMined, maxSeconds/maxMined)
+		return nil, errInvalidParams("every block is stored, so you can mine at most %d blocks, at most %d seconds apart", maxMined, maxSeconds/maxMined)
 	}
 
 	v.dev.turn.Lock()

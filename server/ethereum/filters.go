@@ -38,7 +38,7 @@ func (all *oneOrMany[T]) UnmarshalJSON(text []byte) error {
 		return err
 	}
 	if len(read) > maxChoices {
-		return fmt.Errorf("a list has at most %d addresses or topics", maxChoices)
+		return fmt.Errorf("a list can have at most %d addresses or topics", maxChoices)
 	}
 
 	for _, each := range read {
@@ -62,11 +62,11 @@ type logQuery struct {
 func (q *logQuery) check() error {
 	switch {
 	case len(q.Topics) > maxTopics:
-		return errInvalidParams("a log has at most %d topics", maxTopics)
+		return errInvalidParams("a filter can have at most %d topics", maxTopics)
 	case q.BlockHash != nil && (q.FromBlock != nil || q.ToBlock != nil):
-		return errInvalidParams("blockHash goes with neither fromBlock nor toBlock")
+		return errInvalidParams("blockHash cannot be combined with fromBlock or toBlock")
 	case q.FromBlock != nil && q.FromBlock.hash != nil, q.ToBlock != nil && q.ToBlock.hash != nil:
-		return errInvalidParams("fromBlock and toBlock are numbers or tags")
+		return errInvalidParams("fromBlock and toBlock must be numbers or tags")
 	}
 	return nil
 }
@@ -268,7 +268,7 @@ func (fs *filters) add(f *filter) (id string, err error) {
 		}
 	}
 	if own >= maxFilters {
-		return "", jsonrpc.Errorf(jsonrpc.CodeLimit, "there are %d filters already: eth_uninstallFilter ends one", own)
+		return "", jsonrpc.Errorf(jsonrpc.CodeLimit, "the limit of %d filters is reached: remove one with eth_uninstallFilter", own)
 	}
 
 	if id = newID(); fs.all == nil {

@@ -75,12 +75,12 @@ func (v *visit) method(name string) (method, error) {
 		return m, nil
 	}
 
-	why := "docs/reference/ethereum.md lists those that are"
+	why := "docs/reference/ethereum.md lists the supported methods"
 	switch {
 	case name == "eth_getProof":
-		why = "the state is not an Ethereum trie; aergo prove proves rows of evm_accounts and evm_storage"
+		why = "the state is not an Ethereum trie; use aergo prove on rows of evm_accounts and evm_storage"
 	case developmentMethods()[own] != nil:
-		why = "it is for the branch dev, which aergo daemon --ethereum-dev REPOSITORY makes"
+		why = "it works only on the branch dev, which aergo daemon --ethereum-dev REPOSITORY creates"
 	}
 	return nil, jsonrpc.Errorf(jsonrpc.CodeNoMethod, "the method %.60s does not exist/is not available: %s", name, why)
 }
@@ -158,7 +158,7 @@ func (v *visit) feeHistory(p jsonrpc.Params) (any, error) {
 		return nil, err
 	}
 	if len(percentiles) > maxPercentiles {
-		return nil, errInvalidParams("there are at most %d percentiles", maxPercentiles)
+		return nil, errInvalidParams("at most %d percentiles are allowed", maxPercentiles)
 	}
 	s, err := v.stateAt(n)
 	if err != nil {

@@ -137,11 +137,11 @@ func (v *visit) awaitFinal(accepted repo.SubmitResult) (repo.SubmitResult, error
 	out, err := v.repo.Submission(v.ctx, v.branch, accepted.Batch, repo.UntilFinal)
 	switch left := out.Exclusions(); {
 	case err != nil && v.ctx.Err() != nil:
-		return out, errRefused("the transaction is accepted, and no final block has it yet: ask for its receipt before you sign another one")
+		return out, errRefused("the transaction was accepted, but is not final yet: wait for its receipt before you sign another")
 	case err != nil:
 		return out, err
 	case !out.Held():
-		return out, errRefused("no block takes the transaction: %s", out.Refusal)
+		return out, errRefused("the transaction was rejected: %s", out.Refusal)
 	case len(left) > 0:
 		return out, errRefused("%s", trimFunctionName(cmp.Or(left[0].Words, left[0].Reason.String())))
 	}
@@ -152,7 +152,7 @@ func (v *visit) awaitFinal(accepted repo.SubmitResult) (repo.SubmitResult, error
 func toEthereumError(err error) error {
 	switch {
 	case errors.Is(err, edit.ErrNoFunction):
-		const hint = "aergo upgrade brings the repository to an edition that has it"
+		const hint = "run aergo upgrade to enable Ethereum contracts in this repository"
 		return problem.WithHint(hint, fmt.Errorf("%w: there is no contract %s here", edit.ErrRefused, evm.Name))
 	case errors.Is(err, edit.ErrContractRefuses):
 		return errRefused("%s", trimFunctionName(err.Error()))

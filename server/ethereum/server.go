@@ -153,16 +153,16 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 func readMessage(w http.ResponseWriter, r *http.Request) ([]byte, error) {
 	if r.Method != http.MethodPost {
 		w.Header().Set("Allow", http.MethodPost)
-		return nil, httpErrorf(http.StatusMethodNotAllowed, "this address speaks Ethereum's JSON-RPC, by POST or WebSocket")
+		return nil, httpErrorf(http.StatusMethodNotAllowed, "this address serves Ethereum JSON-RPC; use POST or WebSocket")
 	}
 	if typ, _, _ := mime.ParseMediaType(r.Header.Get("Content-Type")); typ != "application/json" {
-		return nil, httpErrorf(http.StatusUnsupportedMediaType, "the Content-Type has to be application/json")
+		return nil, httpErrorf(http.StatusUnsupportedMediaType, "the Content-Type must be application/json")
 	}
 
 	body, err := io.ReadAll(http.MaxBytesReader(w, r.Body, jsonrpc.MaxRequestBytes))
 	if err != nil {
 		return nil, httpErrorf(http.StatusRequestEntityTooLarge,
-			"a request has at most %d bytes, and comes within %v", jsonrpc.MaxRequestBytes, timeout)
+			"a request must have at most %d bytes, and arrive within %v", jsonrpc.MaxRequestBytes, timeout)
 	}
 	return body, nil
 }
@@ -222,7 +222,7 @@ func (s *Server) toRPCError(ctx context.Context, err error) error {
 	}
 	switch {
 	case ctx.Err() != nil:
-		return jsonrpc.Errorf(jsonrpc.CodeLimit, "the request has taken more than %v, or the daemon is stopping: try again", timeout)
+		return jsonrpc.Errorf(jsonrpc.CodeLimit, "the request took more than %v, or the daemon is stopping: try again", timeout)
 	case errors.Is(err, receipts.ErrTooMany):
 		return jsonrpc.Errorf(jsonrpc.CodeLimit, "%v", err)
 	}
@@ -231,7 +231,7 @@ func (s *Server) toRPCError(ctx context.Context, err error) error {
 	switch {
 	case kind.Exit == problem.ExitStorage, kind.Exit == problem.ExitIntegrity, kind.Exit == problem.ExitBug:
 		s.opts.Log.Error("ethereum", "error", err.Error())
-		return errors.New("the daemon has failed, and its log says why")
+		return errors.New("internal error; see the daemon's log")
 	case kind.Hint != "":
 		return fmt.Errorf("%w (%s)", err, kind.Hint)
 	}

@@ -63,8 +63,8 @@ func TestWhoMayAsk(t *testing.T) {
 
 	w.isOpen.Store(true)
 	raw := w.sign("/team/shop", 0, wire.Transaction{})
-	w.want(w.ask("/team/shop", "eth_sendRawTransaction", raw), "error -32000: sending needs a token")
-	w.want(w.ask("/team/shop?token=bob", "eth_sendRawTransaction", raw), "error -32000: bob may not write on branch master")
+	w.want(w.ask("/team/shop", "eth_sendRawTransaction", raw), "error -32000: sending a transaction needs a token")
+	w.want(w.ask("/team/shop?token=bob", "eth_sendRawTransaction", raw), "error -32000: bob has no write access to branch master")
 	w.want(w.ask(master, "eth_accounts"), "[]")
 	for _, method := range []string{"evm_snapshot", "hardhat_setBalance", "eth_sendTransaction", "eth_getProof", "mine"} {
 		w.want(w.ask(master, method), "error -32601")
@@ -74,7 +74,7 @@ func TestWhoMayAsk(t *testing.T) {
 func TestTransactionsAndCalls(t *testing.T) {
 	w := newWorld(t, "")
 	from := w.accounts[0].Address
-	w.want(w.ask(dev, "eth_chainId"), "error -32000: the address has to end with /REPOSITORY")
+	w.want(w.ask(dev, "eth_chainId"), "error -32000: the address must end with /REPOSITORY")
 	w.want(w.ask(master, "eth_getBalance", from), "0x0")
 	w.want(w.ask(master, "eth_estimateGas", jsonObject{"to": from}), "0x5208")
 
@@ -100,7 +100,7 @@ func TestTransactionsAndCalls(t *testing.T) {
 	// NUMBER
 	w.want(w.ask(master, "eth_call", jsonObject{"data": "0x435f5260205ff3"}, jsonObject{"blockHash": pick(block, "parentHash")}), word(1))
 	nested := jsonObject{"blockNumber": jsonObject{"blockNumber": "latest"}}
-	w.want(w.ask(master, "eth_getCode", at, nested), "error -32602: invalid argument 1: blockNumber and blockHash take no object")
+	w.want(w.ask(master, "eth_getCode", at, nested), "error -32602: invalid argument 1: blockNumber and blockHash must not be objects")
 	w.want(w.ask(master, "eth_getStorageAt", at, "0x0"), word(7))
 	w.want(w.ask(master, "eth_getCode", at), register()[9:])
 	w.want(w.ask(master, "eth_getTransactionCount", from, before), "0x1")
@@ -111,7 +111,8 @@ func TestTransactionsAndCalls(t *testing.T) {
 		w.want(w.ask(master, method, jsonObject{"to": at, "data": reason}), "error 3: execution reverted: no "+reason.String())
 		w.want(w.ask(master, method, jsonObject{"to": at, "data": word(8), "gas": "0x5700"}), "error -32000: out of gas")
 		w.want(w.ask(master, method, jsonObject{"to": at}, "0x99"), "error -32000: header not found")
-		w.want(w.ask(master, method, jsonObject{"to": at}, "latest", jsonObject{at.String(): jsonObject{}}), "error -32602: overrides")
+		w.want(w.ask(master, method, jsonObject{"to": at}, "latest", jsonObject{at.String(): jsonObject{}}),
+			"error -32602: state overrides")
 	}
 	w.want(pick(w.send(master, 0, wire.Transaction{Nonce: 2, To: at, Data: reason}), "status"), "0x0")
 
@@ -179,12 +180,12 @@ func TestReceiptsFollowMergesAndResets(t *testing.T) {
 
 	for want, q := range map[string]jsonObject{
 		"invalid block range": {"fromBlock": "0x2", "toBlock": "0x1"}, "block range extends": {"toBlock": "0x9"},
-		"a log has at most 4": {"topics": make([]any, 5)}, "invalid argument 0": {"address": make([]wire.Address, maxChoices+1)},
+		"a filter can have at most 4": {"topics": make([]any, 5)}, "invalid argument 0": {"address": make([]wire.Address, maxChoices+1)},
 	} {
 		w.want(w.ask(master, "eth_getLogs", q), "error -32602: "+want)
 	}
 	_, text := w.post(master, "["+strings.Repeat(request("eth_newBlockFilter")+",", maxFilters-2)+request("eth_newBlockFilter")+"]")
-	w.want(strings.Count(text, "256 filters already"), 1)
+	w.want(strings.Count(text, "limit of 256 filters"), 1)
 	w.want(w.ask(master, "eth_uninstallFilter", logs), true)
 }
 
@@ -240,7 +241,7 @@ func TestDevelopment(t *testing.T) {
 
 	// The time of a block is the one that was asked for, whatever is changed by hand before.
 	const then = wire.Uint(4_000_000_000)
-	w.want(w.ask(dev, "evm_setNextBlockTimestamp", 5), "error -32602: timestamp 5 is not after")
+	w.want(w.ask(dev, "evm_setNextBlockTimestamp", 5), "error -32602: timestamp 5 must be after")
 	w.ask(dev, "evm_setNextBlockTimestamp", then)
 	w.want(w.ask(dev, "hardhat_setStorageAt", at, "0x0", word(3)), true)
 	w.want(w.ask(dev, "eth_call", jsonObject{"to": at}), word(3))
@@ -250,7 +251,7 @@ func TestDevelopment(t *testing.T) {
 	w.ask(dev, "evm_setNextBlockTimestamp", then+100)
 	w.ask(dev, "anvil_mine", 3, 10)
 	w.want(pick(w.ask(dev, "eth_getBlockByNumber", "latest"), "timestamp"), fmt.Sprintf("%#x", then+120))
-	w.want(w.ask(dev, "hardhat_mine", maxMined+1), "error -32602: each block is a real one")
+	w.want(w.ask(dev, "hardhat_mine", maxMined+1), "error -32602: every block is stored")
 
 	second, payment := w.ask(dev, "evm_snapshot"), jsonObject{"from": stranger, "to": wire.Address{0xcd}, "value": "0x2"}
 	w.want(w.ask(dev, "eth_sendTransaction", payment), "error -32000: unknown account")

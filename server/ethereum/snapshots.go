@@ -86,7 +86,7 @@ func (v *visit) revert(p jsonrpc.Params) (any, error) {
 		return rewrite.Rewind(v.ctx, c, v.branch, to.Root)
 	})
 	if errors.Is(err, repo.ErrPublished) || errors.Is(err, repo.ErrShared) || errors.Is(err, rewrite.ErrNotBehind) {
-		return nil, errRefused("%v; go on from the snapshot on a new branch: aergo branch %s/again %s", err, v.branch, to.Name)
+		return nil, errRefused("%v; to continue from the snapshot on a new branch, run aergo branch %s/again %s", err, v.branch, to.Name)
 	}
 	return true, err
 }

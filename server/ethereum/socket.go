@@ -29,7 +29,7 @@ type socket struct {
 func (s *Server) serveWebSocket(w http.ResponseWriter, r *http.Request) error {
 	leave, err := s.sockets.Enter(r.Context(), throttle.Client(r, s.opts.Proxies))
 	if err != nil {
-		return httpErrorf(http.StatusTooManyRequests, "too many WebSockets at a time")
+		return httpErrorf(http.StatusTooManyRequests, "too many open WebSocket connections")
 	}
 	defer leave()
 
@@ -129,7 +129,7 @@ func (s *Server) notifySubscribers(k *socket, r *http.Request, at endpoint) erro
 func (k *socket) write(message []byte) error {
 	_ = k.conn.SetWriteDeadline(time.Now().Add(timeout)) // it never fails
 	if k.conn.WriteMessage(websocket.TextMessage, message) != nil {
-		return errRefused("the client does not read")
+		return errRefused("the client is not reading its messages")
 	}
 	return nil
 }
@@ -146,9 +146,9 @@ func (v *visit) subscribe(p jsonrpc.Params) (any, error) {
 	case v.socket == nil:
 		return nil, jsonrpc.Errorf(jsonrpc.CodeNoMethod, "notifications not supported over HTTP: connect to the same address with ws://")
 	case !known:
-		return nil, errInvalidParams("there are subscriptions to newHeads, logs and newPendingTransactions, and not to %.40q", kind)
+		return nil, errInvalidParams("you can subscribe to newHeads, logs or newPendingTransactions, not to %.40q", kind)
 	case len(v.socket.subscriptions) >= maxFilters:
-		return nil, jsonrpc.Errorf(jsonrpc.CodeLimit, "a connection has at most %d subscriptions", maxFilters)
+		return nil, jsonrpc.Errorf(jsonrpc.CodeLimit, "a connection can have at most %d subscriptions", maxFilters)
 	}
 
 	w, err := v.newWatch(what, q)

@@ -58,7 +58,7 @@ func (s *Server) visit(ctx context.Context, at endpoint, fn func(*visit) error) 
 func (v *visit) head() (branch.Block, error) {
 	b, err := v.repo.Inside().Refs.Branch(v.ctx, v.branch)
 	if errors.Is(err, ref.ErrNotFound) || v.branch.Check() != nil {
-		return branch.Block{}, errRefused("%s has no branch %.80q: aergo branch lists those that it has", v.repository, v.branch)
+		return branch.Block{}, errRefused("%s has no branch %.80q: run aergo branch to list its branches", v.repository, v.branch)
 	}
 	if err != nil {
 		return branch.Block{}, err
@@ -104,11 +104,11 @@ func (n *blockName) UnmarshalJSON(text []byte) error {
 	case text[0] == '{':
 		var either struct{ BlockNumber, BlockHash json.RawMessage }
 		if err := json.Unmarshal(text, &either); err != nil || (either.BlockNumber == nil) == (either.BlockHash == nil) {
-			return errors.New("a block is named by blockNumber or by blockHash")
+			return errors.New("a block must be given by either blockNumber or blockHash")
 		}
 		inner := append(either.BlockNumber, either.BlockHash...)
 		if inner[0] == '{' { // each level would read all the rest again
-			return errors.New("blockNumber and blockHash take no object")
+			return errors.New("blockNumber and blockHash must not be objects")
 		}
 		return n.UnmarshalJSON(inner)
 	default:

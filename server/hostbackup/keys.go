@@ -42,7 +42,7 @@ func findSigningKey(ctx context.Context, name string, r *repo.Repo) (requiredKey
 	if err != nil {
 		return requiredKey{}, err
 	}
-	required := requireExactly(r.Inside().Config().Owner, d.Owner.Key, "signs the blocks of "+name)
+	required := requireExactly(r.Inside().Config().Owner, d.Owner.Key, "signs the commits of "+name)
 	if d.Network() != nil {
 		now := r.Inside().Now()
 		required.accepts = func(found key.Public) bool { return found == d.Owner.Key || d.Holder(found, now) != nil }
@@ -61,11 +61,11 @@ func (c *backupJob) checkPeopleKeys(ctx context.Context, registry *people.Regist
 		switch {
 		case person.Left:
 		case !person.Kept:
-			c.required = append(c.required, requireExactly(person.Name, person.Key, "the daemon signs with for that person"))
+			c.required = append(c.required, requireExactly(person.Name, person.Key, "the daemon uses to sign for that person"))
 		default:
 			if _, err := registry.PrivateKey(ctx, person); err != nil {
 				return problem.WithHint("restore an earlier backup into empty folders, and copy the key from its root",
-					fmt.Errorf("no backup was made: the key that the host keeps for %s: %w", person.Name, err))
+					fmt.Errorf("no backup was made: cannot read the host's key for %s: %w", person.Name, err))
 			}
 		}
 	}
@@ -134,7 +134,7 @@ func (c *backupJob) checkKeys(keys, earlier keySet) error {
 	isAbsent := errors.Is(keys.peerErr, peer.ErrNoIdentity) // until the daemon starts for the first time
 	if keys.peerErr != nil && (!isAbsent || earlier.peerErr == nil || c.daemon.Home != "") {
 		return problem.WithHint("restore an earlier backup into empty folders, and copy .daemon/identity from its root",
-			fmt.Errorf("no backup was made: the daemon's own key: %w", keys.peerErr))
+			fmt.Errorf("no backup was made: cannot read the daemon's own key: %w", keys.peerErr))
 	}
 
 	isDaemonHome := c.daemon.hasHome(c.Home)
@@ -144,7 +144,7 @@ func (c *backupJob) checkKeys(keys, earlier keySet) error {
 		switch {
 		case keys.has(required):
 		case isDaemonHome && !hadKey:
-			c.note("the daemon lacks the key %s, which %s, and so does the backup", required.name, required.purpose)
+			c.note("the key %s, which %s, is missing from the daemon and from this backup", required.name, required.purpose)
 		default:
 			return c.refuseMissingKey(keys, required)
 		}
@@ -165,7 +165,7 @@ func (c *backupJob) checkKeys(keys, earlier keySet) error {
 func (c *backupJob) refuseMissingKey(keys keySet, required requiredKey) error {
 	err := fmt.Errorf("no backup was made: %s lacks the key %s, which %s: %w", c.Home, required.name, required.purpose, key.ErrNoKey)
 	if _, exists := keys.home[required.name]; exists {
-		err = fmt.Errorf("%w (the key of that name is a different one)", err)
+		err = fmt.Errorf("%w (a different key has that name)", err)
 	}
 
 	switch {

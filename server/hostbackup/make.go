@@ -142,7 +142,7 @@ func nextName(into string) (string, error) {
 	last := numbers[len(numbers)-1]
 	newest, err := archive.Open(durable.Disk(into), archive.SeriesName(last))
 	if err == nil && newest.Manifest.Kind != Kind {
-		err = fmt.Errorf("%s has the backups of one repository: %w", into, archive.ErrTaken)
+		err = fmt.Errorf("%s holds backups of a single repository: %w", into, archive.ErrTaken)
 	}
 	return archive.SeriesName(last + 1), ignoreBroken(err)
 }
@@ -285,7 +285,7 @@ func (c *backupJob) copyRepositories(ctx context.Context) error {
 		}
 
 		if err != nil {
-			c.failed = errors.Join(c.failed, fmt.Errorf("%s is not copied: %w", name, err))
+			c.failed = errors.Join(c.failed, fmt.Errorf("cannot back up %s: %w", name, err))
 			earlier, _ := archive.SeriesNumbers(durable.Disk(seriesDir(c.into, name)))
 			if len(earlier) == 0 {
 				continue
@@ -314,7 +314,7 @@ func (c *backupJob) copyRepository(ctx context.Context, name string) (held Repos
 	if held.Store != nil {
 		// Only the address is copied, so the backup does not depend on the store being there.
 		if err := c.Repositories.Peek(ctx, name, requireKey); err != nil {
-			c.note("the key of %s is not checked: %v", name, err)
+			c.note("could not check the key of %s: %v", name, err)
 		}
 		return held, nil
 	}

@@ -100,7 +100,7 @@ func openArchive(backups, name string) (held *archive.Folder, all index, err err
 
 	at := slices.IndexFunc(held.Manifest.Files, func(e archive.Entry) bool { return e.Name == indexFile })
 	if held.Manifest.Kind != Kind || at < 0 {
-		return nil, all, problem.Usagef("aergo backup restore brings one repository back",
+		return nil, all, problem.Usagef("to restore a single repository, run aergo backup restore",
 			"%s is not a backup of a host", filepath.Join(backups, name))
 	}
 	var text bytes.Buffer
@@ -144,7 +144,7 @@ func checkEmpty(root string) error {
 	}
 	for _, e := range there {
 		if e.Name() != stageFolder && e.Name() != "lost+found" {
-			return errOverwrite(filepath.Join(root, e.Name()), "stop the daemon and move all that is in the root away, or name another: --root DIR")
+			return errOverwrite(filepath.Join(root, e.Name()), "stop the daemon and empty the root, or choose another root with --root DIR")
 		}
 	}
 	return err
@@ -155,7 +155,7 @@ func checkHome(home string, wanted files) error {
 	for name, data := range wanted {
 		at := filepath.Join(home, filepath.FromSlash(name))
 		if there, err := os.ReadFile(at); err == nil && !bytes.Equal(there, data) {
-			return errOverwrite(at, "the backup has another such file: move this one away, or set AERGO_HOME to an empty folder")
+			return errOverwrite(at, "the backup has a different version of this file; move this one away, or set AERGO_HOME to an empty folder")
 		} else if err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return err
 		}
@@ -166,7 +166,7 @@ func checkHome(home string, wanted files) error {
 // overwriteError says that a restore would write over something.
 type overwriteError struct{ path string }
 
-func (e overwriteError) Error() string { return e.path + " is in the way" }
+func (e overwriteError) Error() string { return e.path + " already exists" }
 func (overwriteError) Unwrap() error   { return repo.ErrExists }
 
 func errOverwrite(path, hint string) error { return problem.WithHint(hint, overwriteError{path}) }

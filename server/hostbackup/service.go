@@ -21,7 +21,7 @@ func (s *Service) Start(host service.Host) error {
 }
 
 func lastBackup() *prometheus.Desc {
-	return prometheus.NewDesc("aergo_backup_timestamp_seconds", "When the last whole backup of the host began; 0 if there is none.", nil, nil)
+	return prometheus.NewDesc("aergo_backup_timestamp_seconds", "Start time of the last complete backup of the host; 0 if there is none.", nil, nil)
 }
 
 // Describe implements prometheus.Collector.

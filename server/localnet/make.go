@@ -18,7 +18,7 @@ import (
 )
 
 // ErrNotEmpty says that a folder has something else than a local network.
-var ErrNotEmpty = errors.New("folder is not empty, and has no network")
+var ErrNotEmpty = errors.New("the folder is not empty, and contains no network")
 
 // Program is what runs the daemons.
 type Program struct {

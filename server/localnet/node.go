@@ -122,7 +122,7 @@ func Read(dir string) ([]*Node, error) {
 			return nil, err
 		}
 		if len(settings.Listen) == 0 {
-			return nil, fmt.Errorf("%s: listen names no address", filepath.Join(n.home(), settingsFile))
+			return nil, fmt.Errorf("%s: the setting listen has no address", filepath.Join(n.home(), settingsFile))
 		}
 		n.listen = settings.Listen[0]
 		if n.peer, err = daemon.IdentityOf(n.Root); err != nil {

@@ -41,7 +41,7 @@ func (j job) from() string {
 func splitSchedule(line string) (target, source string, every time.Duration, err error) {
 	words := strings.Fields(line)
 	if len(words) != 5 || words[1] != "from" || words[3] != "every" {
-		return "", "", 0, errors.New("it is not TARGET from SOURCE every DURATION")
+		return "", "", 0, errors.New("expected TARGET from SOURCE every DURATION")
 	}
 	if every, err = time.ParseDuration(words[4]); err != nil || every < minEvery {
 		return "", "", 0, fmt.Errorf("%q is not a duration of %v or more, such as 10m or 24h", words[4], minEvery)
@@ -75,9 +75,9 @@ func parseMerge(line string) (job, error) {
 
 	switch {
 	case !named:
-		return job{}, fmt.Errorf("%s names no branch to merge into, as in %s:master", target, target)
+		return job{}, fmt.Errorf("%s does not name a branch to merge into; write it as %s:master", target, target)
 	case j.source.Check() != nil, strings.Contains(source, "://") && strings.Count(j.remote, "/") < 3:
-		return job{}, errors.New("its source does not end in the name of a branch, as in origin:master")
+		return job{}, errors.New("its source must end with a branch name, as in origin:master")
 	case j.remote == "" && j.source == j.into:
 		return job{}, errors.New("it merges a branch into itself")
 	case j.remote != "" && ref.Name(j.remote).CheckPart() != nil:

@@ -8,7 +8,7 @@ func (s *Service) Describe(to chan<- *prometheus.Desc) { prometheus.DescribeByCo
 // Collect implements prometheus.Collector. Each series is always there, so that a rule sees the first
 // failure.
 func (s *Service) Collect(to chan<- prometheus.Metric) {
-	byState := prometheus.NewDesc("aergo_schedules", "Mirrors and merges on a schedule, by how they stand.", []string{"state"}, nil)
+	byState := prometheus.NewDesc("aergo_schedules", "Mirrors and scheduled merges, by state.", []string{"state"}, nil)
 	runs := prometheus.NewDesc("aergo_schedule_runs_total", "Runs of schedules, by outcome.", []string{"outcome"}, nil)
 
 	s.mu.Lock()

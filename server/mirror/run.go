@@ -51,8 +51,8 @@ func (s *Service) run(ctx context.Context, j job) (branches []Branch, err error)
 		}
 		if err == nil && j.isMirror() && len(fetched.Conflicts) > 0 {
 			name := string(fetched.Conflicts[0].Name)
-			return problem.WithHint("to follow it, remove the one here: aergo tag -d "+name,
-				fmt.Errorf("tag %s names another block there than here", name))
+			return problem.WithHint("to accept the source's tag, delete the local one with aergo tag -d "+name,
+				fmt.Errorf("tag %s points to a different commit in the source", name))
 		}
 		return err
 	})

@@ -67,7 +67,7 @@ func (s *Service) parseJobs() ([]job, error) {
 				return nil, setting.Invalidf(kind.name, "rule %d: %v", i+1, err)
 			}
 			if slices.ContainsFunc(all, func(other job) bool { return newState(other).isSameSchedule(newState(j)) }) {
-				return nil, setting.Invalidf(kind.name, "rule %d repeats an earlier one", i+1)
+				return nil, setting.Invalidf(kind.name, "rule %d duplicates an earlier rule", i+1)
 			}
 			all = append(all, j)
 		}
@@ -89,7 +89,7 @@ func (s *Service) Start(host service.Host) error {
 
 	kept, err := Read(s.folder)
 	if err != nil { // the conflicts are in the repositories, and the next runs count them again
-		host.Log().Warn("schedules begin anew", "error", err.Error())
+		host.Log().Warn("cannot read the saved state of the schedules; starting over", "error", err.Error())
 	}
 	if len(all) == 0 && len(kept) == 0 && err == nil {
 		return nil
@@ -175,9 +175,9 @@ func (s *Service) record(ctx context.Context, i int, j job, branches []Branch, f
 	case state.Open() > before.Open():
 		log.Warn("schedule has conflicts", "open", state.Open())
 	case !slices.Equal(state.Branches, before.Branches):
-		log.Info("schedule has run", "open", state.Open())
+		log.Info("schedule finished", "open", state.Open())
 	}
 	if err := writeStates(s.folder, s.states); err != nil {
-		log.Error("schedule not noted", "error", err.Error())
+		log.Error("cannot save the state of a schedule", "error", err.Error())
 	}
 }

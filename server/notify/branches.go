@@ -53,10 +53,10 @@ func EventsBetween(ctx context.Context, r *repo.Repo, before, after Heads, now t
 		switch {
 		case d.Before == d.After || name == proposal.Branch:
 		case d.Before.IsZero():
-			d.Summary = fmt.Sprintf("Branch %s is new, at %s", name, d.After.Short())
+			d.Summary = fmt.Sprintf("Branch %s was created at %s", name, d.After.Short())
 			events = append(events, Event{Type: BranchCreated, Time: now, Data: d})
 		case d.After.IsZero():
-			d.Summary = fmt.Sprintf("Branch %s is deleted", name)
+			d.Summary = fmt.Sprintf("Branch %s was deleted", name)
 			events = append(events, Event{Type: BranchDeleted, Time: now, Data: d})
 		default:
 			m := branchMove{Data: d}
@@ -137,9 +137,9 @@ func (m *branchMove) add(b repo.Block) {
 }
 
 func (m *branchMove) events(now time.Time) []Event {
-	m.Summary = fmt.Sprintf("Branch %s has moved to %s", m.Branch, m.After.Short())
+	m.Summary = fmt.Sprintf("Branch %s moved to %s", m.Branch, m.After.Short())
 	if m.Rewound {
-		m.Summary = fmt.Sprintf("Branch %s is reset to %s", m.Branch, m.After.Short())
+		m.Summary = fmt.Sprintf("Branch %s was reset to %s", m.Branch, m.After.Short())
 	}
 	if len(m.Commits) > 0 {
 		m.Summary = words.Clean(fmt.Sprintf("%s: %s (%s)", m.Summary, m.Commits[0].Message, m.Commits[0].Author))
@@ -153,7 +153,7 @@ func (m *branchMove) events(now time.Time) []Event {
 			events = append(events, Event{Type: t, Time: now, Data: d})
 		}
 	}
-	also(RuleBroken, m.broken, "Rules have left %s out of %s")
-	also(MergeConflicts, m.conflicts, "Somebody has to decide the conflicts of %s on %s")
+	also(RuleBroken, m.broken, "Rule violations excluded %s from %s")
+	also(MergeConflicts, m.conflicts, "Conflicts in %s on %s must be resolved")
 	return events
 }

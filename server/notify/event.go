@@ -148,15 +148,15 @@ func (e *Event) Body() ([]byte, error) { return json.Marshal(e) }
 
 // RefusalEvent returns the event of a change that a rule has kept out. The branch may be unknown.
 func RefusalEvent(at time.Time, by string, branch ref.Name, why string) Event {
-	summary := "A rule has refused a change by " + by
+	summary := "A rule refused a change by " + by
 	return Event{Type: RuleRefused, Time: at, Data: Data{Summary: words.Clean(summary), Branch: branch, By: by, Error: truncate(why)}}
 }
 
 // FailureEvent returns the event of a schedule that has begun to fail. A mirror has no branch.
 func FailureEvent(at time.Time, branch ref.Name, why string) Event {
-	summary := "The mirror has failed"
+	summary := "The mirror update failed"
 	if branch != "" {
-		summary = fmt.Sprintf("The scheduled merge into %s has failed", branch)
+		summary = fmt.Sprintf("The scheduled merge into %s failed", branch)
 	}
 	return Event{Type: ScheduleFailed, Time: at, Data: Data{Summary: summary, Branch: branch, Error: truncate(why)}}
 }

@@ -67,12 +67,12 @@ func actEvent(act proposal.Event, p proposal.Proposal, concerned []string) Event
 		deed string
 	}{
 		proposal.Open: {ProposalOpened, "opened"}, proposal.Comment: {ProposalCommented, "commented on"},
-		proposal.Approve: {ProposalApproved, "approved"}, proposal.RequestChanges: {ProposalObjected, "requested changes of"},
+		proposal.Approve: {ProposalApproved, "approved"}, proposal.RequestChanges: {ProposalObjected, "requested changes to"},
 		proposal.Close: {ProposalClosed, "closed"}, proposal.Reopen: {ProposalReopened, "reopened"}, proposal.Merge: {ProposalMerged, "merged"},
 	}[act.Kind]
 
 	d := Data{
-		Summary: words.Clean(fmt.Sprintf("%s has %s proposal %d: %s", act.Name, kind.deed, p.Number, p.Title)),
+		Summary: words.Clean(fmt.Sprintf("%s %s proposal %d: %s", act.Name, kind.deed, p.Number, p.Title)),
 		Branch:  p.Into, By: act.Name, After: act.Block, Text: act.Text,
 		Proposal: &Proposal{Number: p.Number, Title: p.Title, Author: p.Author, From: p.From, Head: act.Head},
 	}

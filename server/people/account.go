@@ -35,7 +35,7 @@ func (r *Registry) Admit(ctx context.Context, a Account) (*Person, error) {
 
 		switch {
 		case len(sortedSet(with(p.Joined, e.Teams...))) > MaxTeams:
-			return e, errNotPermitted("the operator can choose among them by the setting signin_groups",
+			return e, errNotPermitted("ask the operator to select groups with the setting signin_groups",
 				"%s is in more than %d groups", name, MaxTeams)
 		case p.Key.IsZero():
 			return e, r.assignKey(ctx, &e, false)
@@ -62,15 +62,16 @@ func (r *Registry) findHolder(ctx context.Context, a Account) (*Person, error) {
 	case err != nil:
 		return nil, err
 	case p != nil && p.Left:
-		return nil, errNotPermitted("an administrator can change that: aergo people restore "+p.Name, "%s has left this host", p.Name)
+		return nil, errNotPermitted("ask an administrator to run aergo people restore "+p.Name,
+			"the access of %s to this host was revoked", p.Name)
 	case p != nil && isNew && !p.Invited:
-		return nil, errNotPermitted("if that is you, an administrator can say so: aergo people invite "+p.Name, "the name %s is taken", p.Name)
+		return nil, errNotPermitted("if that is you, ask an administrator to run aergo people invite "+p.Name, "the name %s is already taken", p.Name)
 	case p != nil:
 		return p, nil
 	}
 
 	if err := checkName(a.Name); err != nil {
-		return nil, errNotPermitted("the operator can have names taken from elsewhere, by oidc_name or ldap_name", "%v", err)
+		return nil, errNotPermitted("ask the operator to take names from another field, with oidc_name or ldap_name", "%v", err)
 	}
 	if r.opts.Own == nil {
 		return &Person{Name: a.Name}, nil
@@ -78,8 +79,8 @@ func (r *Registry) findHolder(ctx context.Context, a Account) (*Person, error) {
 
 	own, err := r.opts.Own.List(ctx)
 	if slices.ContainsFunc(own, func(name string) bool { return strings.EqualFold(name, a.Name) }) {
-		hint := "if that is you, the operator can say so: aergo people add " + a.Name + " --invite"
-		return nil, errNotPermitted(hint, "the name %s is that of a key of the daemon's user", a.Name)
+		hint := "if that is you, ask the operator to run aergo people add " + a.Name + " --invite"
+		return nil, errNotPermitted(hint, "the name %s belongs to one of the daemon's own keys", a.Name)
 	}
 	return &Person{Name: a.Name}, err
 }

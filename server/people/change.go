@@ -51,7 +51,7 @@ type Result struct {
 // problem.ErrUsage.
 func (r *Registry) Do(ctx context.Context, by string, req Request) (Result, error) {
 	if len(req.Label) > maxLabelBytes || !utf8.ValidString(req.Label) || strings.ContainsFunc(req.Label, unicode.IsControl) {
-		return Result{}, problem.Usagef("make it shorter", "a label or reason is one line of at most %d bytes", maxLabelBytes)
+		return Result{}, problem.Usagef("shorten it", "a label or reason must be one line of at most %d bytes", maxLabelBytes)
 	}
 
 	var secret string
@@ -83,27 +83,29 @@ func (r *Registry) Do(ctx context.Context, by string, req Request) (Result, erro
 func checkPresence(p *Person, req Request) error {
 	switch {
 	case req.Verb == Add && p != nil:
-		return problem.WithHint("aergo people show "+p.Name+" tells whose it is", fmt.Errorf("%s: %w", req.Person, directory.ErrNameTaken))
+		return problem.WithHint("run aergo people show "+p.Name+" to see who has it",
+			fmt.Errorf("%s: %w", req.Person, directory.ErrNameTaken))
 	case req.Verb == Add:
 		return checkName(req.Person)
 	case p == nil:
 		return UnknownError(req.Person)
 	case req.Verb == Restore && !p.Left:
-		return errNoChange("%s has not left", p.Name)
+		return errNoChange("%s is not revoked", p.Name)
 	case req.Verb != Restore && p.Left:
-		return problem.WithHint("if the same person is back: aergo people restore "+p.Name,
-			fmt.Errorf("%w: %s has left", repo.ErrNothing, p.Name))
+		return problem.WithHint("if the same person is back, run aergo people restore "+p.Name,
+			fmt.Errorf("%w: %s is revoked", repo.ErrNothing, p.Name))
 	}
 	return nil
 }
 
 // UnknownError returns the error for a name that nobody has.
 func UnknownError(name string) error {
-	return problem.WithHint("aergo people lists who is known", fmt.Errorf("%.80q: %w", name, directory.ErrUnknown))
+	return problem.WithHint("run aergo people to list everyone", fmt.Errorf("%.80q: %w", name, directory.ErrUnknown))
 }
 
 func errNoChange(format string, args ...any) error {
-	return problem.WithHint("aergo people shows the present state", fmt.Errorf("%w: %s", repo.ErrNothing, fmt.Sprintf(format, args...)))
+	return problem.WithHint("run aergo people to see the current state",
+		fmt.Errorf("%w: %s", repo.ErrNothing, fmt.Sprintf(format, args...)))
 }
 
 // checkName returns an error that wraps key.ErrBadName if no person or team can have a name.
@@ -135,7 +137,7 @@ func (r *Registry) complete(ctx context.Context, e *Entry, p *Person, req Reques
 		return "", r.assignKey(ctx, e, req.ByOperator)
 	case Join:
 		if e.Teams, err = newTeams(p, req.Teams); err == nil && len(e.Teams) == 0 {
-			err = errNoChange("%s is in these teams already", p.Name)
+			err = errNoChange("%s is already in these teams", p.Name)
 		}
 	case Leave:
 		e.Teams, err = ownTeams(p, req.Teams)
@@ -147,7 +149,7 @@ func (r *Registry) complete(ctx context.Context, e *Entry, p *Person, req Reques
 		return r.newToken(e, p, req.Days)
 	case RemoveToken:
 		if e.Token = req.Token; p.tokenIndex(req.Token) < 0 {
-			err = errNoChange("%s has no token with the id %.20q", p.Name, req.Token)
+			err = errNoChange("%s has no token with the ID %.20q", p.Name, req.Token)
 		}
 	case Invite:
 		if !p.Kept && !req.ByOperator {
@@ -155,11 +157,11 @@ func (r *Registry) complete(ctx context.Context, e *Entry, p *Person, req Reques
 		}
 	case SetMail:
 		if e.Email = req.Email; mailer.CheckAddress(req.Email) != nil {
-			err = problem.Usagef("write it as in ben@example.org", "%.80q is not a mail address", req.Email)
+			err = problem.Usagef("give an address such as ben@example.org", "%.80q is not a mail address", req.Email)
 		}
 	case SignOut, Revoke:
 	default:
-		err = problem.Usagef("docs/operating/hosting.md lists the changes", "there is no change %.40q", req.Verb)
+		err = problem.Usagef("docs/operating/hosting.md lists the actions", "unknown action %.40q", req.Verb)
 	}
 	return "", err
 }
@@ -189,8 +191,8 @@ func (r *Registry) assignKey(ctx context.Context, e *Entry, byOperator bool) err
 }
 
 func errOperatorsKey(e *Entry) error {
-	err := fmt.Errorf("%s: %w: that is an identity of the daemon's user", e.Person, repo.ErrNotPermitted)
-	return problem.WithHint(fmt.Sprintf("the operator can do it: aergo people %s %s", e.Verb, e.Person), err)
+	err := fmt.Errorf("%s: %w: it is one of the daemon's own identities", e.Person, repo.ErrNotPermitted)
+	return problem.WithHint(fmt.Sprintf("ask the operator to run aergo people %s %s", e.Verb, e.Person), err)
 }
 
 // checkKeyUnused returns an error if a key is or was anybody's but the one who is named.
@@ -199,8 +201,8 @@ func (r *Registry) checkKeyUnused(k key.Public, but string) error {
 	if err != nil || holder == nil || holder.Name == but {
 		return err
 	}
-	err = fmt.Errorf("key %s: %w: it is or was registered here", k.Short(), directory.ErrKeyTaken)
-	return problem.WithHint("a key counts for one person, and never again once it is removed: aergo directory key NEWNAME makes another one",
+	err = fmt.Errorf("key %s: %w on this host, or was in the past", k.Short(), directory.ErrKeyTaken)
+	return problem.WithHint("a key belongs to one person and cannot be reused; run aergo directory key NEWNAME to create a new one",
 		err)
 }
 
@@ -217,7 +219,7 @@ func teamNames(typed []string) []string {
 func newTeams(p *Person, typed []string) ([]string, error) {
 	teams := slices.DeleteFunc(teamNames(typed), func(team string) bool { return slices.Contains(p.Joined, team) })
 	if slices.Contains(teams, Everyone) {
-		return nil, problem.Usagef("name another team", "all people are in @%s by themselves", Everyone)
+		return nil, problem.Usagef("name another team", "everyone is in @%s automatically", Everyone)
 	}
 	for _, team := range teams {
 		if err := checkName(team); err != nil {
@@ -235,24 +237,24 @@ func newTeams(p *Person, typed []string) ([]string, error) {
 func ownTeams(p *Person, typed []string) ([]string, error) {
 	teams := teamNames(typed)
 	if len(teams) == 0 {
-		return nil, problem.Usagef("name one", "no team is named")
+		return nil, problem.Usagef("give at least one team name", "the team is missing")
 	}
 
 	for _, team := range teams {
 		switch {
 		case slices.Contains(p.Joined, team):
 		case slices.Contains(p.Groups, team):
-			hint := "change the group where " + p.Name + " signs in; it counts from the next sign-in"
-			return nil, problem.Usagef(hint, "%s is in @%s by a group", p.Name, team)
+			hint := "change the group at the provider where " + p.Name + " signs in; it takes effect at the next sign-in"
+			return nil, problem.Usagef(hint, "%s is in @%s through a group of the sign-in provider", p.Name, team)
 		default:
-			return nil, errNoChange("%s has not been put into %.80q", p.Name, team)
+			return nil, errNoChange("%s is not a member of %.80q", p.Name, team)
 		}
 	}
 	return teams, nil
 }
 
 func errTooMany(name, what string, most int, hint string) error {
-	return problem.WithHint(hint, fmt.Errorf("%s: %w: a person has at most %d %s", name, repo.ErrTooLarge, most, what))
+	return problem.WithHint(hint, fmt.Errorf("%s: %w: a person can have at most %d %s", name, repo.ErrTooLarge, most, what))
 }
 
 func (r *Registry) newMachine(p *Person, req Request) (key.Public, error) {
@@ -278,7 +280,7 @@ func ownMachine(p *Person, digits string) (key.Public, error) {
 func (r *Registry) newToken(e *Entry, p *Person, days int) (string, error) {
 	switch {
 	case days < 0 || days > maxTokenDays:
-		return "", problem.Usagef("leave the days out for a token that does not end", "a token counts for 1 to %d days", maxTokenDays)
+		return "", problem.Usagef("omit the days for a token that never expires", "a token must be valid for 1 to %d days", maxTokenDays)
 	case len(p.Tokens) >= MaxTokens:
 		return "", errTooMany(p.Name, "tokens", MaxTokens, "aergo people token "+p.Name+" --remove ID")
 	case days > 0:

@@ -62,11 +62,11 @@ func (e Entry) Words() string {
 	}
 
 	what := map[ChangeKind]string{
-		Add: "is added, in " + teams, Invite: "is invited to sign in", SignIn: "signs in, with " + teams,
-		Join: "joins " + teams, Leave: "leaves " + teams,
-		AddKey: "gets the key " + e.Key.Short(), RemoveKey: "loses the key " + e.Key.Short(),
-		AddToken: "gets the token " + e.Token, RemoveToken: "loses the token " + e.Token,
-		SignOut: "is signed out", Revoke: "is revoked", Restore: "is restored", SetMail: "gets mail at " + e.Email,
+		Add: "was added, in " + teams, Invite: "was invited to sign in", SignIn: "signed in, in " + teams,
+		Join: "joined " + teams, Leave: "left " + teams,
+		AddKey: "was given the key " + e.Key.Short(), RemoveKey: "lost the key " + e.Key.Short(),
+		AddToken: "was given the token " + e.Token, RemoveToken: "lost the token " + e.Token,
+		SignOut: "was signed out", Revoke: "was revoked", Restore: "was restored", SetMail: "has the new mail address " + e.Email,
 	}[e.Verb]
 	switch {
 	case e.Verb == Note:
@@ -110,19 +110,19 @@ func (s *state) apply(e Entry) error {
 	known := s.person(e.Person)
 	switch {
 	case e.N != s.last+1:
-		return fmt.Errorf("it has the number %d", e.N)
+		return fmt.Errorf("it has the unexpected number %d", e.N)
 	case e.Verb == Note:
 		s.last = e.N
 		return nil
 	case known == nil && (e.Verb != Add && e.Verb != SignIn || e.Key.IsZero()):
-		return fmt.Errorf("it is about %q, who was never added", e.Person)
+		return fmt.Errorf("it refers to %q, who was never added", e.Person)
 	case known == nil:
 		known = &Person{Name: e.Person, Key: e.Key, Kept: !e.Own}
 	}
 
 	p := *known
 	if !p.apply(e) {
-		return fmt.Errorf("this program does not know the change %q", e.Verb)
+		return fmt.Errorf("this version of aergo does not support the action %q", e.Verb)
 	}
 
 	s.last, s.people[strings.ToLower(p.Name)] = e.N, &p

@@ -23,7 +23,7 @@ func NewKeyProof(name string, private key.Private) string {
 // readProof returns the key of what NewKeyProof has written for a name. One that is vouched for may come
 // alone.
 func readProof(name, typed string, vouched bool) (key.Public, error) {
-	hint := "on the machine with the key, this prints what to give: aergo people prove " + name
+	hint := "on the machine with the key, copy the output of aergo people prove " + name
 	public, signed, hasProof := strings.Cut(strings.TrimSpace(typed), ".")
 	k, err := key.ParsePublic(public)
 	if err != nil {
@@ -36,7 +36,7 @@ func readProof(name, typed string, vouched bool) (key.Public, error) {
 	raw, _ := hex.DecodeString(signed) // what is no hex is too short then
 	signature, err := key.SignatureFromBytes(raw)
 	if err != nil || key.Verify(k, proofDomain, object.Hash{}, object.Sum([]byte(name)), signature) != nil {
-		return key.Public{}, problem.Usagef(hint, "the key %s comes without a proof that it belongs to %s", k.Short(), name)
+		return key.Public{}, problem.Usagef(hint, "the key %s lacks a proof that it belongs to %s", k.Short(), name)
 	}
 	return k, nil
 }

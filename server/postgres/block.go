@@ -42,7 +42,7 @@ func (b *txBlock) checkCommand(c command.Command) error {
 		return nil
 	}
 	if b.hasFailed {
-		return errorf(codeFailed, "write ROLLBACK", "the transaction has failed, and statements are ignored until it ends")
+		return errorf(codeFailed, "run ROLLBACK", "current transaction is aborted, commands ignored until end of transaction block")
 	}
 	return nil
 }
@@ -63,7 +63,7 @@ func (s *session) transaction() (*database.Transaction, error) {
 
 func (s *session) begin(modes command.Modes) error {
 	if s.block.isExplicit {
-		s.notice(levelWarning, errorf(codeInTransaction, "", "a transaction has begun already"))
+		s.notice(levelWarning, errorf(codeInTransaction, "", "there is already a transaction in progress"))
 	}
 	s.block.isExplicit = true
 	return s.setModes(command.SetModes{Modes: modes})
@@ -72,7 +72,7 @@ func (s *session) begin(modes command.Modes) error {
 // end does COMMIT or ROLLBACK, and returns which of the two has happened.
 func (s *session) end(ctx context.Context, c command.End) (tag string, err error) {
 	if !s.block.isExplicit {
-		s.notice(levelWarning, errorf(codeNoTransaction, "a transaction begins with BEGIN", "there is no transaction to end"))
+		s.notice(levelWarning, errorf(codeNoTransaction, "start one with BEGIN", "there is no transaction in progress"))
 	}
 	modes := s.settings.modes()
 
@@ -117,15 +117,15 @@ func (s *session) commit(ctx context.Context) error {
 
 func (s *session) reportCommit(done database.CommitResult) {
 	for _, g := range done.Grown {
-		s.notice(levelNotice, errorf(codeDone, "", "column %s of %s is of type %s now, not %s", g.Column, g.Table, g.To, g.From))
+		s.notice(levelNotice, errorf(codeDone, "", "column %s of %s is now of type %s instead of %s", g.Column, g.Table, g.To, g.From))
 	}
 	for _, e := range done.Exceptions {
-		s.notice(levelNotice, errorf(codeDone, "", "column %s of %s stays %s, and takes as exceptions: %s", e.Column, e.Table, e.Type,
+		s.notice(levelNotice, errorf(codeDone, "", "column %s of %s stays %s, with these exceptions: %s", e.Column, e.Table, e.Type,
 			shape.ExceptionWords(e, namedExceptions)))
 	}
 	if done.Split {
 		s.notice(levelNotice, errorf(codeDone, "",
-			"the changes do not fit in one transaction of the ledger: all are written, and merges decide them row by row"))
+			"the changes are too large for one ledger transaction: all were written, but merges treat each row separately"))
 	}
 }
 
@@ -142,13 +142,13 @@ func (s *session) rollback() {
 func (s *session) savepoint(name string) error {
 	b := &s.block
 	if !b.isExplicit {
-		return errorf(codeNoTransaction, "write BEGIN before it", "a savepoint needs a transaction")
+		return errorf(codeNoTransaction, "run BEGIN first", "a savepoint needs a transaction")
 	}
 	if len(b.savepoints) == maxSavepoints {
-		return errorf(codeLimit, "RELEASE frees them", "a transaction has at most %d savepoints", maxSavepoints)
+		return errorf(codeLimit, "free some with RELEASE", "a transaction can have at most %d savepoints", maxSavepoints)
 	}
 	if len(name) > maxSavepointNameBytes {
-		return errorf(codeLimit, "", "the name of a savepoint has at most %d bytes", maxSavepointNameBytes)
+		return errorf(codeLimit, "", "a savepoint's name can have at most %d bytes", maxSavepointNameBytes)
 	}
 
 	p := savepoint{name: name, settings: s.settings.settingValues, portals: s.opened}
@@ -166,7 +166,7 @@ func (b *txBlock) findSavepoint(name string) (int, error) {
 			return i, nil
 		}
 	}
-	return 0, errorf(codeNoSavepoint, "", "there is no savepoint %.40q", name)
+	return 0, errorf(codeNoSavepoint, "", "savepoint %.40q does not exist", name)
 }
 
 func (b *txBlock) release(name string) error {

@@ -110,7 +110,7 @@ func (s *session) show(p *portal, name string) error {
 		setting, ok := s.settings.get(name)
 		if !ok {
 			return errorf(codeNoSetting, "SHOW ALL lists the settings; SELECT * FROM aergo_tables lists the tables",
-				"there is no setting %.40s", name)
+				"unknown setting %.40s", name)
 		}
 		return out.send([][]byte{value.AppendText(nil, setting)})
 	}
@@ -131,7 +131,7 @@ func (s *session) discard(what string) error {
 		return nil
 	}
 	if s.block.isExplicit {
-		return errorf(codeInTransaction, "write COMMIT or ROLLBACK before it", "DISCARD ALL is not allowed in a transaction")
+		return errorf(codeInTransaction, "run COMMIT or ROLLBACK first", "DISCARD ALL is not allowed in a transaction")
 	}
 	s.closePortals()
 	_, _ = s.deallocateNamed("")
@@ -156,7 +156,7 @@ func (s *session) deallocateNamed(name string) (tag string, err error) {
 // declare opens a cursor, whose parameters are those of the portal that declares it.
 func (s *session) declare(ctx context.Context, p *portal, c command.Declare) error {
 	if !s.block.isExplicit {
-		return errorf(codeNoTransaction, "write BEGIN before it", "a cursor needs a transaction")
+		return errorf(codeNoTransaction, "run BEGIN first", "a cursor needs a transaction")
 	}
 	st, err := s.prepareQuery(ctx, c.Query, p.params)
 	if err != nil {

@@ -229,7 +229,7 @@ func (d *copyData) Read(p []byte) (int, error) {
 		case *pgproto3.CopyDone:
 			d.ended = true
 		case *pgproto3.CopyFail:
-			return 0, errorf(codeCanceled, "", "the client has ended COPY: %.200s", msg.Message)
+			return 0, errorf(codeCanceled, "", "the client canceled COPY: %.200s", msg.Message)
 		case *pgproto3.Flush, *pgproto3.Sync: // which drivers send before they know that it is a COPY
 		default:
 			return 0, errorf(codeProtocol, "", "a %T is not expected during COPY", msg)

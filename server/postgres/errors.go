@@ -58,7 +58,7 @@ const (
 	levelWarning = "WARNING"
 )
 
-var errBug = errors.New("a bug has ended the connection")
+var errBug = errors.New("an internal error closed the connection")
 
 func errorf(code, hint, format string, args ...any) error {
 	return pgparse.Errorf(code, format, args...).WithHint(hint)
@@ -217,7 +217,7 @@ func (s *session) errorResponse(severity string, err error) *pgproto3.ErrorRespo
 		out.Routine = "RevalidateCachedQuery" // by which pgjdbc knows to prepare it again
 	}
 	if IsServerError(out.Code) && (s.db == nil || !s.db.IsOwn) {
-		out.Message, out.Hint = "the server has failed", "its log says why"
+		out.Message, out.Hint = "internal server error", "see the server's log"
 	}
 
 	out.Message, out.Hint = sanitize(out.Message), sanitize(out.Hint)

@@ -22,7 +22,7 @@ func (s *session) parse(msg *pgproto3.Parse) error {
 		s.deallocate("")
 	}
 	if s.statements[msg.Name] != nil {
-		return errorf(codeTwoStatements, "", "there is a prepared statement %.40q already", msg.Name)
+		return errorf(codeTwoStatements, "", "prepared statement %.40q already exists", msg.Name)
 	}
 	if err := s.checkStatementFits(len(msg.Name) + len(msg.Query)); err != nil {
 		return err
@@ -30,7 +30,7 @@ func (s *session) parse(msg *pgproto3.Parse) error {
 
 	sql, at := command.Cut(msg.Query, 0)
 	if next, _ := command.Cut(msg.Query, at+len(sql)); next != "" {
-		return errorf(pgparse.CodeSyntax, "prepare them one by one", "there are several statements")
+		return errorf(pgparse.CodeSyntax, "prepare them one by one", "a prepared statement cannot contain several statements")
 	}
 	st, err := s.prepare(sql, msg.ParameterOIDs)
 	if err != nil {
@@ -52,7 +52,7 @@ func (s *session) parse(msg *pgproto3.Parse) error {
 // checkStatementFits fails unless the connection may prepare one more statement of a size.
 func (s *session) checkStatementFits(sizeBytes int) error {
 	if len(s.statements) >= maxStatements || s.statementBytes+sizeBytes > maxStatementBytes {
-		return errorf(codeLimit, "close some, or write DEALLOCATE ALL", "a connection has at most %d prepared statements of %d MiB together",
+		return errorf(codeLimit, "close some, or run DEALLOCATE ALL", "a connection can have at most %d prepared statements, with %d MiB in total",
 			maxStatements, maxStatementBytes>>20)
 	}
 	return nil
@@ -82,7 +82,7 @@ func (s *session) statement(name string) (*statement, error) {
 	if st := s.statements[name]; st != nil {
 		return st, nil
 	}
-	return nil, errorf(codeNoStatement, "", "there is no prepared statement %.40q", name)
+	return nil, errorf(codeNoStatement, "", "prepared statement %.40q does not exist", name)
 }
 
 // bind makes a portal of a statement and the values of its parameters.
@@ -99,7 +99,7 @@ func (s *session) bind(msg *pgproto3.Bind) error {
 	}
 	given, wanted := formats(msg.ParameterFormatCodes), formats(msg.ResultFormatCodes)
 	if !given.fit(len(st.params)) || st.columns != nil && !wanted.fit(len(st.columns)) {
-		return errorf(codeProtocol, "", "the formats do not fit %d parameters and %d columns", len(st.params), len(st.columns))
+		return errorf(codeProtocol, "", "the number of formats does not match the %d parameters and %d columns", len(st.params), len(st.columns))
 	}
 
 	p := &portal{statement: st, formats: wanted}

@@ -42,7 +42,7 @@ func NewLocalServer(own LocalRepository, at net.Addr) (*Server, string, error) {
 	password := rand.Text()
 	connect := func(_ context.Context, login Login) (*database.Database, error) {
 		if subtle.ConstantTimeCompare([]byte(login.Password), []byte(password)) != 1 {
-			return nil, problem.WithHint("use the address that aergo sql --serve has printed", ErrPassword)
+			return nil, problem.WithHint("use the address that aergo sql --serve printed", ErrPassword)
 		}
 		return own.database(login.Database)
 	}

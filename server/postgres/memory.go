@@ -119,7 +119,7 @@ func (s *session) reserveKept(moreBytes int) error {
 	if want <= s.keptBytes {
 		kept.release(s.keptBytes - want)
 	} else if ok, _ := kept.tryAcquire(want - s.keptBytes); !ok {
-		return errorf(codeNoMemory, "close some, or write DEALLOCATE ALL",
+		return errorf(codeNoMemory, "close some, or run DEALLOCATE ALL",
 			"the prepared statements and cursors of all connections take more than %d MiB", allKeptBytes>>20)
 	}
 	s.keptBytes = want

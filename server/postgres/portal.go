@@ -41,7 +41,7 @@ func (s *session) portal(name string) (*portal, error) {
 	if p := s.portals[name]; p != nil {
 		return p, nil
 	}
-	return nil, errorf(codeNoCursor, "a cursor ends with its transaction: write BEGIN before it", "there is no cursor %.40q", name)
+	return nil, errorf(codeNoCursor, "a cursor is closed when its transaction ends; run BEGIN first", "cursor %.40q does not exist", name)
 }
 
 func (s *session) openPortal(name string, p *portal) error {
@@ -49,7 +49,7 @@ func (s *session) openPortal(name string, p *portal) error {
 		s.closePortal("")
 	}
 	if s.portals[name] != nil {
-		return errorf(codeTwoCursors, "", "there is a cursor %.40q already", name)
+		return errorf(codeTwoCursors, "", "cursor %.40q already exists", name)
 	}
 
 	p.heldBytes = p.sizeBytes(name)
@@ -61,7 +61,7 @@ func (s *session) openPortal(name string, p *portal) error {
 		size += other.heldBytes
 	}
 	if len(s.portals) >= maxPortals || size > maxStatementBytes {
-		return errorf(codeLimit, "close some", "a connection has at most %d cursors of %d MiB together", maxPortals, maxStatementBytes>>20)
+		return errorf(codeLimit, "close some cursors", "a connection can have at most %d cursors, with %d MiB in total", maxPortals, maxStatementBytes>>20)
 	}
 	if err := s.reserveKept(p.heldBytes); err != nil {
 		return err
@@ -132,7 +132,7 @@ func (s *session) run(p *portal, most uint64) (tag string, err error) {
 		return "", err
 	}
 	if p.isDone && p.verb != verbSelect {
-		return "", errorf(codeNoCursor, "bind the statement again", "the portal has run already")
+		return "", errorf(codeNoCursor, "bind the statement again", "the portal has already run")
 	}
 
 	err = s.runCancelable(p.verb, func(ctx context.Context) (err error) {
@@ -164,7 +164,7 @@ func (s *session) runChange(ctx context.Context, p *portal, fn func(values [][]b
 		return "", err
 	}
 	if p.changes && s.settings.wantsReadOnly() {
-		return "", database.ReadOnlyError("write BEGIN READ WRITE", "the transaction is READ ONLY")
+		return "", database.ReadOnlyError("use BEGIN READ WRITE", "the transaction is READ ONLY")
 	}
 
 	var effect sqledit.Effect
@@ -253,7 +253,7 @@ func (s *session) start(p *portal) error {
 		}
 	}
 	if suspended >= maxSuspended {
-		return errorf(codeLimit, "read one to its end, or close it", "a connection reads at most %d cursors at a time", maxSuspended)
+		return errorf(codeLimit, "read one to its end, or close it", "a connection can read at most %d cursors at a time", maxSuspended)
 	}
 	if err := s.reserveKept(p.treeBytes()); err != nil {
 		return err

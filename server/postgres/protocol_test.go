@@ -259,9 +259,9 @@ func TestExceptionsAreNull(t *testing.T) {
 	c := w.connect("shop")
 	_, err = c.Exec(t.Context(), "UPDATE t SET price = $1 WHERE id = 2", pgx.QueryExecModeExec, "n/a")
 	must.Do(t, err)
-	c.wantNotice("takes as exceptions")
+	c.wantNotice("with these exceptions")
 	c.check("SELECT price, CAST(price AS TEXT) FROM t; SELECT sum(price) FROM t", "2.50|2.50; NULL|n/a; 2.50")
-	c.wantNotice(`has NULL for 1 exception, such as "n/a"`)
+	c.wantNotice(`returns NULL for 1 exception, such as "n/a"`)
 	c.wantNotice("left out exceptions in column price of t")
 }
 

@@ -71,7 +71,7 @@ func (r *rowEncoder) encode(values [][]byte) ([][]byte, error) {
 func (r *rowEncoder) recordMisfit(column int, enc []byte, why error) error {
 	text, isText := value.AsText(enc)
 	if !isText {
-		return errorf(codeOutOfRange, "CAST(x AS NUMERIC) or CAST(x AS TEXT) gives it a type that holds it",
+		return errorf(codeOutOfRange, "convert it with CAST(x AS NUMERIC) or CAST(x AS TEXT)",
 			"column %s: %v", r.portal.columns[column].Name, why)
 	}
 
@@ -99,7 +99,7 @@ func (r *rowEncoder) reportMisfits() {
 	for i, c := range r.portal.columns {
 		if m := r.misfits[i]; m != nil {
 			r.session.notice(levelNotice,
-				errorf(codeDone, "CAST(x AS TEXT) shows exceptions", "column %s is of type %v, and has NULL for %s, such as %s",
+				errorf(codeDone, "use CAST(x AS TEXT) to see the exceptions", "column %s is of type %v, and returns NULL for %s, such as %s",
 					c.Name, c.Type, words.Count(m.count, "exception", ""), m.first))
 		}
 	}

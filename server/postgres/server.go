@@ -17,7 +17,7 @@ import (
 const Anybody = "anybody"
 
 // ErrPassword is returned by Options.Connect for a wrong password.
-var ErrPassword = errors.New("the password is not known")
+var ErrPassword = errors.New("wrong password")
 
 // Login is what a client has sent to log in.
 type Login struct {
@@ -162,7 +162,7 @@ func (v *Server) register(s *session) error {
 		}
 	}
 	if len(v.sessions) >= v.opts.Connections || v.opts.Shared && own >= max(v.opts.Connections/2, 1) {
-		return errorf(codeTooManyConnections, "close some, or make the pool of the client smaller", "there are too many connections")
+		return errorf(codeTooManyConnections, "close some connections, or shrink the client's connection pool", "there are too many connections")
 	}
 
 	const mostID = 1<<31 - 1 // clients take it for a positive integer

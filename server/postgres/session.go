@@ -141,7 +141,7 @@ func (s *session) handle(msg pgproto3.FrontendMessage) {
 	case *pgproto3.Close:
 		s.closeObject(msg)
 	case *pgproto3.FunctionCall:
-		s.fail(errorf(codeUnsupported, "keep large objects in columns of bytes", "aergo does not support function calls by OID"))
+		s.fail(errorf(codeUnsupported, "store large objects in bytea columns", "aergo does not support function calls by OID"))
 		_ = s.sendReady()
 	case *pgproto3.CopyData, *pgproto3.CopyDone, *pgproto3.CopyFail: // what is left of a COPY that has failed
 	default:
@@ -213,7 +213,7 @@ func (s *session) runCancelable(verb string, fn func(ctx context.Context) error)
 		most = s.db.MaxTime
 	}
 	if most > 0 {
-		late := errorf(codeCanceled, "ask for less; SHOW statement_timeout shows your own limit", "the statement has taken more than %v", most)
+		late := errorf(codeCanceled, "query less data; SHOW statement_timeout shows your own limit", "the statement took more than %v", most)
 		defer time.AfterFunc(most, func() { cancel(late) }).Stop()
 	}
 

@@ -114,7 +114,8 @@ func (s *settings) start(given map[string]string, user string) error {
 
 	for name, value := range given {
 		if name == "replication" {
-			return errorf(codeUnsupported, "aergo clone makes a copy, and aergo pull keeps it current", "aergo does not support replication")
+			return errorf(codeUnsupported, "run aergo clone to make a copy, and aergo pull to update it",
+				"aergo does not support replication")
 		}
 		if name == "user" || name == "database" || name == "options" {
 			continue
@@ -224,7 +225,7 @@ func (s *settings) set(c command.Set) (warning, err error) {
 		return nil, err
 	}
 	if len(*into) > maxSettings {
-		return nil, errorf(codeLimit, "RESET ALL forgets them", "a connection has at most %d settings of its own", maxSettings)
+		return nil, errorf(codeLimit, "run RESET ALL to clear them", "a connection can have at most %d custom settings", maxSettings)
 	}
 	s.settingValues = next
 	return warning, nil
@@ -238,7 +239,7 @@ func (s *settings) setFixed(k *setting, c command.Set) (warning, err error) {
 	case k.name == "TimeZone": // drivers name that of their machine, and read the offset of each moment
 		return errorf(codeDone, "", "the time zone stays UTC"), nil
 	}
-	return nil, errorf(codeFixed, "", "%s is %s, and cannot change", k.name, is)
+	return nil, errorf(codeFixed, "", "%s is %s, and cannot be changed", k.name, is)
 }
 
 // normalizeSetting returns a value as its setting has it.

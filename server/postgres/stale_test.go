@@ -21,5 +21,5 @@ func TestStaleResultsAreNotices(t *testing.T) {
 
 	c := w.connect("shop")
 	c.check("SELECT total FROM t", "5")
-	c.wantNotice("column total of t has stale results of a formula in row 1")
+	c.wantNotice("column total of t has outdated formula results in row 1")
 }

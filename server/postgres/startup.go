@@ -154,7 +154,7 @@ func (s *session) negotiate(hello *pgproto3.StartupMessage) {
 func (s *session) askPassword() (string, error) {
 	from, _ := s.conn.RemoteAddr().(*net.TCPAddr)
 	if isNear := from != nil && from.IP.IsLoopback(); !isNear && !s.hasTLS() && !s.server.opts.Clear {
-		return "", errorf(codeNoEntry, "connect with sslmode=require", "a token must not cross the network without TLS")
+		return "", errorf(codeNoEntry, "connect with sslmode=require", "a token must not be sent over the network without TLS")
 	}
 
 	s.send(&pgproto3.AuthenticationCleartextPassword{})

@@ -129,7 +129,7 @@ func TestLargeTransactionIsWrittenRowByRow(t *testing.T) {
 	c := w.connect("shop")
 	c.check("BEGIN; CREATE TABLE t (id INT PRIMARY KEY, x TEXT); WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < 300) "+
 		"INSERT INTO t SELECT i, printf('%02000d', i) FROM n; COMMIT", "BEGIN; CREATE TABLE; INSERT 0 300; COMMIT")
-	c.wantNotice("row by row")
+	c.wantNotice("each row separately")
 	if _, err := w.repo.Commit(t.Context(), repo.CommitRequest{Message: "many"}); err != nil {
 		t.Error(err)
 	}

@@ -23,7 +23,7 @@ const (
 )
 
 // errGone says that the client has gone.
-var errGone = errors.New("the client has gone")
+var errGone = errors.New("the client has disconnected")
 
 // send adds a message to those that wait.
 func (s *session) send(msg pgproto3.BackendMessage) {
@@ -192,7 +192,8 @@ func (in *inboundReader) readChunk(p []byte) (int, error) {
 		case <-s.ctx.Done():
 			return 0, context.Cause(s.ctx)
 		case <-stalled:
-			return 0, errorf(codeProtocol, "send smaller statements", "a large message arrives at less than %d KiB a second", minBytesPerSecond>>10)
+			return 0, errorf(codeProtocol, "send smaller statements", "a large message is arriving at less than %d KiB a second",
+				minBytesPerSecond>>10)
 		case <-impatient:
 			return 0, errorf(codeIdle, "end transactions with COMMIT or ROLLBACK", "the transaction has been idle for %v", s.server.opts.Patience)
 		}

@@ -114,7 +114,7 @@ func (s *Service) Create(ctx context.Context, k key.Public, name string, from re
 	}
 
 	if err != nil {
-		s.host.Log().Warn("not created", "repository", name, "identity", who.Name, "key", k.Short(), "error", err.Error())
+		s.host.Log().Warn("cannot create a repository", "repository", name, "identity", who.Name, "key", k.Short(), "error", err.Error())
 		return err
 	}
 	s.host.Log().Info("created", "repository", name, "identity", who.Name, "key", k.Short())
@@ -168,7 +168,7 @@ func populate(
 // detach makes a clone independent of its source, which the host cannot reach.
 func detach(ctx context.Context, r *repo.Repo, cloned repo.CloneResult) error {
 	if blobstore.IsIncomplete(r.Inside()) {
-		return fmt.Errorf("some files have not come: %w", blobstore.ErrNotHere)
+		return fmt.Errorf("some files were not received: %w", blobstore.ErrNotHere)
 	}
 	if _, err := r.RemoveRemote(ctx, remote.DefaultName); err != nil {
 		return err

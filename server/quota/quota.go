@@ -256,15 +256,15 @@ type fullError struct {
 
 func (e *fullError) Error() string {
 	if e.repository == "" {
-		return fmt.Sprintf("%v: all repositories of the host may take %s together", plumbing.ErrQuota, formatSize(e.limitBytes))
+		return fmt.Sprintf("%v: the host's repositories are limited to %s in total", plumbing.ErrQuota, formatSize(e.limitBytes))
 	}
-	return fmt.Sprintf("%v: %s may take %s", plumbing.ErrQuota, e.repository, formatSize(e.limitBytes))
+	return fmt.Sprintf("%v: %s is limited to %s", plumbing.ErrQuota, e.repository, formatSize(e.limitBytes))
 }
 
 func (e *fullError) Unwrap() error { return plumbing.ErrQuota }
 
 // errTooMany is the refusal of one more repository.
 func errTooMany(person string, limit int) error {
-	err := fmt.Errorf("%w: %s has made as many repositories as one person may, which is %d", plumbing.ErrQuota, person, limit)
-	return problem.WithHint("ask the host's operator to remove one, or to raise the limit: aergo daemon --quota-person N", err)
+	err := fmt.Errorf("%w: %s has reached the limit of %d repositories per person", plumbing.ErrQuota, person, limit)
+	return problem.WithHint("ask the host's operator to remove one, or to raise the limit with aergo daemon --quota-person N", err)
 }

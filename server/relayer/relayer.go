@@ -46,7 +46,7 @@ type Service struct {
 func (s *Service) Settings() []setting.Setting {
 	return []setting.Setting{
 		{Name: "links", Help: "follow the links of `REPOSITORY`, with the daemon's key; may be repeated", Into: &s.Repositories},
-		{Name: "links_at", Help: "reach linked ledgers as `FILE` says, in lines REPOSITORY LINK ADDRESS", Into: &s.Addresses, IsPath: true},
+		{Name: "links_at", Help: "read the addresses of linked ledgers from `FILE`, with lines REPOSITORY LINK ADDRESS", Into: &s.Addresses, IsPath: true},
 	}
 }
 
@@ -106,7 +106,7 @@ func (s *Service) addresses() (map[string]map[string]string, error) {
 		case len(words) == 0:
 			continue
 		case len(words) != 3:
-			return nil, setting.Invalidf("links_at", "line %d is not REPOSITORY LINK ADDRESS", i+1)
+			return nil, setting.Invalidf("links_at", "line %d is not of the form REPOSITORY LINK ADDRESS", i+1)
 		case all[words[0]] == nil:
 			all[words[0]] = map[string]string{}
 		}
@@ -139,7 +139,7 @@ func (s *Service) loop(repository string, addresses map[string]string) *links.Lo
 			if err != nil {
 				log.Warn("link is stuck", "error", err.Error())
 			} else {
-				log.Info("link goes on")
+				log.Info("link is no longer stuck")
 			}
 		},
 	}

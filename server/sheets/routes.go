@@ -32,7 +32,7 @@ func (s *server) window(v gateway.Visit) (gateway.Answer, error) {
 		return gateway.Answer{}, err
 	}
 	if sheet.IsReserved(req.Table) {
-		readOnly = "aergo maintains this table itself"
+		readOnly = "this table is maintained automatically"
 	}
 
 	// The stamp comes first, so that what changes in between is asked for again.

@@ -15,7 +15,7 @@ import (
 )
 
 // ErrBusy is the answer to a request that gets no turn.
-var ErrBusy = errors.New("too many requests at a time")
+var ErrBusy = errors.New("too many concurrent requests")
 
 // patience is how long a request waits for its turn.
 const patience = 2 * time.Second

@@ -355,7 +355,7 @@ func TestTablesOfOtherDatabases(t *testing.T) {
 		},
 		{
 			"SELECT 1;\nCREATE TABLE c (id INTEGER PRIMARY KEY,\n  at TEXT DEFAULT CURRENT_TIMESTAMP)",
-			"error: line 3, column 19: a default must be a number, a text, true, false or NULL",
+			"error: line 3, column 19: a default must be a number, text, true, false or NULL",
 		},
 		{
 			"CREATE TABLE c (id INTEGER PRIMARY KEY AUTOINCREMENT)",

@@ -117,7 +117,7 @@ func (a *command) newAgent(file string) (*agent.Agent, error) {
 	}
 	settings, err := agent.Read(path, a.Env.Getenv)
 	if err != nil {
-		return nil, cli.WithDefaultHint("aergo help agent shows such a file", err)
+		return nil, cli.WithDefaultHint("run aergo help agent to see an example file", err)
 	}
 
 	repository, err := a.Find()
@@ -162,9 +162,9 @@ func formatReport(r agent.Report) string {
 	case agent.Failed:
 		return fmt.Sprintf("%s: failed at %s: %s", id, r.Source, r.Error)
 	case agent.Written:
-		return fmt.Sprintf("%s: %s is in block %.8s", id, r.Call, r.Block)
+		return fmt.Sprintf("%s: %s was committed as %.8s", id, r.Call, r.Block)
 	case agent.Refused:
-		return fmt.Sprintf("%s: %s is not written: %s", id, r.Call, r.Error)
+		return fmt.Sprintf("%s: %s was not committed: %s", id, r.Call, r.Error)
 	}
 	return fmt.Sprintf("%s: will be retried: %s", id, r.Error)
 }

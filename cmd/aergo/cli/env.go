@@ -221,7 +221,7 @@ func (a *App) Home() (string, error) {
 	}
 	config, err := a.Env.ConfigHome()
 	if err != nil {
-		return "", Usagef("set AERGO_HOME to a folder for your keys", "no folder for keys: %s", err)
+		return "", Usagef("set AERGO_HOME to a folder for your keys", "cannot find a folder for your keys: %s", err)
 	}
 	return filepath.Join(config, local.HomeFolder), nil
 }

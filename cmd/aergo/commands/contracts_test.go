@@ -54,7 +54,7 @@ func contractsTerminal(t *testing.T, d repo.API) *terminal.Terminal {
 
 func TestUsageErrorsOfContractsNeedNoRepository(t *testing.T) {
 	contractsTerminal(t, nil).Refuses(map[string]string{
-		"call bank":                       "names no function",
+		"call bank":                       "is not of the form CONTRACT.FUNCTION",
 		"call bank.pay --quote --dry-run": "cannot be used together",
 		"contract new x --template none":  `there is no template "none"`,
 	})

@@ -230,7 +230,7 @@ func (p demoPlayer) playCommand(ctx context.Context, c demo.Command) error {
 		return ctx.Err()
 	}
 	if exit != c.Exit {
-		return fmt.Errorf("%s ended with %d: %s", c, exit, strings.TrimSpace(said.String()))
+		return fmt.Errorf("%s exited with %d: %s", c, exit, strings.TrimSpace(said.String()))
 	}
 	if p.UI.JSON {
 		return p.UI.PrintJSON(DemoJSON{c.Identity, c.Folder, append([]string{"aergo"}, c.Args...), exit})

@@ -68,7 +68,7 @@ func TestTeamsAndTheLog(t *testing.T) {
 func TestATokenIsPrintedAloneAndOnce(t *testing.T) {
 	m := servedHostTerminal(t)
 	m.Run("people add job")
-	m.Ends(problem.ExitDone, "it is shown once", "people token job --label prices")
+	m.Ends(problem.ExitDone, "the token is shown only once", "people token job --label prices")
 	printed := strings.Fields(m.Out.String())
 	if len(printed) != 1 {
 		t.Fatalf("printed %q", printed)

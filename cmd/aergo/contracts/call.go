@@ -35,7 +35,7 @@ parameter of type FILE, write @PATH; the file's content is stored with the call.
 		RunE: func(c *cobra.Command, args []string) error {
 			contract, function, ok := languages.CutName(args[0])
 			if !ok || contract == "" || function == "" {
-				return cli.Usagef("aergo call CONTRACT.FUNCTION; aergo contract lists the contracts", "%q names no function of a contract", args[0])
+				return cli.Usagef("write aergo call CONTRACT.FUNCTION; aergo contract lists the contracts", "%q is not of the form CONTRACT.FUNCTION", args[0])
 			}
 			req.Call, req.Words = table.Call{Contract: contract, Function: function, Steps: req.Steps}, args[1:]
 			return a.call(c.Context(), req, quotes)

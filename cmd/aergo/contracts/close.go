@@ -39,7 +39,7 @@ func (a Commands) close(ctx context.Context, r repo.API, name string, closed boo
 	}
 	if c.Language == languages.First {
 		return cli.Usagef("aergo contract set stores it in the second edition; the repository may need aergo upgrade first",
-			"contract %s is in the first edition of the language", name)
+			"contract %s uses the first edition of the language, which cannot close contracts", name)
 	}
 
 	p, err := r.Apply(ctx, "contract", [][]table.Spec{{c.Closing(closed)}})
@@ -98,7 +98,7 @@ func (a Commands) noteClosed(ctx context.Context, r repo.API, caller string, bef
 	now, err := closedNames(ctx, r)
 	for _, name := range now {
 		if name != caller && !slices.Contains(before, name) {
-			a.UI.Note("closed contract %s, which %s calls: only an administrator changes it", ui.Clean(name), ui.Clean(caller))
+			a.UI.Note("closed contract %s, because %s calls it: only an administrator can change it now", ui.Clean(name), ui.Clean(caller))
 		}
 	}
 	return err

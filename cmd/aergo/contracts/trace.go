@@ -33,7 +33,7 @@ func (a Commands) printTrace(done repo.CallResult) {
 				continue
 			}
 		case vm.StepUndo:
-			text = "catch a refusal, and undo what led to it"
+			text = "catch a refusal, and roll back the TRY block"
 		case vm.StepReturn, vm.StepRefuse:
 			text += ", after " + cli.Count(s.Steps, "step", "")
 		}
@@ -44,7 +44,7 @@ func (a Commands) printTrace(done repo.CallResult) {
 	}
 
 	if len(out) > shownSteps && !a.UI.Verbose {
-		out = append(out[:shownSteps], "  and more: --verbose shows it")
+		out = append(out[:shownSteps], "  and more; use --verbose to see all")
 	}
 	a.UI.Printf("Trace:\n%s\n", strings.Join(out, "\n"))
 }

@@ -98,7 +98,7 @@ func (a *commands) withDraft(ctx context.Context, name string, fn func(context.C
 		at := slices.IndexFunc(all, func(f sheet.Draft) bool { return name == "" && f.Mine || f.Name == name })
 		if at < 0 {
 			err := fmt.Errorf("%w: %s has no draft on %s", repo.ErrNothing, cmp.Or(name, d.Who.Name), d.Branch)
-			return cli.WithHint("aergo drafts lists who has one", err)
+			return cli.WithHint("run aergo drafts to list the drafts", err)
 		}
 
 		d.Who = all[at].Who

@@ -78,7 +78,7 @@ func (a Commands) list(ctx context.Context, r repo.API, req filetable.ListReques
 			found = true
 			mark := ""
 			if !f.Here {
-				mark = "not here"
+				mark = "not downloaded"
 			}
 			out.Item(FileJSON{shape.OfFile(&f), f.Here}, cli.Number(f.SizeBytes), f.Type, f.Path, mark)
 			return a.UI.Failed()

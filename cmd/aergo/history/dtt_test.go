@@ -63,13 +63,13 @@ speed-up       2.00 with 2, 2.50 with 4, 2.50 with 8, 2.50 with 16 workers
    MEET  AT ROW        FIELD
 A    60  accounts/ada  balance
 
-BRANCH                 LENGTH   COST  PATH  MEET AT
-3 side by side            100  1,000   400  A 60
-├─ 2 at once, by cuts      60    600   400  A 60
-│  ├─ 0–19                 20    200   200  A 20
-│  └─ 20–59                40    400   400  A 40; from A
-├─ 60–89                   30    300   300
-└─ 90–99                   10    100   100
+BRANCH                     LENGTH   COST  PATH  MEET AT
+3 in parallel                 100  1,000   400  A 60
+├─ 2 in parallel, by cuts      60    600   400  A 60
+│  ├─ 0–19                     20    200   200  A 20
+│  └─ 20–59                    40    400   400  A 40; from A
+├─ 60–89                       30    300   300
+└─ 90–99                       10    100   100
 `
 	if got := printed(t, s, 80); got != want {
 		t.Errorf("it looks like this:\n%s", got)

@@ -230,7 +230,7 @@ func (a Commands) logExcluded(ctx context.Context, r repo.API, o logOptions) err
 		share.New(a.App).NoteBoundary(seen, 0)
 	}
 	if err == nil && n == 0 && !a.UI.JSON {
-		a.UI.Note("no commit on this branch excluded a change")
+		a.UI.Note("no commit on this branch has excluded a change")
 	}
 	return err
 }

@@ -110,7 +110,7 @@ func (a Commands) changeStash(ctx context.Context, done string, call func(contex
 type partialStashError struct{ repo.Stash }
 
 func (e *partialStashError) Error() string {
-	return fmt.Sprintf("stash %d keeps %s: %s", e.N, cli.Changes(e.Left), e.InTheWay)
+	return fmt.Sprintf("stash %d still holds %s that could not be applied: %s", e.N, cli.Changes(e.Left), e.InTheWay)
 }
 
 func (e *partialStashError) Unwrap() error { return repo.ErrStale }
@@ -120,7 +120,7 @@ func (a Commands) listStashes(ctx context.Context, r repo.API, _ []string) error
 	if err != nil {
 		return err
 	}
-	t := a.UI.Table(ui.Column{Title: "N", Right: true}, ui.Column{Title: "TXS", Right: true}, ui.Column{Title: "MADE ON BLOCK"})
+	t := a.UI.Table(ui.Column{Title: "N", Right: true}, ui.Column{Title: "TXS", Right: true}, ui.Column{Title: "BASED ON"})
 	for _, s := range all {
 		t.Item(stashShape(s), strconv.FormatUint(s.N, 10), cli.Number(s.Transactions), s.Base.Short())
 	}

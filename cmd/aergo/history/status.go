@@ -178,13 +178,13 @@ func (a Commands) printNetworkStatus(st repo.Status, s *shape.FinalityStatus) {
 	if s == nil {
 		return
 	}
-	said := "Delegates run this repository, and that commit is final"
+	said := "This repository is run by delegates; the commit above is final"
 	if s.Height > st.Height {
 		said += "; accepted but not yet final: " + s.Accepted.Short() + ", height " + cli.Number(s.Height)
 	}
 	a.UI.PrintWrapped("", ui.Plain, said)
 	if !s.Running {
-		a.UI.Advise(ui.Yellow, "No daemon runs here, so this copy does not follow the delegates", "run aergo daemon")
+		a.UI.Advise(ui.Yellow, "No daemon is running here, so this copy does not receive new commits", "run aergo daemon")
 	}
 }
 

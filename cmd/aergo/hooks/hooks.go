@@ -177,7 +177,7 @@ func (a *commands) updateHook(ctx context.Context, repository string, req outbox
 	case a.UI.JSON:
 		return a.UI.PrintJSON(h)
 	case req.Verb == outbox.Add:
-		a.UI.Note("%s has webhook %d; its secret is shown once", repository, h.ID)
+		a.UI.Note("%s now has webhook %d; its secret is shown only once", repository, h.ID)
 		a.UI.Printf("%s\n", h.Secret)
 		return nil
 	case req.Verb == outbox.Remove:
@@ -209,7 +209,7 @@ func (a *commands) watch(ctx context.Context, repository, name string, level out
 		return err
 	}
 	if p.Email == "" {
-		a.UI.Note("%s has no address yet: aergo people mail %s ADDRESS", p.Name, p.Name)
+		a.UI.Note("%s has no mail address yet; run aergo people mail %s ADDRESS", p.Name, p.Name)
 	}
 	return a.UI.Result(WatchJSON{Level: string(level), Person: p.Name}, "%s watches %s: %s\n", p.Name, repository, level)
 }

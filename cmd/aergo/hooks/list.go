@@ -42,14 +42,14 @@ func (a *commands) print(h outbox.HookJSON) error {
 		head += fmt.Sprintf(", %d dropped", h.Dropped)
 	}
 	if !h.Next.IsZero() {
-		head += ", next try " + h.Next.Local().Format(time.DateTime)
+		head += ", next attempt " + h.Next.Local().Format(time.DateTime)
 	}
 
 	lines := []string{head}
 	for _, d := range h.Deliveries {
 		line := fmt.Sprintf("%s %s %s %s", d.Time.Local().Format(time.DateTime), d.ID, d.Type, d.Outcome)
 		if d.Error != "" {
-			line += fmt.Sprintf(" at try %d: %s", d.Tries, d.Error)
+			line += fmt.Sprintf(" at attempt %d: %s", d.Tries, d.Error)
 		}
 		lines = append(lines, line)
 	}

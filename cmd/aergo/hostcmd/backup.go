@@ -61,7 +61,7 @@ func (a *commands) copyHost(ctx context.Context, typed string, keep int) error {
 	count := cli.Count(made.Repositories, "repository", "repositories")
 	if err != nil {
 		if made.Path != "" {
-			a.UI.Note("%s has the host and %s as they are now", made.Path, count)
+			a.UI.Note("the backup %s is complete, with the host and %s", made.Path, count)
 		}
 		return err
 	}

@@ -133,7 +133,7 @@ func (a Commands) addLink(ctx context.Context, c *links.Client, req *addOptions)
 	}
 
 	if t, err := link.ParseTrust(l.Trust); err == nil && req.trust == (trustFlags{}) {
-		a.UI.Note("%s claims that %s: compare that with what you know", l.Name, describeTrust(t.Key, req.founders))
+		a.UI.Note("%s claims that %s; check that with a source that you trust", l.Name, describeTrust(t.Key, req.founders))
 	}
 	return a.printLink(ctx, c, l, "Linked %s%s", l.Name, formatPosition(l))
 }
@@ -195,7 +195,7 @@ func (a Commands) readProof(file string) (*lightclient.Proof, error) {
 	}
 	p, err := lightclient.DecodeProof(data)
 	if err != nil {
-		return nil, cli.WithHint("aergo prove makes such a file in the other ledger", cli.InFile(file, err))
+		return nil, cli.WithHint("create a proof with aergo prove in the other ledger", cli.InFile(file, err))
 	}
 	return p, nil
 }

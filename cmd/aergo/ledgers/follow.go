@@ -65,10 +65,10 @@ func (a Commands) followOne(ctx context.Context, c *links.Client, name string) e
 	if outdated, err := c.Outdated(ctx, l); err != nil {
 		a.UI.Note("the quotes from %s cannot be compared with their rows: %v", name, err)
 	} else if len(outdated) > 0 {
-		a.UI.Note("%s has changed, deleted or erased %s: aergo quote %[1]s", name, cli.Count(len(outdated), "quoted row", ""))
+		a.UI.Note("%s has changed, deleted or erased %s; to update, run aergo quote %[1]s", name, cli.Count(len(outdated), "quoted row", ""))
 	}
 	if l.Block == was.Block {
-		return a.printLink(ctx, c, l, "%s is current%s", name, formatPosition(l))
+		return a.printLink(ctx, c, l, "%s is up to date%s", name, formatPosition(l))
 	}
 	return a.printLink(ctx, c, l, "Followed %s from height %s, now%s", name, cli.Number(was.Height), formatPosition(l))
 }
@@ -121,7 +121,7 @@ func missingHeightError(ctx context.Context, c *links.Client, l *link.Link) erro
 			hint = fmt.Sprintf("all quotes up to height %d are still valid; run aergo link resume %s --height %[1]d", kept, l.Name)
 		}
 	}
-	return cli.Usagef(hint, "say from which height to resume link %s", l.Name)
+	return cli.Usagef(hint, "link %s needs --height to resume", l.Name)
 }
 
 func (a Commands) resumeLink(ctx context.Context, c *links.Client, l *link.Link, height uint64, wanted link.Trust) error {

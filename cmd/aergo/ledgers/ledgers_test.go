@@ -31,7 +31,7 @@ func TestUsageErrorsNeedNoRepository(t *testing.T) {
 		"quote acme --no-rows":                           "name the table",
 		"quote acme orders 1 --no-rows":                  "takes no keys",
 		"split orders":                                   "--into is missing",
-		"split orders --into =de":                        "names no folder",
+		"split orders --into =de":                        "is not a local folder",
 		"relay shop --follow":                            "take no folders",
 		"relay --always":                                 "need a link",
 	})

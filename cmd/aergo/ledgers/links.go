@@ -198,7 +198,7 @@ func (a Commands) printList(all []LinkJSON) {
 			fmt.Fprintf(&below, "%s is stuck: %s%s\n", l.Name, ui.Clean(strings.TrimPrefix(l.Why, l.Name+": ")), stuckLinkHint(l))
 		}
 		if l.Dropped > 0 {
-			fmt.Fprintf(&below, "%s has %s from dropped blocks: aergo quote %[1]s\n", l.Name, cli.Count(l.Dropped, "quote", ""))
+			fmt.Fprintf(&below, "%s has %s from dropped blocks; to update, run aergo quote %[1]s\n", l.Name, cli.Count(l.Dropped, "quote", ""))
 		}
 	}
 	t.Close()

@@ -151,7 +151,7 @@ func messagesOf(ctx context.Context, c *links.Client) (all []MessageJSON, err er
 
 func (a Commands) printMessages(all []MessageJSON) {
 	if len(all) == 0 {
-		a.UI.Note("there are no such messages")
+		a.UI.Note("no messages found")
 	}
 
 	t := a.UI.Table(ui.Column{Title: "id"}, ui.Column{Title: "time"},

@@ -195,7 +195,7 @@ func (a Commands) noteQuoted(q QuotedJSON) {
 		a.UI.Note("it is proven that %s has no row %s in %s", q.Link, keys, q.Table)
 	}
 	if q.Superseded > 0 {
-		a.UI.Note("%s quoted from a later block already, which stays", cli.Count(q.Superseded, "row is", "rows are"))
+		a.UI.Note("%s already quoted from a later block, and left unchanged", cli.Count(q.Superseded, "row is", "rows are"))
 	}
 	if len(q.Omitted) > 0 {
 		a.UI.Note("not quoted, because they are too long or not columns of the table: %s", strings.Join(q.Omitted, ", "))

@@ -47,7 +47,7 @@ may be omitted. Without ROWS, the folder's name is the value. Rows that match no
 				return err
 			}
 			if req.Index != "" && link.CheckName(req.Index) != nil {
-				return cli.Usagef("as in --index ledgers", "the name of an index has small letters, digits and _")
+				return cli.Usagef("as in --index ledgers", "an index name may contain only lowercase letters, digits and _")
 			}
 			return a.WithClient(c.Context(), func(client *links.Client) error { return a.split(c.Context(), client, req) })
 		},
@@ -70,7 +70,7 @@ func (a Commands) parseTargets(texts []string) (all []split.Target, err error) {
 	for _, text := range texts {
 		folder, rows, hasRows := strings.Cut(text, "=")
 		if folder == "" || strings.Contains(folder, "://") {
-			return nil, cli.Usagef(usage, "--into %s names no folder of this machine", text)
+			return nil, cli.Usagef(usage, "--into %s is not a local folder", text)
 		}
 		to := split.Target{Rows: rows}
 		if to.Address, err = a.Path(folder); err != nil {

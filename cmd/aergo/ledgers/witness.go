@@ -38,7 +38,7 @@ func (f *witnessFlags) trust() (*witness.Trust, error) {
 		weight := big.NewInt(1)
 		if hasWeight {
 			if _, ok := weight.SetString(digits, 10); !ok || weight.Sign() <= 0 {
-				return nil, cli.Usagef("as in --witness ada=2", "--witness %q: a weight is a whole number above zero", word)
+				return nil, cli.Usagef("as in --witness ada=2", "--witness %q: a weight must be a whole number above zero", word)
 			}
 		}
 		t.Witnesses = append(t.Witnesses, witness.Witness{Name: name, Weight: weight})
@@ -78,8 +78,8 @@ func (a Commands) fillWitnessTrust(ctx context.Context, c *links.Client, req *ad
 	case req.trust != trustFlags{} || req.proof != "" || req.Branch != "":
 		return false, cli.Usagef("--witness says whom to trust", "--key, --delegates, --proof and --branch are for repositories")
 	case attestor.IsDatabase(req.Address) && !t.NeedsWitnesses():
-		return false, cli.Usagef("add --witness NAME for each witness who may state what it holds",
-			"a database proves nothing, so its link needs witnesses")
+		return false, cli.Usagef("add --witness NAME for each person who may attest to its rows",
+			"a database cannot prove its rows, so its link needs witnesses")
 	}
 	return true, attestor.Discover(ctx, c.Address(&req.Link), &req.Link, t)
 }
@@ -156,7 +156,7 @@ func (s StatementJSON) status() string {
 	case s.State == witness.Rejected:
 		return "is rejected"
 	case !s.Ripe.IsZero():
-		return "waits until " + cli.FormatTime(s.Ripe) + ": witness again then"
+		return "waits until " + cli.FormatTime(s.Ripe) + "; run aergo link witness again then"
 	}
-	return fmt.Sprintf("has a weight of %s, and needs %s", s.Yes, s.Quorum)
+	return fmt.Sprintf("has votes of weight %s, but needs %s", s.Yes, s.Quorum)
 }

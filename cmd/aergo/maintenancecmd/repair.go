@@ -82,5 +82,5 @@ func (a Commands) repairSettings(ctx context.Context, from []string) ([]string, 
 	if err != nil || source == "" {
 		return nil, err
 	}
-	return []string{"config.json: set to what it was in " + source}, nil
+	return []string{"config.json: restored from " + source}, nil
 }

@@ -52,7 +52,7 @@ func TestCellsInWords(t *testing.T) {
 	printCells(&ui.Streams{Out: &out}, cells)
 	got := out.String()
 	if !strings.HasSuffix(got, "\n  and 2 more conflicts\n") ||
-		strings.Count(got, `t/a\n  the row that the author saw is not there`) != shownMax ||
+		strings.Count(got, `t/a\n  the row was deleted on this branch`) != shownMax ||
 		!strings.Contains(got, "    base    (value not in this clone)  bob  2026-01-02 03:04\n") {
 		t.Errorf("printed\n%s", got)
 	}

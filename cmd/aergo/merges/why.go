@@ -135,7 +135,7 @@ func describeConflict(c repo.Conflict) string {
 			cell += " " + x.Field
 		}
 		fmt.Fprintf(&text, "  %s: %s\n", ui.Clean(cell), shape.Rule(x.Reason))
-		fmt.Fprintf(&text, "    the branch had %s", ui.Clean(versionText(x.Ours, x.Field)))
+		fmt.Fprintf(&text, "    the branch's value was %s", ui.Clean(versionText(x.Ours, x.Field)))
 		if w := x.Ours.By; w != nil {
 			fmt.Fprintf(&text, ", by %s, %s", ui.Clean(cli.FormatIdentity(w.Author)), cli.FormatTime(w.Time))
 			if w.Transaction != (repo.TxID{}) {

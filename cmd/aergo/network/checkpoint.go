@@ -259,7 +259,7 @@ func (a Commands) checkConsistency(
 	}
 	if old.Lineage != c.Lineage {
 		return nil, cli.Usagef("compare checkpoints of one ledger",
-			"%s is of lineage %s, not of %s", ui.Clean(against), old.Lineage.Short(), c.Lineage.Short())
+			"%s belongs to another ledger: its lineage is %s, not %s", ui.Clean(against), old.Lineage.Short(), c.Lineage.Short())
 	}
 	if q.Size != old.Log.Size && old.Log.Size < c.Log.Size {
 		return nil, cli.Usagef("ask a node for one: aergo checkpoint --since "+ui.Clean(against)+" -o FILE",

@@ -57,7 +57,7 @@ func (a Commands) printSchedule(s mirror.State) error {
 
 	lines := []string{
 		s.Kind + " " + target + " from " + ui.Clean(s.From) + " every " + s.Every + ": " + string(s.Outcome),
-		"last done " + done + ", next " + s.Next.Local().Format(time.DateTime),
+		"last succeeded " + done + ", next " + s.Next.Local().Format(time.DateTime),
 	}
 	if s.Error != "" {
 		lines = append(lines, ui.Clean(s.Error))

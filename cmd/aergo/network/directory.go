@@ -355,7 +355,7 @@ func (a Commands) rotate(ctx context.Context, name, publicKey, to string, grace 
 		req := repo.DirectoryChange{Changes: []directory.Change{{Rotate: &r}}, Message: message}
 		if name == d.Owner.Name {
 			if to == "" {
-				return cli.Usagef("aergo directory rotate "+name+" --to IDENTITY", "the owner signs the commits here, so the new key must be one of yours")
+				return cli.Usagef("aergo directory rotate "+name+" --to IDENTITY", "the owner signs the commits here, so the new key must belong to one of your identities")
 			}
 			req.Owner = to
 		}

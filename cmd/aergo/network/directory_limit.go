@@ -33,7 +33,7 @@ aergo directory shows the limits, and aergo show shows the steps of a block.`,
 				req.Changes, done = append(req.Changes, directory.Change{Limit: &block}), append(done, formatLimit(block.Steps, "a block"))
 			}
 			if len(done) == 0 {
-				return cli.Usagef("give --call-steps or --block-steps; aergo directory shows the limits", "%s: no limit is named", c.CommandPath())
+				return cli.Usagef("give --call-steps or --block-steps; aergo directory shows the limits", "%s: no limit was given", c.CommandPath())
 			}
 			return a.changeDirectory(c.Context(), req, "Set "+strings.Join(done, " and "))
 		},

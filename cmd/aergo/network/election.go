@@ -205,10 +205,10 @@ func (a Commands) printNetwork(d repo.DirectoryInfo) {
 		if c.Resigned {
 			state = "has resigned"
 		}
-		t.Row(ui.Clean(c.Name), state, "with "+cli.Count(c.Votes, "token", "")+" behind it")
+		t.Row(ui.Clean(c.Name), state, "with "+cli.Count(c.Votes, "token", "")+" in votes")
 	}
 	for _, s := range n.Stakes {
-		behind := "for nobody"
+		behind := "for no candidate"
 		if s.For != "" {
 			behind = "for " + ui.Clean(s.For)
 		}

@@ -54,7 +54,7 @@ that it calls and the tables that it reads. To remove the governor, give
 				return err
 			case len(settings) == 0:
 				return cli.Usagef("give --engine, --slot, --seats, --governor or --settings; aergo network settings shows them",
-					"network change: no setting is named")
+					"network change: no setting was given")
 			case within <= 0:
 				return cli.Usagef("give a time such as --within 48h", "network change: --within must be positive")
 			}
@@ -95,7 +95,7 @@ func (a Commands) propose(ctx context.Context, r directoryAPI, p directory.Amend
 	p.Settings = slices.DeleteFunc(p.Settings, func(s directory.Setting) bool { return slices.Contains(d.Network.Settings(), s) })
 	if len(p.Settings) == 0 {
 		return cli.WithHint("aergo network settings shows them",
-			fmt.Errorf("network change: %w: these are its settings already", repo.ErrNothing))
+			fmt.Errorf("network change: %w: the network already has these settings", repo.ErrNothing))
 	}
 
 	out, err := r.ChangeDirectory(ctx, repo.DirectoryChange{Changes: []directory.Change{{Propose: &p}}, Message: message})
@@ -174,7 +174,7 @@ func (a Commands) checkCanApprove(d repo.DirectoryInfo, number uint64) error {
 		return cli.WithHint("propose it again: aergo network change", fmt.Errorf("change %d: %w: it is %s", number, repo.ErrNothing, stage))
 	}
 	if _, err := d.Network.With(m.Settings...); errors.Is(err, directory.ErrUnknownSetting) {
-		return cli.WithHint("install a later version first: with this one your node would stop at the change",
+		return cli.WithHint("install a newer version first, or your node will stop when the change takes effect",
 			fmt.Errorf("change %d: %w", number, err))
 	}
 	return nil
@@ -188,8 +188,8 @@ func (a Commands) printVoted(out repo.DirectoryChangeResult, m directory.Amendme
 		next = fmt.Sprintf("It has %d of the %d votes that it needs. Until %s, %s can run:\n  aergo network approve %d",
 			len(s.Yes), s.Needs, s.Until.Format("2006-01-02 15:04 MST"), strings.Join(s.Missing(), ", "), s.Number)
 	case directory.Adopted, directory.Enacted:
-		if next = "It is adopted. aergo network changes says when it is in force"; s.At > 0 {
-			next = fmt.Sprintf("It is adopted for height %s of the default branch. aergo network changes says when it is in force", cli.Number(s.At))
+		if next = "It is approved. To see when it takes effect, run aergo network changes"; s.At > 0 {
+			next = fmt.Sprintf("It is approved for height %s of the default branch. To see when it takes effect, run aergo network changes", cli.Number(s.At))
 		}
 	case directory.Rejected, directory.Expired:
 		next = "It is " + string(s.State)

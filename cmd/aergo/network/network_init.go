@@ -138,7 +138,7 @@ func (a Commands) completeAddresses(req *foundOptions, dir string) (err error) {
 	name, err := filepath.Rel(req.root, dir)
 	if (err != nil || name == "." || !filepath.IsLocal(name)) && len(req.Addresses) > 0 {
 		return cli.Usagef("aergo network init --root "+filepath.Dir(dir),
-			"network init: a daemon that serves %s does not have the repository below it", req.root)
+			"network init: the repository is not inside the daemon's root, %s", req.root)
 	}
 
 	for _, typed := range req.tickets {
@@ -165,7 +165,7 @@ func checkDaemons(own []string, others []repo.Ticket) error {
 	for _, t := range others {
 		at, _ := peer.ParseAddress(t.Address)
 		if other, taken := whose[at.Peer]; taken {
-			return cli.Usagef("each delegate has a daemon of its own: aergo network ticket --root DIR",
+			return cli.Usagef("each delegate needs its own daemon; run aergo network ticket --root DIR",
 				"network init: %s and %s have the same daemon", other, t.Name)
 		}
 		whose[at.Peer] = t.Name
@@ -178,7 +178,7 @@ func foundersOf(owner directory.Identity, others []repo.Ticket) ([]string, error
 	names, keys := []string{owner.Name}, []directory.Key{owner.Key}
 	for _, t := range others {
 		if slices.Contains(keys, directory.Key(t.Key)) {
-			return nil, cli.Usagef("each delegate has a key of its own: AERGO_IDENTITY=NAME aergo network ticket",
+			return nil, cli.Usagef("each delegate needs its own key; run AERGO_IDENTITY=NAME aergo network ticket",
 				"network init: two delegates have the key %s", t.Key.Short())
 		}
 		if slices.ContainsFunc(names, func(name string) bool { return strings.EqualFold(name, t.Name) }) {

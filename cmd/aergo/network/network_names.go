@@ -53,7 +53,8 @@ func daemonAddress(typed string) (peer.Address, error) {
 	}
 	at, err := peer.ParseAddress(full)
 	if err == nil && at.Repository == "" {
-		err = cli.Usagef("name it after the address: "+at.String()+"/REPOSITORY", "%s: no repository is named", typed)
+		err = cli.Usagef("add the repository's name to the address: "+at.String()+"/REPOSITORY",
+			"%s: the address does not name a repository", typed)
 	}
 	return at, err
 }
@@ -107,13 +108,13 @@ func (a Commands) Resolve(ctx context.Context, n networkName) (*directory.Name, 
 			err = cli.WithHint("did you mean "+meant+"@"+n.network+"?", err)
 		}
 	case errors.Is(err, directory.ErrNoNetwork):
-		err = cli.WithHint("names are in the Directory of a repository that delegates run; a clone of it has none", err)
+		err = cli.WithHint("names can be registered only in a repository that a network runs, not in a clone of it", err)
 	}
 	if err != nil {
 		return nil, err
 	}
 	if !found.Certified {
-		a.UI.Detail("the delegates have not certified the address of %s yet; it is what the node that was asked says", n)
+		a.UI.Detail("the delegates have not certified the address of %s yet, so it comes from a single node", n)
 	}
 	// A registered name must not point others at files on their own machines.
 	var addresses []string
@@ -153,12 +154,13 @@ func (a Commands) completeName(ctx context.Context, n *directory.Name) error {
 			return err
 		}
 		if at.HostPort == "" {
-			return cli.Usagef("write it as aergo://"+string(at.Peer)+"@HOST:PORT/"+at.Repository, "%s: others do not know where that peer is", typed)
+			return cli.Usagef("write it as aergo://"+string(at.Peer)+"@HOST:PORT/"+at.Repository,
+				"%s: the address has no host, so others could not reach it", typed)
 		}
 		n.Addresses[i] = at.String()
 	}
 	if strings.Contains(n.Name, "@") {
-		return cli.Usagef("choose a name without @", "%s: nobody could clone it by this name", n.Name)
+		return cli.Usagef("choose a name without @", "%s: a name with @ cannot be cloned", n.Name)
 	}
 	if len(n.Addresses) == 0 || n.Lineage != (object.Hash{}) {
 		return nil

@@ -177,11 +177,11 @@ func heading(s *ui.Streams, n repo.NetworkInfo) string {
 func describeLocalNode(n repo.NetworkInfo) string {
 	switch {
 	case n.Self == "":
-		return "This node follows the delegates: the Directory does not know its key"
+		return "This node only follows the delegates: its key is not in the Directory"
 	case n.Seated:
-		return "This node makes blocks as " + ui.Clean(n.Self)
+		return "This node produces blocks as " + ui.Clean(n.Self)
 	}
-	return "This node follows the delegates: " + ui.Clean(n.Self) + " has no seat"
+	return "This node only follows the delegates: " + ui.Clean(n.Self) + " is not elected"
 }
 
 func printNetworkBranches(s *ui.Streams, n repo.NetworkInfo) {

@@ -170,9 +170,9 @@ func (a Commands) verifyProof(file string, trust lightclient.Trust) error {
 	t.Row("of", time.UnixMilli(int64(shown.TimeMillis)).UTC().Format(time.RFC3339))
 	t.Row("lineage", shown.Lineage.String())
 	if f := shown.Final; f != nil {
-		t.Row("shown by", fmt.Sprintf("%d of %s, who certified it", f.Signers, cli.Count(len(f.Delegates), "delegate", "")))
+		t.Row("proven by", fmt.Sprintf("%d of %s, who certified it", f.Signers, cli.Count(len(f.Delegates), "delegate", "")))
 	} else {
-		t.Row("shown by", "the signature of "+cli.FormatIdentity(shown.Owner))
+		t.Row("proven by", "the signature of "+cli.FormatIdentity(shown.Owner))
 	}
 	printTrust(t, trust, given)
 	t.Close()

@@ -125,7 +125,7 @@ func (a *commands) applyChange(ctx context.Context, req people.Request) error {
 	case a.UI.JSON:
 		return a.UI.PrintJSON(done)
 	case done.Secret != "":
-		a.UI.Note("%s; it is shown once", done.Words())
+		a.UI.Note("%s; the token is shown only once", done.Words())
 		a.UI.Printf("%s\n", done.Secret)
 		return nil
 	case done.Own:

@@ -127,9 +127,9 @@ func describeOutcome(req proposal.Request, p *proposal.Proposal) string {
 	case proposal.Approve:
 		return fmt.Sprintf("Approved proposal %d at %s: %s", p.Number, p.Head.Short(), p.Standing())
 	case proposal.RequestChanges:
-		return fmt.Sprintf("Requested changes of proposal %d at %s", p.Number, p.Head.Short())
+		return fmt.Sprintf("Requested changes to proposal %d at %s", p.Number, p.Head.Short())
 	case proposal.Close:
-		return fmt.Sprintf("Closed proposal %d, of branch %s", p.Number, p.From)
+		return fmt.Sprintf("Closed proposal %d, from branch %s", p.Number, p.From)
 	case proposal.Reopen:
 		return fmt.Sprintf("Reopened proposal %d: %s", p.Number, p.Standing())
 	case proposal.Merge:

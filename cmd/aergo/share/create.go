@@ -47,7 +47,7 @@ func (a Commands) Create() *cobra.Command {
 					"create: %q is not the address of a repository on a host", address)
 			case empty && c.Flags().Changed("origin"):
 				return cli.Usagef("aergo clone --origin names the remote of a clone",
-					"create: an empty repository does not become a remote of this one")
+					"create: --empty adds no remote, so it cannot be combined with --origin")
 			case empty:
 				return a.createEmpty(c.Context(), address)
 			}

@@ -73,7 +73,7 @@ func parseLoopback(typed string) (netip.AddrPort, error) {
 	}
 	if !at.Addr().Unmap().IsLoopback() {
 		return at, cli.Usagef("aergo daemon --postgres "+typed+" --public serves others",
-			"--serve is for this machine alone, and %s is not a loopback address", at.Addr())
+			"--serve accepts only local connections, but %s is not a loopback address", at.Addr())
 	}
 	return at, nil
 }

@@ -41,7 +41,7 @@ func TestUsageErrors(t *testing.T) {
 	open(t, &fakeAPI{}).Refuses(map[string]string{
 		"sql --serve --at v1":     "cannot be combined with other options",
 		"sql --param id SELECT":   "--param id=5",
-		"sql --format xml SELECT": `no format is called "xml"`,
+		"sql --format xml SELECT": `unknown format "xml"`,
 	})
 }
 

@@ -320,7 +320,8 @@ func describeEdits(e *worktree.FileStatus) ui.Item {
 	}
 	if e.Back > 0 {
 		lost := cli.Count(e.Back, "newer value", "")
-		item.Details = append(item.Details, "was saved over "+lost+", which aergo add restores: "+e.Example.String())
+		item.Details = append(item.Details,
+			"was saved from an outdated copy that lacks "+lost+", which aergo add restores: "+e.Example.String())
 	}
 
 	some, more := e.Disputed.FirstFew()

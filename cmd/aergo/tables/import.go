@@ -282,7 +282,7 @@ func explainImport(o importOptions, err error) error {
 	case errors.Is(err, worktree.ErrDisputed):
 		return cli.WithHint("make the file and the table agree, by editing the file or with aergo put, and import again; --base HEAD imports the file as it is, and undoes others' changes", err)
 	case errors.Is(err, worktree.ErrZeros) && len(o.files) == 1:
-		return cli.WithHint("--base HEAD matches the keys to the old ones, and imports only the edits; --type COLUMN=text makes new rows of them", cli.InFile(o.files[0], err))
+		return cli.WithHint("use --base HEAD to match the old keys and import only the edits, or --type COLUMN=text to import them as new rows", cli.InFile(o.files[0], err))
 	case errors.Is(err, repo.ErrColumns) && len(o.Key) == 0:
 		return cli.WithHint("name the key's columns: --key COLUMN,...", err)
 	}

@@ -35,7 +35,7 @@ func (s *Streams) Results(format string) (*Results, error) {
 		}
 	}
 	if !slices.Contains([]string{"table", "csv", "jsonl"}, format) {
-		return nil, fmt.Errorf("no format is called %q", format)
+		return nil, fmt.Errorf("unknown format %q", format)
 	}
 	s.bar.hide()
 	return &Results{streams: s, format: format}, nil

@@ -60,7 +60,7 @@ func (e *expansion) add(text string) error {
 		if err := e.include(in.File); errors.As(err, new(*Error)) {
 			return err
 		} else if err != nil {
-			return e.wrapError(lang.ErrorAt(text, in.From, "a path leads from the folder of the file that it stands in", "%s", err))
+			return e.wrapError(lang.ErrorAt(text, in.From, "paths are relative to the folder of the including file", "%s", err))
 		}
 	}
 	e.out.WriteString(text[from:])
@@ -79,7 +79,7 @@ func (e *expansion) include(name string) error {
 		e.out.WriteString(syntax.IncludeMark + file + above)
 		return nil
 	case len(e.done) == maxFiles:
-		return fmt.Errorf("a source includes at most %d files", maxFiles)
+		return fmt.Errorf("a contract can include at most %d files", maxFiles)
 	}
 
 	text, err := e.read(file)
@@ -87,7 +87,7 @@ func (e *expansion) include(name string) error {
 		return fmt.Errorf("%s cannot be read: %w", file, err)
 	}
 	if e.out.Len()+len(text) > syntax.MaxSourceBytes {
-		return fmt.Errorf("with %s the source has more than %d bytes", file, syntax.MaxSourceBytes)
+		return fmt.Errorf("including %s makes the source larger than %d bytes", file, syntax.MaxSourceBytes)
 	}
 
 	e.out.WriteString(syntax.IncludeMark + file + begins + "\n")

@@ -68,11 +68,11 @@ func TestWhatIsRefused(t *testing.T) {
 		"INCLUDE 'back';":                        "main.sql includes itself",
 		"\nINCLUDE 'none';":                      "line 2, column 1: none cannot be read",
 		"INCLUDE '/a';":                          "not a relative path",
-		"INCLUDE 'a'":                            "a line of its own",
-		"INCLUDE '0'; INCLUDE '1';":              "a line of its own",
-		"INCLUDE 'open';\n/* */":                 "open, line 1, column 10: a comment has no end",
-		"INCLUDE 'half';\nINCLUDE 'other half';": "more than 49152 bytes",
-		many:                                     "line 65, column 1: a source includes at most 64 files",
+		"INCLUDE 'a'":                            "on its own line",
+		"INCLUDE '0'; INCLUDE '1';":              "on its own line",
+		"INCLUDE 'open';\n/* */":                 "open, line 1, column 10: unterminated comment",
+		"INCLUDE 'half';\nINCLUDE 'other half';": "larger than 49152 bytes",
+		many:                                     "line 65, column 1: a contract can include at most 64 files",
 	} {
 		if _, err := expand(source, files); !errors.Is(err, lang.ErrProgram) || !strings.Contains(err.Error(), want) {
 			t.Errorf("%.40q: %v, want %s", source, err, want)

@@ -14,13 +14,13 @@ func (w *warner) checkFlow(f *syntax.Function) {
 		return
 	}
 
-	const help = "write RETURN with an answer, which may be NULL"
+	const help = "add RETURN with a value, which may be NULL"
 	if !alwaysReturns(f.Body) {
-		w.warn("no-answer", f.Offset, help, "%s may end without the answer that it declares", f.Head.Name)
+		w.warn("no-answer", f.Offset, help, "%s may end without returning a value", f.Head.Name)
 	}
 	syntax.EachStatement(f.Body, func(s syntax.Statement) {
 		if r, ok := s.(*syntax.Return); ok && r.X == nil {
-			w.warn("no-answer", r.Offset, help, "%s ends here without the answer that it declares", f.Head.Name)
+			w.warn("no-answer", r.Offset, help, "%s returns here without a value", f.Head.Name)
 		}
 	})
 }
@@ -29,7 +29,7 @@ func (w *warner) checkUnreachable(body []syntax.Statement) {
 	for i, s := range body {
 		for j, inner := range syntax.Bodies(s) {
 			if len(inner) > 0 && isNeverChosen(s, j) {
-				w.warn("unreachable", inner[0].Begins().Offset, "mend the condition, or take it out",
+				w.warn("unreachable", inner[0].Begins().Offset, "fix the condition, or remove the statement",
 					"this statement never runs: its condition is never true")
 				continue
 			}
@@ -37,8 +37,8 @@ func (w *warner) checkUnreachable(body []syntax.Statement) {
 		}
 
 		if i+1 < len(body) && alwaysReturns(body[i:i+1]) {
-			w.warn("unreachable", body[i+1].Begins().Offset, "move it up, or take it out",
-				"this statement never runs: the one before it always ends the function")
+			w.warn("unreachable", body[i+1].Begins().Offset, "move it up, or remove it",
+				"this statement never runs: the previous statement always ends the function")
 			return
 		}
 	}

@@ -31,7 +31,7 @@ func (w *warner) checkComparisons(f *syntax.Function) {
 		eachExpression(s, k.checkComparison)
 		if r, ok := s.(*syntax.Return); ok && r.X != nil {
 			if wanted, _ := syntax.KindOf(f.Head.Returns); kindsDiffer(wanted, k.kindOf(r.X, nil)) {
-				k.warn("kinds", k.at, "", "%s declares %s as its answer, and this is %s", f.Head.Name, wanted, k.kindOf(r.X, nil))
+				k.warn("kinds", k.at, "", "%s is declared to return %s, but this is %s", f.Head.Name, wanted, k.kindOf(r.X, nil))
 			}
 		}
 	})
@@ -100,10 +100,10 @@ func (k *kindInferrer) checkComparison(x syntax.Expr, tables []syntax.Source) {
 
 	for _, b := range others {
 		if one, other := k.kindOf(a, tables), k.kindOf(b, tables); kindsDiffer(one, other) {
-			k.warn("kinds", k.at, "write CAST(... AS type) around one of them", "%s is compared with %s, which refuses the call", one, other)
+			k.warn("kinds", k.at, "convert one of them with CAST(... AS type)", "comparing %s with %s makes the call fail", one, other)
 		}
 		if k.Edition >= syntax.Second && (k.isClock(a) && !isBlockTime(b) || k.isClock(b) && !isBlockTime(a)) {
-			k.warn("signed-at", k.at, "write block_time()", "signed_at() is compared, and it is what the caller says the time is")
+			k.warn("signed-at", k.at, "use block_time() instead", "signed_at() is compared, but the caller can set it to any time")
 		}
 	}
 }

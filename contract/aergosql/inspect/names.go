@@ -76,8 +76,8 @@ func (c *nameChecker) checkExpressions(tables []syntax.Source, list ...syntax.Ex
 		case *syntax.Variable:
 			for _, s := range tables {
 				if slices.Contains(c.columns(s.Table), x.Name) {
-					c.fail(x.At, "give the variable another name, or write "+s.Alias+"."+x.Name+" for the column",
-						"%s is a variable, and a column of %s", x.Name, s.Table)
+					c.fail(x.At, "rename the variable, or write "+s.Alias+"."+x.Name+" for the column",
+						"%s is both a variable and a column of %s", x.Name, s.Table)
 				}
 			}
 		case *syntax.Column:
@@ -101,7 +101,7 @@ func (c *nameChecker) checkColumn(x *syntax.Column) {
 		signature, isFunction := syntax.SignatureOf(word)
 		switch {
 		case x.At < len(c.source) && c.source[x.At] == '"':
-			help = "a text stands in single quotes: '" + x.Name + "'"
+			help = "write text in single quotes: '" + x.Name + "'"
 		case signature.AsksLedger && signature.Most == 0 && signature.Since <= c.edition:
 			help = "write " + x.Name + "()"
 		case !isFunction && syntax.AdviceForFunction(word, c.edition) != "":

@@ -70,7 +70,7 @@ func (w *warner) checkUnusedFunctions() {
 	for _, f := range w.Functions {
 		// A file that is included has functions for many contracts.
 		if file, _ := include.Locate(w.Source, f.Line); file == "" && !slices.Contains(used, f) {
-			w.warn("unused", f.Offset, "call it, or take it out", "private function %s is never called", f.Head.Name)
+			w.warn("unused", f.Offset, "call it, or remove it", "private function %s is never called", f.Head.Name)
 		}
 	}
 }
@@ -94,7 +94,7 @@ func (w *warner) checkUnusedVariables(f *syntax.Function) {
 			what = "parameter"
 		}
 		if !isUsed[v.Slot] && !strings.HasPrefix(v.Name, "_") {
-			w.warn("unused", v.At, "take it out, or call it _"+v.Name+" if that is meant", "%s %s is never used", what, v.Name)
+			w.warn("unused", v.At, "remove it, or rename it to _"+v.Name+" if this is intended", "%s %s is never used", what, v.Name)
 		}
 	}
 }

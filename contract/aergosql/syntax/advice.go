@@ -6,54 +6,54 @@ import "strings"
 
 // statements of other dialects, by their first word.
 var otherStatements = map[string]string{
-	"declare":  "write LET NAME = ...; the value says of which type it is",
+	"declare":  "write LET NAME = ...; the type comes from the value",
 	"set":      "write LET NAME = ...;",
-	"while":    "a function goes over rows: FOR row IN (SELECT ...) LOOP ... END LOOP;",
-	"loop":     "a function goes over rows: FOR row IN (SELECT ...) LOOP ... END LOOP;",
-	"raise":    "REQUIRE condition ELSE 'words'; refuses the call unless the condition holds",
-	"throw":    "REQUIRE condition ELSE 'words'; refuses the call unless the condition holds",
-	"assert":   "REQUIRE condition ELSE 'words'; refuses the call unless the condition holds",
-	"begin":    "leave it out: statements stand between AS and END, and all of them happen or none",
-	"commit":   "leave it out: all of a call happens, or nothing",
-	"rollback": "REQUIRE condition ELSE 'words'; takes back all of the call unless the condition holds",
-	"select":   "LET NAME = (SELECT ...); keeps an answer, and RETURN (SELECT ...); gives it",
+	"while":    "to loop over rows, write FOR row IN (SELECT ...) LOOP ... END LOOP;",
+	"loop":     "to loop over rows, write FOR row IN (SELECT ...) LOOP ... END LOOP;",
+	"raise":    "to refuse a call, write REQUIRE condition ELSE 'message';",
+	"throw":    "to refuse a call, write REQUIRE condition ELSE 'message';",
+	"assert":   "to refuse a call, write REQUIRE condition ELSE 'message';",
+	"begin":    "remove it: statements go between AS and END, and always run atomically",
+	"commit":   "remove it: every call is atomic",
+	"rollback": "to roll back the whole call, write REQUIRE condition ELSE 'message';",
+	"select":   "write LET NAME = (SELECT ...); to store the result, or RETURN (SELECT ...); to return it",
 	"delete":   "write DELETE FROM table WHERE ...;",
 	"truncate": "write DELETE FROM table;",
 	"insert":   "write INSERT INTO table (column, ...) VALUES (...);",
 	"replace":  "write IF EXISTS (SELECT ...) THEN UPDATE ...; ELSE INSERT ...; END IF;",
-	"create":   "tables are made beside functions, and not in them",
+	"create":   "create tables outside of functions",
 }
 
 // newerStatements replace that advice from the second edition on.
 var newerStatements = map[string]string{
-	"while":     "a loop knows its end: FOR i IN 1..n, FOR x IN list or FOR row IN (SELECT ...), then LOOP ... END LOOP;",
-	"loop":      "a loop knows its end: FOR i IN 1..n, FOR x IN list or FOR row IN (SELECT ...), then LOOP ... END LOOP;",
+	"while":     "loops must be bounded: write FOR i IN 1..n, FOR x IN list or FOR row IN (SELECT ...), then LOOP ... END LOOP;",
+	"loop":      "loops must be bounded: write FOR i IN 1..n, FOR x IN list or FOR row IN (SELECT ...), then LOOP ... END LOOP;",
 	"foreach":   "write FOR x IN list LOOP ... END LOOP;",
-	"break":     "RETURN leaves a loop with its function: give the loop a PRIVATE function of its own",
-	"exit":      "RETURN leaves a loop with its function: give the loop a PRIVATE function of its own",
+	"break":     "to leave a loop early, move it into its own PRIVATE function and use RETURN",
+	"exit":      "to leave a loop early, move it into its own PRIVATE function and use RETURN",
 	"continue":  "write IF ... THEN ... END IF; around the rest of the loop",
-	"exception": "write TRY ... CATCH (words) ... END TRY;",
-	"savepoint": "TRY ... CATCH (words) ... END TRY; undoes what is refused, and goes on",
-	"include":   "INCLUDE stands beside functions, and not in them",
+	"exception": "write TRY ... CATCH (message) ... END TRY;",
+	"savepoint": "to undo a refused step and continue, write TRY ... CATCH (message) ... END TRY;",
+	"include":   "put INCLUDE outside of functions",
 }
 
 // needsSecond is the advice on what the first edition lacks.
-const needsSecond = "the second edition of the language has it: aergo upgrade brings that to a repository"
+const needsSecond = "this needs the second edition of the language; run aergo upgrade in the repository"
 
 // signs of other dialects.
 var otherSigns = map[string]string{
-	":": "a value gets a name by LET NAME = ..., and another type by CAST(x AS TEXT)",
+	":": "to name a value, write LET NAME = ...; to convert it, write CAST(x AS TEXT)",
 	"&": "write AND", "|": "write OR, or || between texts", "!": "write NOT",
-	"@": "names have no sign before them", "$": "names have no sign before them", "?": "a parameter stands by its name",
-	"[": "lists are written in functions alone, from the second edition of the language on",
+	"@": "write the name without a prefix", "$": "write the name without a prefix", "?": "refer to a parameter by its name",
+	"[": "lists are allowed only in functions, and need the second edition of the language",
 }
 
 // functions of other dialects.
 var otherFunctions = map[string]string{
-	"now": "signed_at() is when the call was made, in milliseconds", "date": "signed_at() is when the call was made, in milliseconds",
-	"current_timestamp": "signed_at() is when the call was made, in milliseconds",
-	"random":            "everybody has to get the same: give a random value as an argument",
-	"rand":              "everybody has to get the same: give a random value as an argument",
+	"now": "use signed_at(), the time of the call in milliseconds", "date": "use signed_at(), the time of the call in milliseconds",
+	"current_timestamp": "use signed_at(), the time of the call in milliseconds",
+	"random":            "calls must be deterministic; pass a random value as an argument",
+	"rand":              "calls must be deterministic; pass a random value as an argument",
 	"concat":            "write a || b", "len": "write length(x)", "substring": "write substr(x, from, count)", "ceiling": "write ceil(x)",
 	"power": "write x * x", "pow": "write x * x", "user": "write caller()", "current_user": "write caller()", "session_user": "write caller()",
 	"to_char": "write CAST(x AS TEXT)", "to_number": "write CAST(x AS DECIMAL)", "mod": "write a % b", "trunc": "write floor(x)",
@@ -69,7 +69,7 @@ var newerFunctions = map[string]string{
 	"encode": "write hex(x)", "decode": "write unhex(x)",
 }
 
-const blockTime = "block_time() is the time of the block, in milliseconds"
+const blockTime = "use block_time(), the time of the block in milliseconds"
 
 // AdviceForFunction returns what to write in place of a function, in small letters, that an edition lacks; it
 // may be empty.
@@ -95,13 +95,13 @@ func (p *parser) adviceOn(wanted string) string {
 	case p.edition == First && (isNew && !next.is("=") || word == "returns" && wanted == "AS"):
 		return needsSecond
 	case word == "include" && strings.HasPrefix(wanted, "CREATE TABLE"):
-		return "aergo contract set and aergo contract test read what INCLUDE 'file.sql'; names, on a line of its own"
+		return "put INCLUDE 'file.sql'; on its own line; only aergo contract set and aergo contract test resolve it"
 	case word == "to" && wanted == "LOOP":
 		return "write FOR i IN 1..n LOOP"
 	case word == "if" && wanted == ";":
-		return "ELSE IF is ELSEIF, and needs no END IF of its own"
+		return "write ELSEIF instead of ELSE IF; it needs no END IF of its own"
 	case word == "end" && wanted == "CATCH":
-		return "write TRY ... CATCH (words) ... END TRY;"
+		return "write TRY ... CATCH (message) ... END TRY;"
 	case strings.HasPrefix(wanted, "a statement"):
 		if said := newerStatements[word]; said != "" && p.edition >= Second {
 			return said
@@ -116,15 +116,15 @@ func (p *parser) adviceOn(wanted string) string {
 			return "write CALL " + t.text + "(...);"
 		}
 	case strings.HasPrefix(wanted, "CREATE TABLE") && p.edition >= Second:
-		return "a contract has CREATE TABLE and CREATE [PRIVATE | REENTRANT | UPGRADE] FUNCTION alone; contract set replaces what was there"
+		return "a contract contains only CREATE TABLE and CREATE [PRIVATE | REENTRANT | UPGRADE] FUNCTION; aergo contract set replaces it whole"
 	case strings.HasPrefix(wanted, "CREATE TABLE"):
-		return "a contract has CREATE TABLE and CREATE [PRIVATE] FUNCTION alone; contract set replaces what was there"
+		return "a contract contains only CREATE TABLE and CREATE [PRIVATE] FUNCTION; aergo contract set replaces it whole"
 	case word == "values" && wanted == "(":
 		return "name the columns: INSERT INTO table (column, ...) VALUES (...)"
 	case word == "select" && wanted == "(":
-		return "put the query in brackets: (SELECT ...)"
+		return "put the query in parentheses: (SELECT ...)"
 	case word == "auto_increment" || word == "serial" || word == "autoincrement":
-		return "no number is given by itself: a function states a key, as (SELECT coalesce(max(id), 0) + 1 FROM table)"
+		return "keys are not generated automatically; compute one, as in (SELECT coalesce(max(id), 0) + 1 FROM table)"
 	}
 	return ""
 }

@@ -34,7 +34,7 @@ func ParseCall(text string) (name string, args []lang.Value, rest string, err er
 	}
 	args, areLiterals := literalValues(list)
 	if !areLiterals {
-		return "", nil, "", p.errorAt(0, "", "arguments are numbers, texts, true, false and NULL")
+		return "", nil, "", p.errorAt(0, "", "arguments must be numbers, text, true, false or NULL")
 	}
 	return name, args, text[p.tokens[p.at-1].to:], nil
 }

@@ -31,14 +31,15 @@ func ParseCondition(text string) (*Condition, error) {
 	walk = func(x Expr) {
 		switch x := x.(type) {
 		case *Scalar, *Exists:
-			err = lang.ErrorAt(text, 0, "a function's REQUIRE may ask for other rows", "a condition on rows looks at one row alone")
+			err = lang.ErrorAt(text, 0, "to check other rows, use REQUIRE in a function", "a row condition cannot read other rows")
 		case *In:
 			if x.Query != nil {
-				err = lang.ErrorAt(text, 0, "a function's REQUIRE may ask for other rows", "a condition on rows looks at one row alone")
+				err = lang.ErrorAt(text, 0, "to check other rows, use REQUIRE in a function", "a row condition cannot read other rows")
 			}
 		case *Builtin:
 			if signatures[x.Name].AsksLedger {
-				err = lang.ErrorAt(text, x.At, "a function's REQUIRE may ask for it", "a condition on rows does not know who changes them, and when")
+				err = lang.ErrorAt(text, x.At, "use REQUIRE in a function instead",
+					"a row condition cannot depend on the caller or the time")
 			}
 		case *Column:
 			if x.Table != "" { // a field inside another one
@@ -51,7 +52,7 @@ func ParseCondition(text string) (*Condition, error) {
 	walk(c.X)
 	slices.SortFunc(c.columns, func(a, b *Column) int { return a.At - b.At })
 	if err == nil && NeverBool(c.X) {
-		err = lang.ErrorAt(text, 0, "compare it with something", "that is no condition")
+		err = lang.ErrorAt(text, 0, "compare it with something", "this is not a condition")
 	}
 	if err == nil && len(c.columns) == 0 {
 		err = lang.ErrorAt(text, 0, "", "the condition names no column")

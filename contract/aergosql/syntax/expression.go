@@ -35,7 +35,7 @@ func (p *parser) parseExpr() (Expr, error) {
 	p.depth++
 	defer func() { p.depth-- }()
 	if p.depth > maxNested {
-		return nil, p.errorAt(p.current().from, "give parts of it names by LET", "the expression is nested deeper than %d", maxNested)
+		return nil, p.errorAt(p.current().from, "split it into parts with LET", "the expression is nested deeper than %d", maxNested)
 	}
 	return p.parseBinary(0)
 }
@@ -208,7 +208,7 @@ func (p *parser) parsePrimary() (Expr, error) {
 		p.advance()
 		n, ok := decimal.ParseLenient([]byte(t.text))
 		if !ok {
-			return nil, p.errorAt(t.from, "", "%.40q is no number", t.text)
+			return nil, p.errorAt(t.from, "", "%.40q is not a number", t.text)
 		}
 		return &Literal{lang.OfExact(n)}, nil
 	case t.kind == tokenText:

@@ -47,7 +47,7 @@ func (p *parser) parseFormulaFunction(name string, args []Expr, t token) (Expr, 
 		return nil, nil
 	}
 	if len(args) != wanted {
-		return nil, p.errorAt(t.from, "", "%s takes other than %d arguments", t.text, len(args))
+		return nil, p.errorAt(t.from, "", "%s cannot be called with %d arguments", t.text, len(args))
 	}
 	return &OwnFunction{name, args}, nil
 }
@@ -59,7 +59,7 @@ func (p *parser) checkConditions(x Expr, at int) (err error) {
 		for _, c := range list {
 			if err == nil && NeverBool(c) {
 				err = p.errorAt(at, "compare it with something, as in instr(ours, 'x') > 0",
-					"a condition here is true or false, and not a number or a text")
+					"a condition must be true or false, not a number or text")
 			}
 		}
 	}

@@ -38,7 +38,7 @@ func Inclusions(source string) ([]Inclusion, error) {
 
 		isAlone := i+2 < len(tokens) && tokens[i+2].is(";") && tokens[i+2].to <= in.To && isSpace(source[in.From:tokens[i].from])
 		if !isAlone || !isSpace(source[tokens[i+2].to:in.To]) {
-			return nil, lang.ErrorAt(source, tokens[i].from, "write INCLUDE 'file.sql';", "INCLUDE stands on a line of its own, and ends by ;")
+			return nil, lang.ErrorAt(source, tokens[i].from, "write INCLUDE 'file.sql';", "INCLUDE must be on its own line, and end with ;")
 		}
 		all = append(all, in)
 	}

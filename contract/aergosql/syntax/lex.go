@@ -40,7 +40,8 @@ const MaxSourceBytes = 48 << 10
 // passed over.
 func lex(source string, at int, edition Edition) ([]token, error) {
 	if len(source) > MaxSourceBytes {
-		return nil, &lang.Error{Line: 1, Column: 1, Message: fmt.Sprintf("the source has %d bytes, at most %d", len(source), MaxSourceBytes)}
+		return nil, &lang.Error{Line: 1, Column: 1,
+			Message: fmt.Sprintf("the source has %d bytes, but the limit is %d", len(source), MaxSourceBytes)}
 	}
 	if at := invalidAt(source); at >= 0 {
 		return nil, lang.ErrorAt(source, at, "", "the source is not valid UTF-8")
@@ -49,7 +50,7 @@ func lex(source string, at int, edition Edition) ([]token, error) {
 	for {
 		at = skipSpace(source, at)
 		if at < 0 {
-			return nil, lang.ErrorAt(source, len(source), "close it by */", "a comment has no end")
+			return nil, lang.ErrorAt(source, len(source), "close it with */", "unterminated comment")
 		}
 		t, err := scanToken(source, at, edition)
 		if err != nil {
@@ -116,7 +117,7 @@ func scanToken(s string, at int, edition Edition) (token, error) {
 	case c == '\'' || c == '"':
 		text, end, ok := scanQuoted(s, at)
 		if !ok {
-			return t, lang.ErrorAt(s, at, "close it by "+string(c), "a text has no end")
+			return t, lang.ErrorAt(s, at, "close it with "+string(c), "unterminated string")
 		}
 		t.kind, t.text, t.to = tokenText, text, end
 		if c == '"' {
@@ -126,7 +127,7 @@ func scanToken(s string, at int, edition Edition) (token, error) {
 		text, end, ok := scanQuoted(s, at+1)
 		raw, err := hex.DecodeString(text)
 		if !ok || err != nil {
-			return t, lang.ErrorAt(s, at, "write them like x'00ff'", "these are no bytes")
+			return t, lang.ErrorAt(s, at, "write them like x'00ff'", "invalid bytes literal")
 		}
 		t.kind, t.text, t.to = tokenBytes, string(raw), end
 	case isLetter(c):
@@ -139,7 +140,7 @@ func scanToken(s string, at int, edition Edition) (token, error) {
 			t.to++
 		}
 		if t.to < len(s) && isLetter(s[t.to]) {
-			return t, lang.ErrorAt(s, at, "numbers have digits and a point alone", "%.20q is no number", s[at:t.to+1])
+			return t, lang.ErrorAt(s, at, "a number can contain only digits and a decimal point", "%.20q is no number", s[at:t.to+1])
 		}
 		t.kind, t.text = tokenNumber, s[at:t.to]
 	default:
@@ -157,7 +158,7 @@ func scanToken(s string, at int, edition Edition) (token, error) {
 			t.text = "="
 		}
 		if t.to == at+1 && !strings.Contains("()+-*/%=<>,;.", t.text) {
-			return t, lang.ErrorAt(s, at, otherSigns[t.text], "%q has no meaning here", t.text)
+			return t, lang.ErrorAt(s, at, otherSigns[t.text], "unexpected %q", t.text)
 		}
 	}
 	return t, nil

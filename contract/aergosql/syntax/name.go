@@ -98,17 +98,17 @@ func (p *parser) parseFunctionCall(t token) (Expr, error) {
 	}
 	b, ok := SignatureOf(name)
 	if !ok || b.Since > p.edition || p.formula != nil && b.AsksLedger {
-		help := "a function of a contract is run by CALL " + t.text + "(...), alone or behind LET NAME ="
+		help := "to call a contract's function, write CALL " + t.text + "(...), on its own or after LET NAME ="
 		if said := AdviceForFunction(name, p.edition); said != "" {
 			help = said
 		}
 		if p.formula != nil {
-			help = "there are abs ceil char coalesce floor greatest ifnull iif instr least length lower ltrim max min nullif replace round rtrim sign substr trim upper"
+			help = "available are abs ceil char coalesce floor greatest ifnull iif instr least length lower ltrim max min nullif replace round rtrim sign substr trim upper"
 		}
 		return nil, p.errorAt(t.from, help, "no function is called %s", t.text)
 	}
 	if len(args) < b.Least || len(args) > b.Most {
-		return nil, p.errorAt(t.from, "", "%s takes other than %d arguments", t.text, len(args))
+		return nil, p.errorAt(t.from, "", "%s cannot be called with %d arguments", t.text, len(args))
 	}
 	return &Builtin{Name: name, Args: args, At: t.from}, nil
 }
@@ -125,7 +125,7 @@ func (p *parser) parseAggregate(name string, t token) (Expr, error) {
 		if name == "min" || name == "max" {
 			return nil, nil
 		}
-		return nil, p.errorAt(t.from, "write it into a SELECT", "%s is a function of all rows of a query", t.text)
+		return nil, p.errorAt(t.from, "use it in a SELECT", "the aggregate function %s is not allowed here", t.text)
 	}
 	if name == "count" && p.accept("*", ")") {
 		return p.registerAggregate(a), nil

@@ -97,15 +97,14 @@ func (p *parser) expect(word string) error {
 	return p.expected("%s", word)
 }
 
-// expected says what is wanted in place of the present token.
+// expected returns the error that the current token is not the one that format describes.
 func (p *parser) expected(format string, args ...any) *lang.Error {
 	t := p.current()
-	is := "%.40q stands"
 	if t.kind == tokenEnd {
 		return p.errorAt(t.from, "", "the source ends where "+format+" is wanted", args...)
 	}
-	return p.errorAt(t.from, p.adviceOn(fmt.Sprintf(format, args...)),
-		is+" where "+format+" is wanted", append([]any{p.source[t.from:t.to]}, args...)...)
+	wanted := fmt.Sprintf(format, args...)
+	return p.errorAt(t.from, p.adviceOn(wanted), "%.40q stands where %s is wanted", p.source[t.from:t.to], wanted)
 }
 
 // parseName parses a name of what.
@@ -115,10 +114,10 @@ func (p *parser) parseName(what string) (string, error) {
 	if t.kind != tokenQuoted && t.kind != tokenWord || isReserved(t) || p.edition == First && p.atReserved(t) || t.text == "" {
 		err := p.expected("%s", what)
 		if isReserved(t) && what != "an expression" {
-			err.Help = "the word has a meaning in SQL: choose another name, or write it in quotes, as \"" + t.text + "\""
+			err.Help = `this is a reserved word in SQL; choose another name, or quote it, as in "` + t.text + "\""
 		}
 		if t.is("IF") && p.peek(1).is("NOT") {
-			err.Help = "leave IF NOT EXISTS out: contract set keeps the rows of a table that is there"
+			err.Help = "remove IF NOT EXISTS: aergo contract set keeps the rows of an existing table"
 		}
 		return "", err
 	}
@@ -138,7 +137,7 @@ func (p *parser) parseNames() ([]string, error) {
 			return nil, err
 		}
 		if slices.Contains(out, n) {
-			return nil, p.errorAt(p.tokens[p.at-1].from, "", "%s stands twice", n)
+			return nil, p.errorAt(p.tokens[p.at-1].from, "", "%s is listed twice", n)
 		}
 		out = append(out, n)
 		if !p.accept(",") {

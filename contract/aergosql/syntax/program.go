@@ -78,7 +78,7 @@ func (p *parser) parseCreate(to *Program) error {
 			return err
 		}
 		if slices.ContainsFunc(to.Tables, func(o *lang.Table) bool { return o.Name == t.Name }) {
-			return p.errorAt(at.Offset, "", "table %s is made twice", t.Name)
+			return p.errorAt(at.Offset, "", "table %s is defined twice", t.Name)
 		}
 		to.Tables = append(to.Tables, t)
 		return nil
@@ -100,7 +100,7 @@ func (p *parser) parseCreate(to *Program) error {
 		return err
 	}
 	if to.Function(f.Head.Name) != nil {
-		return p.errorAt(at.Offset, "", "function %s is made twice", f.Head.Name)
+		return p.errorAt(at.Offset, "", "function %s is defined twice", f.Head.Name)
 	}
 
 	var words []string
@@ -122,7 +122,7 @@ func (p *parser) parseFunction(f *Function) (err error) {
 		return err
 	}
 	if f.Head.Upgrade && len(f.Head.Parameters) > 0 {
-		return p.errorAt(p.variables[0].At, "contract set calls it: write the values into its statements", "an upgrade has no parameters")
+		return p.errorAt(p.variables[0].At, "aergo contract set calls it without arguments; write the values in its body", "an upgrade has no parameters")
 	}
 
 	if p.acceptSecondEdition("RETURNS") {
@@ -132,7 +132,7 @@ func (p *parser) parseFunction(f *Function) (err error) {
 			return err
 		}
 		if size != nil {
-			return p.errorAt(at, "write RETURNS DECIMAL, and RETURN round(..., 2)", "an answer is not rounded")
+			return p.errorAt(at, "write RETURNS DECIMAL, and RETURN round(..., 2)", "a return type cannot have a precision")
 		}
 	}
 
@@ -169,10 +169,10 @@ func (p *parser) parseParameters() (all []lang.Column, err error) {
 		}
 		if size != nil {
 			return nil, p.errorAt(from, "write "+c.Name+" DECIMAL, and round("+c.Name+", 2) where it is used, or REQUIRE",
-				"a parameter is not rounded")
+				"a parameter's type cannot have a precision")
 		}
 		if p.lookupVariable(c.Name) >= 0 {
-			return nil, p.errorAt(from, "", "parameter %s stands twice", c.Name)
+			return nil, p.errorAt(from, "", "parameter %s is declared twice", c.Name)
 		}
 
 		p.declare(c.Name, from)

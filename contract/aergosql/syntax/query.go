@@ -21,8 +21,8 @@ func ParseQuery(text string, edition Edition) (*Query, error) {
 // parseQuery parses a SELECT with what UNION adds to it.
 func (p *parser) parseQuery() (*Query, error) {
 	if p.formula != nil {
-		return nil, p.errorAt(p.current().from, "write the value itself, as ours.price; the word union merges lists",
-			"a rule looks at one row, and has no SELECT")
+		return nil, p.errorAt(p.current().from, "refer to the value directly, as in ours.price; to merge lists, use union",
+			"a rule can read only one row, so it cannot use SELECT")
 	}
 	first, err := p.parseSelect()
 	if err != nil {
@@ -101,20 +101,21 @@ func (p *parser) sourceSince(from int) string { return oneLine(p.source[from:p.t
 func (p *parser) checkGroups(q *Query) error {
 	if len(q.Group)+len(q.Aggregates) == 0 {
 		if q.Having != nil {
-			return p.errorAt(q.At, "write it into WHERE", "HAVING is for groups")
+			return p.errorAt(q.At, "use WHERE instead", "HAVING needs GROUP BY or an aggregate")
 		}
 		return nil
 	}
 	for _, it := range q.Items {
 		if it.X == nil {
-			return p.errorAt(q.At, "name the columns that are in GROUP BY", "* stands in an answer to groups")
+			return p.errorAt(q.At, "name the columns that are in GROUP BY", "* cannot be used in a grouped query")
 		}
 		if c := q.ungroupedColumn(it); c != nil {
-			return p.errorAt(c.At, "write "+c.Name+" behind GROUP BY, or an aggregate around it", "column %s may differ within a group", c.Name)
+			return p.errorAt(c.At, "write "+c.Name+" after GROUP BY, or use an aggregate of it", "column %s may differ within a group",
+				c.Name)
 		}
 	}
 	if c := q.ungroupedColumn(Item{X: q.Having}); q.Having != nil && c != nil {
-		return p.errorAt(c.At, "write "+c.Name+" behind GROUP BY, or an aggregate around it", "column %s may differ within a group", c.Name)
+		return p.errorAt(c.At, "write "+c.Name+" after GROUP BY, or use an aggregate of it", "column %s may differ within a group", c.Name)
 	}
 	return nil
 }
@@ -164,7 +165,7 @@ func (p *parser) parseOrderAndLimit(q *Query) (err error) {
 			switch grouped := len(q.Group)+len(q.Aggregates) > 0; {
 			case o.Item >= 0:
 			case q.Union != nil:
-				return p.errorAt(q.At, "name a column of the answer", "what UNION joins is sorted by the columns of its answer")
+				return p.errorAt(q.At, "name a column of the result", "a UNION can be sorted only by its result columns")
 			case grouped && c != nil:
 				return p.errorAt(c.At, "", "column %s may differ within a group", c.Name)
 			}
@@ -235,7 +236,7 @@ func (p *parser) atAlias() (bool, error) {
 		return t.kind == tokenQuoted, nil
 	}
 	if help := adviceForKeyword(t); help != "" {
-		return false, p.errorAt(t.from, help+`; for a name, write AS "`+t.text+`"`, "there is no %s here", strings.ToUpper(t.text))
+		return false, p.errorAt(t.from, help+`; for a name, write AS "`+t.text+`"`, "%s is not supported here", strings.ToUpper(t.text))
 	}
 	return !p.atReserved(t), nil
 }
@@ -251,13 +252,13 @@ func adviceForKeyword(t token) string {
 	case "natural", "using":
 		return "write JOIN ... ON, with the columns that are equal"
 	case "except":
-		return "write NOT EXISTS (SELECT ...) behind WHERE"
+		return "write NOT EXISTS (SELECT ...) in WHERE"
 	case "intersect":
-		return "write EXISTS (SELECT ...) behind WHERE"
+		return "write EXISTS (SELECT ...) in WHERE"
 	case "over", "window", "qualify":
-		return "write a query in brackets for what is asked of other rows"
+		return "use a subquery to read other rows"
 	case "filter":
-		return "write CASE WHEN ... THEN ... END inside the brackets"
+		return "write CASE WHEN ... THEN ... END inside the parentheses"
 	case "collate", "escape", "ilike", "glob", "regexp", "similar":
 		return "write lower(a) = lower(b), LIKE, substr or instr"
 	case "fetch", "top":
@@ -265,7 +266,7 @@ func adviceForKeyword(t token) string {
 	case "isnull", "notnull":
 		return "write IS NULL, or IS NOT NULL"
 	case "lateral", "tablesample", "straight_join", "returning", "div", "mod", "xor":
-		return "write it by other words"
+		return "rewrite the query without it"
 	}
 	return ""
 }
@@ -320,7 +321,7 @@ func (p *parser) parseTableRef(others []Source) (Source, error) {
 		return s, err
 	}
 	if slices.ContainsFunc(others, func(o Source) bool { return o.Alias == s.Alias }) {
-		return s, p.errorAt(s.At, "write "+s.Table+" AS another name", "two tables are called %s", s.Alias)
+		return s, p.errorAt(s.At, "write "+s.Table+" AS another name", "two tables have the name %s", s.Alias)
 	}
 	return s, nil
 }

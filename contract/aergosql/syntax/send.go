@@ -29,7 +29,7 @@ func (p *parser) parseSend() (*Call, error) {
 		case !ok:
 			return nil, p.expected("ANSWER, REFUSAL or TIMEOUT")
 		case handlers[outcome] != nil:
-			return nil, p.errorAt(at, "", "ON %s stands twice", outcome)
+			return nil, p.errorAt(at, "", "ON %s is given twice", outcome)
 		}
 
 		h, err := p.parseInvocation()
@@ -59,7 +59,7 @@ func (p *parser) parseAddressee() (parts []Expr, err error) {
 		}
 		if !p.accept(".") {
 			return nil, p.errorAt(p.current().from, "write SEND LINK.CONTRACT.FUNCTION(...) WITHIN 100 BLOCKS;",
-				"a message names a link, a contract and a function")
+				"a message must name a link, a contract and a function")
 		}
 
 		if slot := p.lookupVariable(name); slot >= 0 && first.kind == tokenWord {

@@ -44,7 +44,7 @@ func (p *parser) parseStatement() (Statement, error) {
 		s, err := p.parseInsert()
 		if err == nil && p.current().is("ON") {
 			err = p.errorAt(p.current().from, "write IF EXISTS (SELECT ...) THEN UPDATE ...; ELSE INSERT ...; END IF",
-				"a function knows no ON CONFLICT")
+				"ON CONFLICT is not supported in functions")
 		}
 		return s, err
 	case p.accept("UPDATE"):
@@ -254,7 +254,7 @@ func (p *parser) parseTry() (Statement, error) {
 
 	if p.accept("(") {
 		at := p.current().from
-		name, err := p.parseName("a name for the words")
+		name, err := p.parseName("a name for the error message")
 		if err != nil {
 			return nil, err
 		}
@@ -305,7 +305,7 @@ func (p *parser) parseInsert() (Statement, error) {
 			return nil, err
 		}
 		if len(row) != len(s.Columns) {
-			return nil, p.errorAt(from, "", "%d values stand for %d columns", len(row), len(s.Columns))
+			return nil, p.errorAt(from, "", "%d values are given for %d columns", len(row), len(s.Columns))
 		}
 		s.Rows = append(s.Rows, row)
 		if !p.accept(",") {

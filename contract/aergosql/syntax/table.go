@@ -45,7 +45,7 @@ func (p *parser) parseTableDefinition() (*lang.Table, error) {
 	}
 	t.Closed = p.accept("CLOSED")
 	if len(t.Key) == 0 {
-		return nil, p.errorAt(at, "write PRIMARY KEY behind a column, or PRIMARY KEY (...)", "table %s has no key", t.Name)
+		return nil, p.errorAt(at, "write PRIMARY KEY after a column, or PRIMARY KEY (...)", "table %s has no key", t.Name)
 	}
 	named := append(slices.Clone(t.Key), columnsOf(t.Rules)...)
 	for _, name := range named {
@@ -59,7 +59,7 @@ func (p *parser) parseTableDefinition() (*lang.Table, error) {
 	})
 	for _, name := range append(columnsOf(looking), t.Key...) {
 		if t.Columns[t.ColumnIndex(name)].Type == "file" {
-			return nil, p.errorAt(at, "write a column of BYTES for file_hash(...) beside it",
+			return nil, p.errorAt(at, "add a BYTES column for file_hash(...), and use that instead",
 				"column %s holds files, which no key or rule but NOT NULL looks at", name)
 		}
 	}
@@ -126,7 +126,7 @@ func (p *parser) parseColumnDefinition(t *lang.Table) error {
 		return err
 	}
 	if slices.ContainsFunc(t.Columns, func(o lang.Column) bool { return o.Name == c.Name }) {
-		return p.errorAt(at, "", "column %s stands twice", c.Name)
+		return p.errorAt(at, "", "column %s is declared twice", c.Name)
 	}
 	typ, size, err := p.parseType()
 	if err != nil {
@@ -178,7 +178,7 @@ func (p *parser) parseDefault(t *lang.Table, own []string) error {
 	x, err := p.parseUnary()
 	l, ok := x.(*Literal)
 	if err != nil || !ok {
-		return p.errorAt(at, "an INSERT says what is computed", "a default is a number, a text, true, false or NULL")
+		return p.errorAt(at, "compute the value in the INSERT instead", "a default must be a number, text, true, false or NULL")
 	}
 	t.Rules = append(t.Rules, lang.Rule{Kind: lang.RuleDefault, Columns: own, Default: l.Value})
 	return nil

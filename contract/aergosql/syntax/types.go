@@ -64,7 +64,7 @@ func (p *parser) parseType() (string, *Size, error) {
 		sound = sound && ok
 	}
 	if !sound || s.Scale > s.Digits {
-		return "", nil, p.errorAt(t.from, "write DECIMAL(12, 2) for twelve digits, two of them behind the point", "that is no size of a number")
+		return "", nil, p.errorAt(t.from, "write DECIMAL(12, 2) for twelve digits, two of them after the point", "invalid precision or scale")
 	}
 	return typ, s, nil
 }

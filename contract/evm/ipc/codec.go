@@ -23,7 +23,7 @@ const (
 	kindUndo
 )
 
-var errGarbled = errors.New("a message is garbled")
+var errGarbled = errors.New("malformed message")
 
 // conn carries frames: a kind, the length of the rest in four bytes, and the fields of a message.
 type conn struct {

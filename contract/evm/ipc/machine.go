@@ -9,10 +9,10 @@ import (
 
 // Failures to execute. None is ever a verdict.
 var (
-	ErrMissing = problem.New("evm.no-program", "a call needs Ethereum's machine, and the program "+Program+" is not installed")
+	ErrMissing = problem.New("evm.no-program", "a call needs the Ethereum virtual machine, but the program "+Program+" is not installed")
 	ErrVersion = problem.New("evm.other-version",
-		"a call needs Ethereum's machine, and the program "+Program+" is of another version than aergo")
-	ErrEnded = problem.New("evm.ended", "the program "+Program+", Ethereum's machine, has failed")
+		"a call needs the Ethereum virtual machine, but the program "+Program+" has a different version than aergo")
+	ErrEnded = problem.New("evm.ended", "the program "+Program+" (the Ethereum virtual machine) failed")
 )
 
 // Machine is a process that runs jobs. One goroutine uses it at a time.

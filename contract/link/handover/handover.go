@@ -68,11 +68,11 @@ func (h *Handover) write(c *builtin.Call) error {
 func Part(kinds link.Kinds) builtin.Part {
 	p := handoverPart{kinds}
 	functions := []builtin.Function{
-		link.Function("send_rows", "Gives the rows that meet a condition to the ledger of a link, if they have a digest.", handOver,
+		link.Function("send_rows", "Hands the rows that meet a condition over to a linked ledger, if they match a digest.", handOver,
 			"table text", "link text", "condition text", "digest text", "block text"),
-		link.Function("receive_rows", "Notes that a table has just the rows that a link's ledger has handed over.", p.takeOver,
+		link.Function("receive_rows", "Records that a table has exactly the rows that a linked ledger handed over.", p.takeOver,
 			"table text", "link text", "proof bytes"),
-		link.Function("confirm_rows", "Notes that a link's ledger has taken over its rows of a table.", p.confirm,
+		link.Function("confirm_rows", "Records that a linked ledger has taken over its rows of a table.", p.confirm,
 			"table text", "link text", "proof bytes"),
 	}
 

@@ -57,21 +57,21 @@ func Part(kinds link.Kinds) builtin.Part {
 	return builtin.Part{Tables: tables(), Functions: []builtin.Function{
 		function("send", "route text, contract text, function text, arguments list, within integer, unit text, in_order bool, "+
 			"fee integer, on_answer list, on_refusal list, on_timeout list",
-			"Sends a message of the calling contract, as SEND does, and answers with its id.", true, call.send),
+			"Sends a message from the calling contract, as SEND does, and returns its ID.", true, call.send),
 		function(Deliver, "link text, proof bytes",
-			"Runs a message that is proven to be in the outbox of a linked ledger, and answers with its state.", false, call.deliver),
+			"Runs a message that is proven to be in the outbox of a linked ledger, and returns its state.", false, call.deliver),
 		function(Expire, "envelope list",
-			"Notes in the inbox that the deadline of a message has passed, and answers with its state.", false, call.expire),
+			"Records in the inbox that a message's deadline has passed, and returns its state.", false, call.expire),
 		function(Settle, "link text, number integer, id text, proof bytes",
-			"Ends a message by a proof about the inbox of its target, and answers with its state.", false, call.finalize),
+			"Completes a message with a proof of its target's inbox, and returns its state.", false, call.finalize),
 		function("give_up", "link text, number integer",
-			"Ends a message whose link is frozen or gone, without a proof. Only an administrator does.", false, call.abandon),
+			"Abandons a message whose link is frozen or removed, without a proof. For administrators.", false, call.abandon),
 		function(Relay, "link text, always bool",
-			"Says whether daemons bring the messages and outcomes of a link by themselves.", false, call.setRelay),
+			"Sets whether daemons relay the messages and outcomes of a link automatically.", false, call.setRelay),
 		function("forward", "id text, decider text",
-			"Sends a received message on. Only the contract hub does.", true, call.forward),
+			"Forwards a received message. Only the contract hub may call it.", true, call.forward),
 		function("reject", "id text, decider text, words text",
-			"Refuses a received message. Only the contract hub does.", true, call.reject),
+			"Refuses a received message. Only the contract hub may call it.", true, call.reject),
 	}}
 }
 

@@ -35,7 +35,7 @@ func Part() builtin.Part {
 	return builtin.Part{
 		Tables: []*lang.Table{ballotTable(Statements), ballotTable(Certificates), evidence},
 		Functions: []builtin.Function{
-			link.Function("appoint", "Gives a link other witnesses: a list of names with weights, or the contract that names them.", appoint,
+			link.Function("appoint", "Sets a link's witnesses: a list of names with weights, or the contract that lists them.", appoint,
 				"link text", "witnesses any"),
 			link.Function("propose", "Opens the vote on a statement that a witness has signed.", propose,
 				"statement bytes", "witness text", "signature bytes"),

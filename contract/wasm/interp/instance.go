@@ -83,7 +83,7 @@ func (m *Machine) Start(s *Session, module *meter.Module, fuel *int64, host Host
 	// Nothing asks for random numbers, and seeding the usual source takes longer than the rest.
 	config := wazero.NewModuleConfig().WithName("").WithStartFunctions().WithRandSource(strings.NewReader(""))
 	if in.module, err = p.runtime.InstantiateModule(experimental.WithMemoryAllocator(in.ctx, in.memory), p.module, config); err != nil {
-		return nil, fmt.Errorf("the engine for WebAssembly does not start a valid module: %w", err)
+		return nil, fmt.Errorf("the WebAssembly engine cannot start a valid module: %w", err)
 	}
 	in.fuel = in.module.ExportedGlobal(meter.Fuel).(api.MutableGlobal)
 	in.stack = in.module.ExportedGlobal(meter.Stack).(api.MutableGlobal)
@@ -124,7 +124,7 @@ func (in *Instance) Call(name string, args ...uint64) ([]uint64, error) {
 	case err != nil && isTrap(err):
 		return nil, ErrTrap
 	case err != nil:
-		return nil, fmt.Errorf("the engine for WebAssembly has failed: %w", err)
+		return nil, fmt.Errorf("the WebAssembly engine failed: %w", err)
 	}
 	clearHighBits(results, in.of.Exports[name].Results)
 	return results, nil

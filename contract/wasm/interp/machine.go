@@ -85,7 +85,7 @@ func compileModule(module *meter.Module, engine Engine) (p *compiledModule, err 
 			err = fmt.Errorf("%v", cause)
 		}
 		if err != nil {
-			err = fmt.Errorf("the engine for WebAssembly does not take a valid module: %w", err)
+			err = fmt.Errorf("the WebAssembly engine cannot compile a valid module: %w", err)
 		}
 	}()
 

@@ -44,7 +44,7 @@ func TestAReorganisationCountsFromTheDepthOn(t *testing.T) {
 	node.Mine(2)
 	node.Mine(3, payment)
 	s.follow()
-	wantError(t, quote(), "counts from height 6 on")
+	wantError(t, quote(), "is not confirmed until height 6")
 	header, all, err := block.Parse(node.Chain()[3].Bytes())
 	must.Do(t, err)
 	inclusion := block.Include(all, 1)

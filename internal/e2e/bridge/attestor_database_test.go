@@ -47,10 +47,10 @@ func TestNamesAndKeysStayText(t *testing.T) {
 	want(t, s.Cells(`bank.odd "one"`, "n", `a"?`), "7 x' OR 1")
 
 	for words, req := range map[string]attestor.Request{
-		"no key of accounts": {Table: "accounts", Keys: []string{"1 OR 1"}},
-		"no key of odd":      {Table: `odd "one"`, Keys: []string{`["7","y"]`}},
-		"states no key":      {Table: "notes"},
-		"not found":          {Table: "accounts; DROP TABLE notes"},
+		"not a valid key of accounts": {Table: "accounts", Keys: []string{"1 OR 1"}},
+		"not a valid key of odd":      {Table: `odd "one"`, Keys: []string{`["7","y"]`}},
+		"has no declared key":         {Table: "notes"},
+		"not found":                   {Table: "accounts; DROP TABLE notes"},
 	} {
 		req.Link = "bank"
 		wantError(t, second(s.try("ada", req)), words)

@@ -81,7 +81,7 @@ func TestACertificateHoldsWhenItsWitnessesHaveGone(t *testing.T) {
 	s.linkBank(link.Policy{}, 1)
 	s.witness("ada", "bank", "accounts", "1")
 	must.Do(t, second(s.Do("aergo.links.appoint", "bank", `[["bob",1],["carol",1]]`)))
-	wantError(t, second(s.try("ada", attestor.Request{Link: "bank"})), "ada is no witness")
+	wantError(t, second(s.try("ada", attestor.Request{Link: "bank"})), "ada is not a witness")
 
 	b := s.ballot(witness.Certificates)
 	answer, err := s.Do("aergo.links.certified", "bank", b.ID().String())
@@ -143,7 +143,7 @@ func TestWhoSignsBothWaysIsStruck(t *testing.T) {
 	about := s.ballot(witness.Statements).Statement
 	must.Do(t, s.say("bob", witness.No, about))
 	want(t, s.Cells(witness.Evidence, "witness", "statement"), fmt.Sprint(repotest.Key("bob").Public(), " ", about.ID()))
-	wantError(t, second(s.try("bob", attestor.Request{Link: "bank"})), "bob is no witness")
+	wantError(t, second(s.try("bob", attestor.Request{Link: "bank"})), "bob is not a witness")
 	wantError(t, s.say("bob", witness.Yes, about), "not a witness")
 
 	// That yes no longer counts, and the others need as much as before.
@@ -205,7 +205,7 @@ func TestARegistryNamesTheWitnesses(t *testing.T) {
 	request := attestor.Request{Link: "bank", Table: "accounts"}
 
 	do([]string{"bridges.pledge", "bank", "coin", "4"}, []string{"bridges.elect", "bank"})
-	wantError(t, second(s.try("ada", request)), "no witness")
+	wantError(t, second(s.try("ada", request)), "not a witness")
 	do([]string{"bridges.pledge", "bank", "coin", "1"}, []string{"bridges.elect", "bank"})
 	want(t, s.witness("ada", "bank", "accounts"), "1 passed")
 

@@ -59,13 +59,13 @@ func TestBadAnswersAreErrorsWithoutThePassword(t *testing.T) {
 		status     int
 		body, want string
 	}{
-		{http.StatusUnauthorized, "", "refuses the user or the password"},
+		{http.StatusUnauthorized, "", "rejected the user name or password"},
 		{http.StatusInternalServerError, `{"error":{"message":"Loading block index"}}`, "Loading block index"},
 		{http.StatusBadGateway, `{"message":"no upstream"}`, "502"},
 		{http.StatusTemporaryRedirect, "", "307"},
-		{http.StatusOK, "<html>", "no valid answer"},
-		{http.StatusOK, `{"result":"00"}`, "a header of 1 bytes"},
-		{http.StatusOK, `{"result":"` + strings.Repeat("0", 16<<20) + `"}`, "no valid answer"},
+		{http.StatusOK, "<html>", "an invalid response"},
+		{http.StatusOK, `{"result":"00"}`, "an invalid header of 1 bytes"},
+		{http.StatusOK, `{"result":"` + strings.Repeat("0", 16<<20) + `"}`, "an invalid response"},
 	} {
 		node, err := bitcoinnode.New(serveWithPassword(t, http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 			w.Header().Set("Location", elsewhere.URL)

@@ -203,7 +203,7 @@ func TestATargetThatRestsAndHasNoLink(t *testing.T) {
 	do(t, shop, "post.ask acme 2 1")
 	rest(acme, 1)
 	do(t, shop, "post.queue acme 1 10")
-	says(t, carry(t, shop, acme), "it has no link to it")
+	says(t, carry(t, shop, acme), "it has no link back to this ledger")
 
 	pass(shop, 10*time.Minute)
 	want(t, carry(t, shop), relay.ErrRests.Error())

@@ -156,7 +156,7 @@ func TestContractsComeAlongOrSayWhyNot(t *testing.T) {
 	town.Set("coin", source)
 
 	_, err := m.run(m.request("town", "coin_balances", "", "east=..m"))
-	refused(t, err, "contract coin has closed coin_balances, and cannot come along: it also needs table coin_about")
+	refused(t, err, "contract coin has closed table coin_balances, but cannot be copied with it: it also needs table coin_about")
 	_, err = m.run(m.request("town", "accounts", "", "west=m.."))
 	refused(t, err, "rows of notes refer to")
 	if m.Paths["west"] != nil {
@@ -165,7 +165,7 @@ func TestContractsComeAlongOrSayWhyNot(t *testing.T) {
 
 	notes := m.split("town", "accounts", "", "east=..m").Notes
 	want(t, strings.Join(notes, "\n"),
-		"contract bank comes along, and sees the rows of its own ledger alone\ncontract report stays behind: it also needs table notes")
+		"contract bank is copied, and sees only the rows of its own ledger\ncontract report is not copied: it also needs table notes")
 	east := m.at("east")
 	_, err = east.Do("bank.pay", "ada", "bob")
 	must.Do(t, err)
@@ -196,16 +196,16 @@ func TestWhatCannotBeSplitChangesNothing(t *testing.T) {
 	m.at("busy").SQL("CREATE TABLE other (id TEXT PRIMARY KEY)")
 	head := repotest.Head(t, shop)
 	for words, args := range map[string][]string{
-		"has no column":            {"town", "a=x"},
-		"belong to both a and b":   {"id", "a=..3", "b=2.."},
-		"belong to both c and d":   {"id", "c=1,4", "d=4..5"},
-		"two ledgers called a":     {"id", "a=1", "a=2"},
-		"no range":                 {"id", "a=3..3"},
-		"is no integer":            {"id", "a=x"},
-		"no list of values":        {"id", "a="},
-		"no row of orders has":     {"region", "a=EU"},
-		"the name of a link":       {"id", "A b=1"},
-		"which this one has not m": {"id", "busy=1"},
+		"has no column":                  {"town", "a=x"},
+		"belong to both a and b":         {"id", "a=..3", "b=2.."},
+		"belong to both c and d":         {"id", "c=1,4", "d=4..5"},
+		"two ledgers are named a":        {"id", "a=1", "a=2"},
+		"not a range":                    {"id", "a=3..3"},
+		"is not a valid integer":         {"id", "a=x"},
+		"not a list of values":           {"id", "a="},
+		"no row of orders matches":       {"region", "a=EU"},
+		"the name of a link":             {"id", "A b=1"},
+		"that this split did not create": {"id", "busy=1"},
 	} {
 		_, err := m.run(m.request("shop", "orders", args[0], args[1:]...))
 		refused(t, err, words)
@@ -223,7 +223,7 @@ func TestWhatCannotBeSplitChangesNothing(t *testing.T) {
 	refused(t, err, "this is a clone")
 	must.Do(t, execute(shop, "DELETE FROM orders WHERE id = 1"))
 	_, err = m.run(m.request("shop", "orders", "id", "a=1"))
-	refused(t, err, "pending transactions")
+	refused(t, err, "uncommitted changes")
 }
 
 // TestVerifiersHoldBothSidesToTheRows makes the calls by hand.

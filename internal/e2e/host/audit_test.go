@@ -43,7 +43,7 @@ func TestAudit(t *testing.T) {
 	h.Grant("shop", "role:finance", directory.None)
 
 	h.Visitor().Wants(401, "", "/api/v1/audit", nil)
-	h.Hire("dan").Wants(403, "does not manage", "/api/v1/audit?format=csv", nil)
+	h.Hire("dan").Wants(403, "is not an administrator of this host", "/api/v1/audit?format=csv", nil)
 	for _, bad := range []string{"kind=x", "since=never", "limit=0", "limit=100001", "format=xls", "repository=%5B"} {
 		cyd.Wants(400, "", "/api/v1/audit?"+bad, nil)
 	}
@@ -54,9 +54,9 @@ func TestAudit(t *testing.T) {
 	}
 	all := decoded[list](t, cyd.Wants(200, "", "/api/v1/audit", nil)).Items
 	for _, want := range []string{
-		"operator:ada||add|ben is added, in @finance", "ada|shop|grant|@finance may write on *", "ada|shop|add|ben is let in",
+		"operator:ada||add|ben was added, in @finance", "ada|shop|grant|@finance was granted write on *", "ada|shop|add|ben was added",
 		"ben|shop|commit|1 transaction on master", "ben|own|create|",
-		"ada|shop|revoke|ben is revoked", "ada|shop|grant|@finance may no longer write",
+		"ada|shop|revoke|ben was revoked", "ada|shop|grant|@finance lost the permission write",
 	} {
 		if !slices.ContainsFunc(all, func(e audit.Event) bool { return strings.HasPrefix(e.Who+"|"+e.Repository+"|"+e.Verb+"|"+e.What, want) }) {
 			t.Errorf("no event is %q: %v", want, all)
@@ -75,9 +75,9 @@ func TestAudit(t *testing.T) {
 		t.Errorf("ben's work in shop is %v", got)
 	}
 
-	cyd.Wants(200, "@finance may write", "/audit?kind=access&who=", nil)
+	cyd.Wants(200, "@finance was granted write", "/audit?kind=access&who=", nil)
 	cyd.Wants(200, `"verb":"grant"`, "/api/v1/audit?format=jsonl", nil)
-	file := cyd.Wants(200, `"'@finance may write on *"`, "/api/v1/audit?format=csv", nil)
+	file := cyd.Wants(200, `"'@finance was granted write on *"`, "/api/v1/audit?format=csv", nil)
 	if rows, err := csv.NewReader(strings.NewReader(file)).ReadAll(); err != nil ||
 		len(rows) != len(all)+1 || !strings.Contains(file, "a;'=1+1") {
 		t.Errorf("the file is %s: %v", file, err)

@@ -114,8 +114,8 @@ func TestWebhooksOutlastADeadReceiverAndARestart(t *testing.T) {
 	live.gets(notify.Test)
 
 	ben := h.Hire("ben", "finance")
-	ben.Wants(403, "does not administer", hosttest.ShopAPI+"hooks", nil)
-	ben.Wants(403, "does not administer", hosttest.ShopAPI+"hooks/remove", outbox.Request{Hook: live.hook.ID})
+	ben.Wants(403, "is not an administrator of this repository", hosttest.ShopAPI+"hooks", nil)
+	ben.Wants(403, "is not an administrator of this repository", hosttest.ShopAPI+"hooks/remove", outbox.Request{Hook: live.hook.ID})
 	lea.Wants(404, "no webhook 9", hosttest.ShopAPI+"hooks/test", outbox.Request{Hook: 9})
 	if shown := lea.Wants(200, "its-token", hosttest.ShopAPI+"hooks", nil) + h.Logged(); strings.Contains(shown, "whsec_") ||
 		strings.Contains(h.Logged(), "its-token") {
@@ -165,7 +165,7 @@ func TestProposalsAndRefusalsAreTold(t *testing.T) {
 
 	// ben watches, and then may read no more; fay is asked for her approval; lea has nothing to do with it.
 	ben.Wants(200, `value="all" checked`, "/r/shop/-/watch", url.Values{"level": {"all"}})
-	ben.Wants(400, "not a level", hosttest.ShopAPI+"watch", map[string]string{"level": "some"})
+	ben.Wants(400, "unknown notification level", hosttest.ShopAPI+"watch", map[string]string{"level": "some"})
 	h.Do(people.Request{Verb: people.Leave, Person: "ben", Teams: []string{"finance"}})
 	hosttest.Followed(t, h.People)
 

@@ -42,7 +42,7 @@ func TestNoBackupWithoutTheKeysOfTheHost(t *testing.T) {
 		"other key of the same name": {func(t *testing.T, h *hostbackup.Host) {
 			h.Home = t.TempDir()
 			addKey(t, h.Home, hosttest.Owner, repotest.Key("stranger"))
-		}, "a different one"},
+		}, "a different key has that name"},
 		"damaged key": {func(t *testing.T, h *hostbackup.Host) {
 			must.Do(t, os.WriteFile(ownerKey(h), []byte("rot"), 0o600))
 		}, "lacks the key ada"},
@@ -65,7 +65,7 @@ func TestNoBackupWithoutTheKeysOfTheHost(t *testing.T) {
 		}, "the daemon's own key"},
 		"lost key of a person": {func(t *testing.T, h *hostbackup.Host) {
 			must.Do(t, os.RemoveAll(filepath.Join(h.Root, ".daemon", "people", "keys")))
-		}, "keeps for ben"},
+		}, "host's key for ben"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -98,7 +98,7 @@ func TestADaemonMayServeRepositoriesWithoutTheirKey(t *testing.T) {
 	var notes []string
 	host.Note = func(text string) { notes = append(notes, text) }
 	backUp(t, host, t.TempDir(), 0)
-	if len(notes) != 2 || !strings.Contains(notes[0], "signs the blocks of shop") {
+	if len(notes) != 2 || !strings.Contains(notes[0], "signs the commits of shop") {
 		t.Errorf("the notes are %q, want one for each repository", notes)
 	}
 }

@@ -126,7 +126,7 @@ func TestADamagedRepositoryKeepsItsLastCopy(t *testing.T) {
 
 	copied.Repositories = withDamage{h}
 	made, err := hostbackup.Make(t.Context(), copied, backups, 1, time.Now())
-	if err == nil || !strings.HasPrefix(err.Error(), "shop ") || made.Removed != 0 {
+	if err == nil || !strings.HasPrefix(err.Error(), "cannot back up shop: ") || made.Removed != 0 {
 		t.Fatalf("the backup is %+v: %v", made, err)
 	}
 

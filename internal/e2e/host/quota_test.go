@@ -44,7 +44,7 @@ func TestTheLastRuleThatMatchesCounts(t *testing.T) {
 		}
 	}
 	must.Do(t, s.SpaceCheck("shop")(500))
-	wantRefusal(t, s.SpaceCheck("shop")(501), "shop may take 2 kB")
+	wantRefusal(t, s.SpaceCheck("shop")(501), "shop is limited to 2 kB")
 }
 
 func TestRepositoriesShareTheQuotaOfTheHost(t *testing.T) {
@@ -55,8 +55,8 @@ func TestRepositoriesShareTheQuotaOfTheHost(t *testing.T) {
 	h.Start(s)
 
 	must.Do(t, s.SpaceCheck("small")(50_000))
-	wantRefusal(t, s.SpaceCheck("small")(100_000), "1 MB together")
-	wantRefusal(t, s.SpaceCheckForNew("new", t.TempDir())(100_000), "1 MB together")
+	wantRefusal(t, s.SpaceCheck("small")(100_000), "1 MB in total")
+	wantRefusal(t, s.SpaceCheckForNew("new", t.TempDir())(100_000), "1 MB in total")
 }
 
 // SpaceCheck reuses a measurement, but small requests must not add up to more than the quota without a new
@@ -84,7 +84,7 @@ func TestRepositoriesUnderWayCountForTheirMaker(t *testing.T) {
 	abandon, err := s.Reserve("ben")
 	must.Do(t, err)
 	_, err = s.Reserve("ben")
-	wantRefusal(t, err, "ben has made")
+	wantRefusal(t, err, "ben has reached the limit")
 	_, err = s.Reserve("cyd")
 	must.Do(t, err)
 

@@ -20,22 +20,22 @@ func TestWhoManagesWhat(t *testing.T) {
 
 	h.Visitor().Wants(401, "", change+"add", people.Request{Person: "eve"})
 	for _, to := range []string{"/api/v1/people", "/api/v1/people-log", accountAPI + "?name=root", "/account?name=nobody"} {
-		ben.Wants(403, "does not manage", to, nil)
+		ben.Wants(403, "is not an administrator of this host", to, nil)
 	}
 	for _, verb := range []string{
 		"add", "invite", "join", "leave", "add-key", "remove-key", "add-token", "remove-token", "sign-out", "revoke", "restore",
 	} {
-		ben.Wants(403, "does not manage", change+verb, people.Request{Person: "root"})
+		ben.Wants(403, "is not an administrator of this host", change+verb, people.Request{Person: "root"})
 	}
-	ben.Wants(403, "does not manage", change+"join", people.Request{Person: "ben", Teams: []string{people.Admins}})
-	ben.Wants(400, "without a proof", change+"add-key", people.Request{Key: repotest.Key("ada").Public().String()})
+	ben.Wants(403, "is not an administrator of this host", change+"join", people.Request{Person: "ben", Teams: []string{people.Admins}})
+	ben.Wants(400, "lacks a proof", change+"add-key", people.Request{Key: repotest.Key("ada").Public().String()})
 	ben.Wants(400, "cannot be read", change+"add-key", map[string]any{"ByOperator": true})
-	root.Wants(400, "no change", change+"sign-in", people.Request{Person: "ben"})
+	root.Wants(400, "unknown action", change+"sign-in", people.Request{Person: "ben"})
 
 	// The daemon's own key is the operator's to give.
-	root.Wants(403, "the daemon's user", change+"add", people.Request{Person: "ada", Invite: true})
+	root.Wants(403, "the daemon's own identities", change+"add", people.Request{Person: "ada", Invite: true})
 	h.Do(people.Request{Verb: people.Add, Person: "ada", ByOperator: true})
-	root.Wants(403, "the daemon's user", change+"invite", people.Request{Person: "ada"})
+	root.Wants(403, "the daemon's own identities", change+"invite", people.Request{Person: "ada"})
 	root.Wants(403, "only ada", change+"add-token", people.Request{Person: "ada"})
 	owner := h.Visitor()
 	owner.Token = h.Do(people.Request{Verb: people.AddToken, Person: "ada"}).Secret
@@ -50,14 +50,14 @@ func TestWhoManagesWhat(t *testing.T) {
 	ben.Wants(200, `{"name":"sales","members":["cyd"]}`, "/api/v1/teams", nil)
 
 	// Grants are the repository's business.
-	ben.Wants(403, "does not administer", hosttest.ShopAPI+"grants", map[string]string{"who": "ben", "may": "admin"})
+	ben.Wants(403, "is not an administrator of this repository", hosttest.ShopAPI+"grants", map[string]string{"who": "ben", "may": "admin"})
 	h.Grant("shop", "ben", directory.Admin)
 	ben.Wants(200, "@sales", "/r/shop/-/access", url.Values{"who": {"@sales"}, "may": {"propose"}})
 	root.Wants(404, "", hosttest.ShopAPI+"grants", nil)
 	ben.Wants(200, "block", hosttest.ShopAPI+"grants", map[string]string{"who": "root", "may": "read"})
 	root.Wants(200, `{"who":"@sales","may":"propose","branches":"*"}`, hosttest.ShopAPI+"grants", nil)
 
-	root.Wants(200, "has left", "/people/revoke", url.Values{"person": {"ben"}, "label": {"retired"}})
+	root.Wants(200, `class="bad">revoked`, "/people/revoke", url.Values{"person": {"ben"}, "label": {"retired"}})
 	if log := root.Wants(200,
 		`"by":"root","verb":"revoke","person":"ben","label":"retired"`, "/api/v1/people-log?after=1", nil); strings.Contains(log, "hash") {
 		t.Errorf("the log is %s", log)

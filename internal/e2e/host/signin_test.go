@@ -36,15 +36,15 @@ func TestAnswersOfAProviderThatProveNothing(t *testing.T) {
 	h.Hire("cyd")
 
 	for says, change := range map[string]accounts.Claims{
-		"for another sign-in":   {"nonce": "an earlier one"},
-		"expected audience":     {"aud": "another client"},
-		"for another program":   {"aud": []string{accounts.Client, "other"}, "azp": "other"},
-		"different provider":    {"iss": provider.URL + "/other"},
-		"expired":               {"exp": time.Now().Add(-time.Hour).Unix()},
-		"no preferred_username": {"preferred_username": ""},
-		"bad identity name":     {"preferred_username": "<b>ben"},
-		"the name cyd is taken": {"preferred_username": "CYD"},
-		"key of the daemon":     {"preferred_username": "Ada"},
+		"for another sign-in":           {"nonce": "an earlier one"},
+		"expected audience":             {"aud": "another client"},
+		"for another client":            {"aud": []string{accounts.Client, "other"}, "azp": "other"},
+		"different provider":            {"iss": provider.URL + "/other"},
+		"expired":                       {"exp": time.Now().Add(-time.Hour).Unix()},
+		"the claim preferred_username":  {"preferred_username": ""},
+		"invalid identity name":         {"preferred_username": "<b>ben"},
+		"the name cyd is already taken": {"preferred_username": "CYD"},
+		"the daemon&#39;s own keys":     {"preferred_username": "Ada"},
 	} {
 		claims := claimsOf("ben")
 		maps.Copy(claims, change)
@@ -52,7 +52,7 @@ func TestAnswersOfAProviderThatProveNothing(t *testing.T) {
 		h.Visitor().Wants(403, says, "/signin-oidc", nil)
 	}
 	provider.Say(accounts.Claims{"sub": "id of ben"}, claimsOf("eve"))
-	h.Visitor().Wants(403, "somebody else", "/signin-oidc", nil)
+	h.Visitor().Wants(403, "a different user", "/signin-oidc", nil)
 
 	// The way back is taken by the browser that began it, with its own code.
 	provider.Say(claimsOf("ben"), nil)
@@ -69,9 +69,10 @@ func TestAnswersOfAProviderThatProveNothing(t *testing.T) {
 	}
 	ben, eve := h.Visitor(), h.Visitor()
 	bens, eves := begin(ben), begin(eve)
-	h.Visitor().Wants(403, "not begun in this browser", bens.String(), nil)
-	eve.Wants(403, "not begun in this browser", bens.String(), nil)
-	eve.Wants(403, "does not take its code", "/signin-callback?state="+eves.Query().Get("state")+"&code="+bens.Query().Get("code"), nil)
+	h.Visitor().Wants(403, "not started in this browser", bens.String(), nil)
+	eve.Wants(403, "not started in this browser", bens.String(), nil)
+	eve.Wants(403, "rejected the authorization code",
+		"/signin-callback?state="+eves.Query().Get("state")+"&code="+bens.Query().Get("code"), nil)
 
 	provider.Forge(t)
 	h.Visitor().Wants(403, "signature", "/signin-oidc", nil)

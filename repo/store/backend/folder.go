@@ -148,7 +148,7 @@ func Extend(ctx context.Context, path string, to bucket.Address, detail func(lin
 		return nil, err
 	}
 	if at == nil {
-		return nil, fmt.Errorf("%s: %w: its files are on this machine", path, bucket.ErrAddress)
+		return nil, fmt.Errorf("%s: %w: this repository is stored on this machine", path, bucket.ErrAddress)
 	}
 	if err := CheckServer(ctx, to); err != nil {
 		return nil, err

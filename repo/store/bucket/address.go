@@ -13,7 +13,7 @@ import (
 const Scheme = "s3://"
 
 // ErrAddress is wrapped when an address does not name a location in an object store.
-var ErrAddress = problem.New("bucket.address", "not the address of an object store")
+var ErrAddress = problem.New("bucket.address", "invalid object store address")
 
 // Address is a location in an object store, written as s3://BUCKET/PATH?endpoint=URL&region=REGION.
 type Address struct {
@@ -27,17 +27,17 @@ type Address struct {
 func ParseAddress(text string) (Address, error) {
 	u, err := url.Parse(text)
 	if err != nil || u.Scheme+"://" != Scheme {
-		return Address{}, fmt.Errorf("%w: write s3://BUCKET/PATH", ErrAddress)
+		return Address{}, fmt.Errorf("%w: expected s3://BUCKET/PATH", ErrAddress)
 	}
 	if u.User != nil {
-		return Address{}, fmt.Errorf("%w: do not put keys in an address, since it is stored and displayed", ErrAddress)
+		return Address{}, fmt.Errorf("%w: it must not contain credentials, because it is stored and displayed", ErrAddress)
 	}
 	a := Address{Bucket: u.Host, Path: strings.Trim(path.Clean("/"+u.Path), "/")}
 	switch {
 	case a.Bucket == "":
-		return Address{}, fmt.Errorf("%w: it names no bucket: write s3://BUCKET/PATH", ErrAddress)
+		return Address{}, fmt.Errorf("%w: the bucket is missing; expected s3://BUCKET/PATH", ErrAddress)
 	case a.Path == "":
-		return Address{}, fmt.Errorf("%w: it names no folder in the bucket %s: write s3://%s/PATH", ErrAddress, a.Bucket, a.Bucket)
+		return Address{}, fmt.Errorf("%w: the folder in bucket %s is missing; expected s3://%s/PATH", ErrAddress, a.Bucket, a.Bucket)
 	}
 	for key, values := range u.Query() {
 		switch key {
@@ -46,7 +46,7 @@ func ParseAddress(text string) (Address, error) {
 		case "region":
 			a.Region = values[0]
 		default:
-			return Address{}, fmt.Errorf("%w: it may say endpoint and region, not %q", ErrAddress, key)
+			return Address{}, fmt.Errorf("%w: only the options endpoint and region are allowed, not %q", ErrAddress, key)
 		}
 	}
 	if a.Endpoint == "" {

@@ -14,7 +14,7 @@ import (
 )
 
 // ErrUnreliable is wrapped when a server does not enforce the conditions of writes.
-var ErrUnreliable = problem.New("bucket.promise", "the object store does not keep its promise of conditional writes")
+var ErrUnreliable = problem.New("bucket.promise", "the object store does not support conditional writes reliably")
 
 // checkWriters is how many write at the same time in a check.
 const checkWriters = 8
@@ -39,7 +39,7 @@ func Check(ctx context.Context, objects Objects, rounds int) (out CheckResult, e
 		_ = objects.Delete(context.WithoutCancel(ctx), name) // without the right to delete, one small object stays
 	}()
 	if _, err := objects.Create(ctx, name, numbered(0, "second")); !errors.Is(err, ErrRaced) {
-		return out, conditionError(err, "an object that was to be created only if it is absent was written over")
+		return out, conditionError(err, "a create-only write overwrote an existing object")
 	}
 	out.Writers = checkWriters
 	for out.Rounds < rounds {
@@ -89,17 +89,17 @@ func race(ctx context.Context, objects Objects, name, tag string) (string, error
 		return "", err
 	}
 	if won.Load() > 1 {
-		return "", fmt.Errorf("%w: %d of %d writers have replaced the same version", ErrUnreliable, won.Load(), checkWriters)
+		return "", fmt.Errorf("%w: %d of %d writers replaced the same version", ErrUnreliable, won.Load(), checkWriters)
 	}
 	data, now, err := loadConsistent(ctx, objects, name)
 	if err == nil && !bytes.Contains(data, []byte(round)) {
-		err = fmt.Errorf("%w: what was written is not read afterwards", ErrUnreliable)
+		err = fmt.Errorf("%w: a read did not return the data just written", ErrUnreliable)
 	}
 	if err != nil {
 		return "", err
 	}
 	if _, err := objects.Replace(ctx, name, tag, numbered(0, "late")); !errors.Is(err, ErrRaced) {
-		return "", conditionError(err, "a version was replaced that was gone already")
+		return "", conditionError(err, "a write replaced a version that was already outdated")
 	}
 	return now, nil
 }
@@ -113,7 +113,7 @@ func loadConsistent(ctx context.Context, objects Objects, name string) (data []b
 			return data, tag, err
 		}
 	}
-	return nil, "", fmt.Errorf("%s: %w: its tag never matches its content", name, ErrDamaged)
+	return nil, "", fmt.Errorf("%s: %w: its ETag never matches its content", name, ErrDamaged)
 }
 
 // count makes each writer increment one number so many times, and returns the sum.
@@ -153,7 +153,7 @@ func count(ctx context.Context, objects Objects, name string, times int) (int, e
 	}
 	n, err := number(data)
 	if want := checkWriters * times; err == nil && n < want { // more if an answer was lost
-		err = fmt.Errorf("%w: %d of %d changes are lost", ErrUnreliable, want-n, want)
+		err = fmt.Errorf("%w: %d of %d changes were lost", ErrUnreliable, want-n, want)
 	}
 	return n, err
 }
@@ -162,7 +162,7 @@ func number(data []byte) (int, error) {
 	text, _, _ := strings.Cut(string(data), " ")
 	n, err := strconv.Atoi(text)
 	if err != nil {
-		return 0, fmt.Errorf("%w: it says %q", ErrDamaged, text)
+		return 0, fmt.Errorf("%w: it contains %q", ErrDamaged, text)
 	}
 	return n, nil
 }

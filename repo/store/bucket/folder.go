@@ -18,12 +18,12 @@ import (
 
 var (
 	// ErrLost says that another process has taken a lock over, since its holder showed no sign of life.
-	ErrLost = problem.New("bucket.lost", "another machine has taken over: nothing was changed")
+	ErrLost = problem.New("bucket.lost", "another machine took over the repository's lock; nothing was changed")
 	// ErrConflict says that another process has changed a file that this one was about to change.
-	ErrConflict = problem.New("bucket.conflict", "another machine has changed the same file: nothing was changed")
+	ErrConflict = problem.New("bucket.conflict", "another machine changed the same file; nothing was changed")
 	// ErrUnclear says that the store does not answer, so that nobody knows whether a change has happened. It
 	// has happened as a whole or not at all.
-	ErrUnclear = problem.New("bucket.unclear", "the object store does not answer: the change has happened as a whole, or not at all")
+	ErrUnclear = problem.New("bucket.unclear", "the object store did not respond; the change was either applied completely or not at all")
 )
 
 // Options of a Folder. The zero value is good.
@@ -227,7 +227,7 @@ func (f *Folder) load(ctx context.Context, tag string) (*view, error) {
 		return nil, err
 	}
 	if out, err = f.loadHome(ctx, tag); err == nil && (out.root.Home != "" || out.tag == "") {
-		err = fmt.Errorf("%s: %w: it leads to %s, where there is none", rootName, ErrDamaged, home)
+		err = fmt.Errorf("%s: %w: it points to %s, which has no repository", rootName, ErrDamaged, home)
 	}
 	return out, err
 }
@@ -251,7 +251,7 @@ func (f *Folder) loadHome(ctx context.Context, tag string) (*view, error) {
 		}
 		return f.decode(ctx, data, now)
 	}
-	return nil, fmt.Errorf("%s: %w: its tag never matches its content", rootName, ErrDamaged)
+	return nil, fmt.Errorf("%s: %w: its ETag never matches its content", rootName, ErrDamaged)
 }
 
 // tagMatches reports whether a tag may belong to an object.
@@ -297,7 +297,7 @@ func (f *Folder) setView(next *view) error {
 	old := f.view
 	if old != nil && next.root.Number < old.root.Number {
 		f.mu.Unlock()
-		return fmt.Errorf("%s: %w: it went back from change %d to %d", rootName, ErrDamaged, old.root.Number, next.root.Number)
+		return fmt.Errorf("%s: %w: it was rolled back from change %d to %d", rootName, ErrDamaged, old.root.Number, next.root.Number)
 	}
 	f.view, f.checked = next, time.Now()
 	if old == nil {

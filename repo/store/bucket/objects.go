@@ -14,7 +14,7 @@ var (
 	ErrRaced = errors.New("the object has changed")
 	// ErrBusy says that the server has turned a request away since another one for the object was under way.
 	// It says nothing about the condition of a write, or about whether the object is there.
-	ErrBusy = problem.New("bucket.busy", "the object store is busy with another request for the object")
+	ErrBusy = problem.New("bucket.busy", "the object store is busy with another request for this object")
 	// ErrUnchanged says that an object is still the one that the caller has.
 	ErrUnchanged = errors.New("the object has not changed")
 	// ErrRefused says that the server has understood a request and does not permit it.
@@ -22,7 +22,7 @@ var (
 )
 
 // ErrNoResponse says that a server has not answered.
-var ErrNoResponse = problem.New("bucket.silent", "the object store does not answer")
+var ErrNoResponse = problem.New("bucket.silent", "the object store is not responding")
 
 // Usage is what the requests to an object store have cost until now, those included that were repeated.
 type Usage struct {

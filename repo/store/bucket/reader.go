@@ -67,7 +67,7 @@ func (r *reader) readAt(ctx context.Context, p part, b []byte, offset int64, str
 		n := copy(b, rest)
 		r.release(got, n == len(rest))
 		if n == 0 {
-			return fmt.Errorf("%s%s: %w: it is shorter than the root says", partsPrefix, p.Object, ErrDamaged)
+			return fmt.Errorf("%s%s: %w: it is shorter than its recorded size", partsPrefix, p.Object, ErrDamaged)
 		}
 		b, offset = b[n:], offset+int64(n)
 	}
@@ -190,7 +190,7 @@ func (r *reader) fetch(ctx context.Context, p part, got *blockRun) {
 	}
 	if got.err == nil && (int64(len(got.data)) != size ||
 		size == p.ObjectBytes && !got.streaming && object.Sum(got.data).String() != got.object) {
-		got.err = fmt.Errorf("%s%s: %w: its bytes do not match its name", partsPrefix, got.object, ErrDamaged)
+		got.err = fmt.Errorf("%s%s: %w: its content does not match its hash", partsPrefix, got.object, ErrDamaged)
 	}
 	if got.err != nil {
 		r.mu.Lock()

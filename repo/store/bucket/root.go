@@ -174,7 +174,7 @@ func readRoot(data []byte) (*root, error) {
 	case r.Version < 1 || r.Number == 0:
 		return nil, fmt.Errorf("%s: %w: it has no version or no number", rootName, ErrDamaged)
 	case r.Number == math.MaxUint64:
-		return nil, fmt.Errorf("%s: %w: no number can follow its own", rootName, ErrDamaged)
+		return nil, fmt.Errorf("%s: %w: its change number is too large", rootName, ErrDamaged)
 	case r.Table != nil && r.Table.Bytes > rootMaxBytes: // it is read into memory as a whole
 		return nil, fmt.Errorf("%s: %w: a table of %d bytes", rootName, ErrDamaged, r.Table.Bytes)
 	}

@@ -11,7 +11,7 @@ import (
 )
 
 // ErrOccupied is wrapped when a location in an object store cannot hold parts of this folder.
-var ErrOccupied = problem.New("bucket.occupied", "the place is taken")
+var ErrOccupied = problem.New("bucket.occupied", "the location is already in use")
 
 // stores holds the locations of a folder's objects. One has the root, which lists the others.
 type stores struct {
@@ -39,7 +39,7 @@ func (s *stores) at(n int) (Objects, error) {
 	case n == 0:
 		return s.root, nil
 	case n > len(s.others):
-		return nil, fmt.Errorf("%w: a part lies in place %d of %d", ErrDamaged, n, len(s.others))
+		return nil, fmt.Errorf("%w: a part refers to location %d of %d", ErrDamaged, n, len(s.others))
 	}
 	return s.connect(s.others[n-1])
 }
@@ -50,7 +50,7 @@ func (s *stores) connect(place string) (Objects, error) {
 		return objects, nil
 	}
 	if s.open == nil {
-		return nil, fmt.Errorf("%w: this folder reaches no other one", ErrAddress)
+		return nil, fmt.Errorf("%w: this repository cannot be extended to other locations", ErrAddress)
 	}
 	objects, err := s.open(place)
 	if err == nil {
@@ -104,9 +104,9 @@ func (f *Folder) Extend(ctx context.Context, place string) ([]string, error) {
 	case err != nil:
 		return nil, err
 	case home == "" || f.currentView().tag == "":
-		return nil, fmt.Errorf("%w: there is no folder yet", ErrAddress)
+		return nil, fmt.Errorf("%w: the repository does not exist yet", ErrAddress)
 	case taken:
-		return nil, fmt.Errorf("%s: %w: it is one of the places of this folder", place, ErrOccupied)
+		return nil, fmt.Errorf("%s: %w by this repository", place, ErrOccupied)
 	}
 	if err := writeRedirect(ctx, objects, home); err != nil {
 		return nil, fmt.Errorf("%s: %w", place, err)

@@ -202,7 +202,7 @@ func (c Codec) Decompress(memory []byte, how byte, plainBytes int, stored []byte
 		return nil, fmt.Errorf("payload does not decompress: %w", err)
 	}
 	if len(plain) != plainBytes {
-		return nil, errors.New("payload decompresses to another size than the frame states")
+		return nil, errors.New("payload does not decompress to the size in its header")
 	}
 	return plain, nil
 }
@@ -213,7 +213,7 @@ func (c Codec) joinColumns(plain, stored []byte) ([]byte, error) {
 	defer splits.Put(memory)
 	*memory = slices.Grow((*memory)[:0], columns.MaxBytes(cap(plain)))
 	if HowPacked(stored) != Columns {
-		return nil, errors.New("these are no columns")
+		return nil, errors.New("invalid column data")
 	}
 	split, err := c.decompressZstd(*memory, stored[1:])
 	if err != nil {

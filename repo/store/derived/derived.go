@@ -28,9 +28,9 @@ import (
 var (
 	// ErrLost says that the index was damaged and has been wiped. The owner starts from an
 	// empty one, without a watermark.
-	ErrLost = errors.New("derived index lost")
+	ErrLost = errors.New("a local index was damaged and must be rebuilt")
 	// ErrInUse says that another process has the index open.
-	ErrInUse = errors.New("derived index in use")
+	ErrInUse = errors.New("a local index is in use by another process")
 )
 
 // The first byte of a key in the database tells the watermark from the owner's keys.

@@ -79,7 +79,7 @@ func AppendPackHeader(b []byte, number uint32, h PackHeader) []byte {
 func DecodePackHeader(b []byte, number uint32) (PackHeader, error) {
 	switch {
 	case len(b) < PackHeaderBytes:
-		return PackHeader{}, errors.New("pack ends inside its header")
+		return PackHeader{}, errors.New("pack is truncated in its header")
 	case string(b[:7]) == packMagic && b[7] > PackVersionColumns && Checksum(b[:20]) == binary.BigEndian.Uint32(b[20:]):
 		return PackHeader{}, fmt.Errorf("%w: pack of version %d, this program reads versions 1 and 2", object.ErrLater, b[7])
 	case string(b[:7]) != packMagic || b[7] < PackVersion || b[7] > PackVersionColumns:
@@ -87,7 +87,7 @@ func DecodePackHeader(b []byte, number uint32) (PackHeader, error) {
 	case Checksum(b[:20]) != binary.BigEndian.Uint32(b[20:]):
 		return PackHeader{}, errors.New("checksum of the pack header does not match")
 	case binary.BigEndian.Uint32(b[8:]) != number:
-		return PackHeader{}, fmt.Errorf("pack calls itself number %d", binary.BigEndian.Uint32(b[8:]))
+		return PackHeader{}, fmt.Errorf("pack header has the wrong number, %d", binary.BigEndian.Uint32(b[8:]))
 	}
 	return PackHeader{Version: b[7], Salt: Salt(b[12:20])}, nil
 }
@@ -322,7 +322,7 @@ func DecodeCommit(b []byte, offset int64, s Salt) (CommitRecord, error) {
 		Sums:       binary.BigEndian.Uint32(b[24:]),
 	}
 	if c.Offset != offset || c.GroupStart < PackHeaderBytes || c.GroupStart >= offset || c.Frames == 0 {
-		return CommitRecord{}, errors.New("commit record belongs elsewhere")
+		return CommitRecord{}, errors.New("commit record is at the wrong position")
 	}
 	return c, nil
 }

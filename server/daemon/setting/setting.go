@@ -16,7 +16,7 @@ import (
 )
 
 // ErrBad means that a setting is unknown or invalid.
-var ErrBad = problem.Usagef("aergo daemon --help tells about the settings, --show-config where each comes from", "bad setting")
+var ErrBad = problem.Usagef("run aergo daemon --help to see the settings, or add --show-config to see where each comes from", "invalid setting")
 
 // Invalidf returns an error that wraps ErrBad, and says what is wrong with the setting of a name.
 func Invalidf(name, format string, args ...any) error {
@@ -127,7 +127,7 @@ func Load(all []Setting, from Sources) error {
 			delete(inFile, each.Name)
 			typed, ok := each.formatFileValue(v)
 			if !ok {
-				return fmt.Errorf("%s: %s: %w: a value of another type", from.FileName, each.Name, ErrBad)
+				return fmt.Errorf("%s: %s: %w: the value has the wrong type", from.FileName, each.Name, ErrBad)
 			}
 			if err := each.set(typed...); err != nil {
 				return fmt.Errorf("%s: %w", from.FileName, err)
@@ -148,7 +148,7 @@ func Load(all []Setting, from Sources) error {
 		}
 	}
 	for name := range inFile {
-		return fmt.Errorf("%s: %w: there is none called %q", from.FileName, ErrBad, name)
+		return fmt.Errorf("%s: %w: unknown name %q", from.FileName, ErrBad, name)
 	}
 	return nil
 }

@@ -92,7 +92,7 @@ func Answer(message []byte, handle Handler, waiting ...string) []byte {
 		return parseRequest(message).answer(handle)
 	}
 	if len(batch) == 0 || len(batch) > MaxBatch {
-		return Failure(Errorf(CodeRequest, "a batch has 1 to %d requests, and not %d", MaxBatch, len(batch)))
+		return Failure(Errorf(CodeRequest, "a batch must have 1 to %d requests, not %d", MaxBatch, len(batch)))
 	}
 
 	var aside sync.WaitGroup
@@ -117,7 +117,7 @@ func Answer(message []byte, handle Handler, waiting ...string) []byte {
 }
 
 func refuseLarge(string, Params) (any, error) {
-	return nil, Errorf(CodeLimit, "the batch's answers have more than %d bytes already: send smaller batches", MaxAnswerBytes)
+	return nil, Errorf(CodeLimit, "the batch's responses exceed %d bytes: send smaller batches", MaxAnswerBytes)
 }
 
 // parseRequest returns a request. It has no method if the message is malformed.
@@ -130,11 +130,11 @@ func parseRequest(message []byte) (req request) {
 
 func (req request) answer(handle Handler) []byte {
 	if req.Method == "" {
-		return respond(req.ID, nil, Errorf(CodeRequest, "a request is an object with a method"))
+		return respond(req.ID, nil, Errorf(CodeRequest, "a request must be an object with a method"))
 	}
 	var p Params
 	if req.Params != nil && json.Unmarshal(req.Params, &p) != nil {
-		return respond(req.ID, nil, Errorf(CodeParams, "the parameters are not an array"))
+		return respond(req.ID, nil, Errorf(CodeParams, "the parameters must be an array"))
 	}
 
 	result, err := handle(req.Method, p)

@@ -33,7 +33,7 @@ func messages() map[string]string {
 		strings.Replace(one, "]", ",3]", 1): `too many arguments`,
 		`{"id":1,"method":"m","params":{}}`: `-32602`,
 
-		"[" + strings.Repeat(one+",", MaxBatch) + one + "]": `a batch has 1 to 1000 requests`,
+		"[" + strings.Repeat(one+",", MaxBatch) + one + "]": `a batch must have 1 to 1000 requests`,
 	}
 }
 

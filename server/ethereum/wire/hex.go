@@ -69,7 +69,7 @@ func (h *Hash) UnmarshalText(text []byte) error { return decodeHex(h[:], text) }
 func (b *Bytes) UnmarshalText(text []byte) (err error) {
 	digits, ok := strings.CutPrefix(string(text), "0x")
 	if *b, err = hex.DecodeString(digits); err != nil || !ok && digits != "" {
-		return fmt.Errorf("%.24q is not 0x and pairs of hexadecimal digits", text)
+		return fmt.Errorf("%.24q is not 0x followed by pairs of hexadecimal digits", text)
 	}
 	return nil
 }
@@ -80,7 +80,7 @@ func decodeHex(into, text []byte) error {
 		return err
 	}
 	if len(b) != len(into) {
-		return fmt.Errorf("%.24q has %d bytes, and not %d", text, len(b), len(into))
+		return fmt.Errorf("%.24q has %d bytes, expected %d", text, len(b), len(into))
 	}
 	copy(into, b)
 	return nil

@@ -64,7 +64,7 @@ func Decode(raw []byte) (*Transaction, error) {
 		tx.Type, c.data = Uint(raw[0]), raw[1:]
 	}
 	if tx.Type > DynamicFee && tx.Type != SetCode {
-		return nil, fmt.Errorf("transaction type not supported: %d; the types 0, 1, 2 and 4 are", tx.Type)
+		return nil, fmt.Errorf("transaction type not supported: %d; use type 0, 1, 2 or 4", tx.Type)
 	}
 
 	if c.list(tx.signed); c.failed || !bytes.Equal(tx.Encode(), raw) {

@@ -57,7 +57,7 @@ func (s *Service) Settings() []setting.Setting {
 			Into: &s.Allowed,
 		},
 		{Name: "hook_redirects", Help: "let webhooks follow the redirects 307 and 308", Into: &s.Redirects},
-		{Name: "smtp_url", Help: "send mail by the server at `URL`: smtps://HOST, or smtp://HOST for STARTTLS", Into: &s.SMTP.URL},
+		{Name: "smtp_url", Help: "send mail through the server at `URL`: smtps://HOST, or smtp://HOST for STARTTLS", Into: &s.SMTP.URL},
 		{Name: "smtp_from", Help: "send mail from `ADDRESS`", Into: &s.From},
 		{Name: "smtp_user", Help: "log in to the mail server as `NAME`", Into: &s.SMTP.User},
 		{Name: "smtp_password", Help: "log in to the mail server with the password in `FILE`", Into: &s.PasswordFile, IsPath: true},
@@ -72,7 +72,7 @@ func (s *Service) Check() error {
 	}
 	if !s.isMailEnabled() {
 		if s.From != "" || s.SMTP.User != "" || s.PasswordFile != "" || s.SMTP.Clear {
-			return setting.Invalidf("smtp_url", "the other settings of mail need it")
+			return setting.Invalidf("smtp_url", "it is required when other mail settings are set")
 		}
 		return nil
 	}
@@ -84,7 +84,7 @@ func (s *Service) Check() error {
 	case err != nil || mailer.CheckAddress(from.Address) != nil:
 		return setting.Invalidf("smtp_from", "%q is not an address such as aergo@example.org", s.From)
 	case (s.SMTP.User == "") != (s.PasswordFile == ""):
-		return setting.Invalidf("smtp_user", "it goes together with smtp_password")
+		return setting.Invalidf("smtp_user", "it must be set together with smtp_password")
 	case s.SMTP.Clear && (s.SMTP.User != "" || strings.HasPrefix(s.SMTP.URL, "smtps:")):
 		return setting.Invalidf("smtp_clear", "it cannot be combined with a password or with smtps://")
 	}

@@ -116,7 +116,8 @@ func (s *Service) enqueue(ctx context.Context, repository string, events []notif
 	if err == nil && dropped != (outbox.DropCounts{}) {
 		s.metrics.countAttempts(byWebhook, outbox.GivenUp, dropped.Hooks)
 		s.metrics.countAttempts(byMail, outbox.GivenUp, dropped.Readers)
-		s.host.Log().Warn("queues are full", "repository", repository, "webhooks_dropped", dropped.Hooks, "mails_dropped", dropped.Readers)
+		s.host.Log().Warn("dropped notifications because their queues are full", "repository", repository, "webhooks_dropped",
+			dropped.Hooks, "mails_dropped", dropped.Readers)
 	}
 	return err
 }
@@ -157,7 +158,7 @@ func (s *Service) OnTrouble(t service.Trouble) {
 	select {
 	case s.troubles <- t:
 	default:
-		s.host.Log().Warn("too many troubles to tell", "repository", t.Repository)
+		s.host.Log().Warn("dropped the notification of a failure because too many are queued", "repository", t.Repository)
 	}
 }
 

@@ -71,7 +71,7 @@ func dueReaders(state *outbox.State, now time.Time) (due []outbox.Reader, pause 
 }
 
 // errBarred says that somebody gets no mail about a repository.
-var errBarred = errors.New("the person has no address, or may not read the repository")
+var errBarred = errors.New("the person has no mail address, or no read access to the repository")
 
 // sendRound returns the attempts by the names of readers: nil for a reader who is barred, and none where ctx
 // has ended.
@@ -161,7 +161,7 @@ func (s *Service) composeMail(e notify.Event, to string) *mailer.Message {
 		l.Thread = fmt.Sprintf("proposal.%d.%.16s", d.Proposal.Number, object.Sum([]byte(d.Repository)).String())
 	}
 
-	l.Text += "\n-- \nYou watch " + d.Repository + ", or this concerns you. Its page Watch changes that.\n"
+	l.Text += "\n-- \nYou received this mail because you watch " + d.Repository + " or are involved. To change that, open its Watch page.\n"
 	if s.url != "" {
 		l.Text += s.url + gateway.Link(d.Repository, "watch") + "\n"
 	}

@@ -61,7 +61,7 @@ func (s *Service) Describe(to chan<- *prometheus.Desc) { prometheus.DescribeByCo
 func (s *Service) Collect(to chan<- prometheus.Metric) {
 	attempts := prometheus.NewDesc("aergo_deliveries_total",
 		"Attempts to deliver an event, by channel and outcome.", []string{"channel", "outcome"}, nil)
-	waiting := prometheus.NewDesc("aergo_deliveries_waiting", "Events that receivers have yet to get, by channel.", []string{"channel"}, nil)
+	waiting := prometheus.NewDesc("aergo_deliveries_waiting", "Events waiting to be delivered, by channel.", []string{"channel"}, nil)
 
 	m := &s.metrics
 	m.mu.Lock()

@@ -22,9 +22,9 @@ const timeout = time.Minute
 
 var (
 	// ErrRejected says that a message will never be taken.
-	ErrRejected = errors.New("the letter is rejected")
+	ErrRejected = errors.New("the mail server rejected the message")
 	// ErrClear says that a server could only be spoken to in the clear.
-	ErrClear = errors.New("the server offers no STARTTLS, and the daemon's setting smtp_clear is off")
+	ErrClear = errors.New("the server does not offer STARTTLS, and the daemon's setting smtp_clear is off")
 )
 
 // Server is a mail server that takes messages.
@@ -45,7 +45,7 @@ func (s *Server) address() (*url.URL, error) {
 	u, err := url.Parse(s.URL)
 	if err != nil || u.Scheme != "smtp" && u.Scheme != "smtps" || u.Hostname() == "" ||
 		strings.TrimSuffix(s.URL, "/") != u.Scheme+"://"+u.Host {
-		return nil, errors.New("it is not smtp://HOST[:PORT] or smtps://HOST[:PORT]")
+		return nil, errors.New("expected smtp://HOST[:PORT] or smtps://HOST[:PORT]")
 	}
 	u.Host = net.JoinHostPort(u.Hostname(), cmp.Or(u.Port(), map[string]string{"smtp": "587", "smtps": "465"}[u.Scheme]))
 	return u, nil
@@ -131,7 +131,7 @@ func (l *loginAuth) Next(_ []byte, more bool) ([]byte, error) {
 		return nil, nil
 	}
 	if len(l.answers) == 0 {
-		return nil, errors.New("the server asks for more than a user and a password")
+		return nil, errors.New("the server requires more than a user name and password")
 	}
 	answer := l.answers[0]
 	l.answers = l.answers[1:]

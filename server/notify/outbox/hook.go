@@ -106,15 +106,16 @@ func (s *State) Do(req Request, by string, now time.Time) (HookJSON, error) {
 		s.Hooks = slices.DeleteFunc(s.Hooks, func(h Hook) bool { return h.ID == gone.ID })
 		return gone, nil
 	case Test:
-		number = s.store(notify.Event{Type: notify.Test, Time: now, Data: notify.Data{Summary: by + " tests this webhook", By: by}})
+		number = s.store(notify.Event{Type: notify.Test, Time: now,
+			Data: notify.Data{Summary: by + " sent a test event to this webhook", By: by}})
 	case Redeliver:
 		at := slices.IndexFunc(h.Recent, func(a Attempt) bool { return a.ID == req.Event })
 		if at < 0 {
-			return HookJSON{}, s.errMissing(fmt.Sprintf("%.80q is not among the last deliveries of webhook %d", req.Event, h.ID))
+			return HookJSON{}, s.errMissing(fmt.Sprintf("%.80q is not among the recent deliveries of webhook %d", req.Event, h.ID))
 		}
 		number = h.Recent[at].Event
 	default:
-		return HookJSON{}, problem.Usagef("the verbs are add, remove, test and redeliver", "%.40q cannot be done with a webhook", req.Verb)
+		return HookJSON{}, problem.Usagef("use add, remove, test or redeliver", "unknown webhook action %.40q", req.Verb)
 	}
 
 	if !slices.Contains(h.Waiting, number) {
@@ -126,19 +127,20 @@ func (s *State) Do(req Request, by string, now time.Time) (HookJSON, error) {
 
 func (s *State) addHook(w HookConfig, by string, now time.Time) (HookJSON, error) {
 	if err := webhook.CheckURL(w.URL); err != nil {
-		return HookJSON{}, problem.Usagef("write it as in https://example.org/aergo", "%v", err)
+		return HookJSON{}, problem.Usagef("give a URL such as https://example.org/aergo", "%v", err)
 	}
 	for _, name := range w.Events {
 		if !slices.ContainsFunc(notify.Types(), func(t notify.Type) bool { return t.Is(name) }) {
 			hint := "name a type such as proposal.merged, or a topic: " + strings.Join(notify.Topics(), ", ")
-			return HookJSON{}, problem.Usagef(hint, "%.40q is not a kind of event", name)
+			return HookJSON{}, problem.Usagef(hint, "unknown event type %.40q", name)
 		}
 	}
 	if err := w.Branch.Check(); w.Branch != "" && err != nil {
 		return HookJSON{}, err
 	}
 	if len(s.Hooks) >= MaxHooks {
-		return HookJSON{}, problem.Usagef("remove one: aergo hooks remove "+s.Repository+" ID", "a repository has at most %d webhooks", MaxHooks)
+		return HookJSON{}, problem.Usagef("remove one with aergo hooks remove "+s.Repository+" ID",
+			"a repository can have at most %d webhooks", MaxHooks)
 	}
 
 	s.LastHook++
@@ -155,7 +157,7 @@ func (s *State) addHook(w HookConfig, by string, now time.Time) (HookJSON, error
 func ParseID(typed string) (int, error) {
 	id, err := strconv.Atoi(typed)
 	if err != nil {
-		return 0, problem.Usagef("aergo hooks REPOSITORY lists them", "%.40q is not the number of a webhook", typed)
+		return 0, problem.Usagef("run aergo hooks REPOSITORY to list the webhooks", "%.40q is not the number of a webhook", typed)
 	}
 	return id, nil
 }

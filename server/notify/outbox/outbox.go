@@ -60,7 +60,7 @@ func (b *Box) read(place string) (*State, error) {
 		return nil, err
 	}
 	if s.Version != version {
-		return nil, fmt.Errorf("%s: %w: it is of version %d", path, object.ErrLater, s.Version)
+		return nil, fmt.Errorf("%s: %w: it has version %d", path, object.ErrLater, s.Version)
 	}
 	return s, nil
 }

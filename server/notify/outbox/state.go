@@ -154,7 +154,7 @@ func (s *State) LevelOf(name string) Level {
 // Watch sets the level of a person. None takes back what waits, too.
 func (s *State) Watch(name string, level Level) error {
 	if !slices.Contains([]Level{All, Important, Own, None}, level) {
-		return problem.Usagef("the levels are all, important, own and none", "%.40q is not a level of watching", level)
+		return problem.Usagef("the levels are all, important, own and none", "unknown notification level %.40q", level)
 	}
 
 	r := s.reader(name)

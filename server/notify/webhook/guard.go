@@ -8,7 +8,7 @@ import (
 )
 
 // ErrPrivate says that a receiver's address is neither public nor allowed.
-var ErrPrivate = errors.New("the receiver's address is not public, and the daemon's setting hook_allow does not name it")
+var ErrPrivate = errors.New("the webhook's address is not public, and the daemon's setting hook_allow does not list it")
 
 // ParseRanges reads addresses, and ranges such as 10.1.0.0/16.
 func ParseRanges(typed []string) (ranges []netip.Prefix, err error) {

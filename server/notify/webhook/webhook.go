@@ -60,9 +60,9 @@ func CheckURL(typed string) error {
 	case len(typed) > maxURLBytes:
 		return fmt.Errorf("the address has more than %d bytes", maxURLBytes)
 	case err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Hostname() == "":
-		return errors.New("the address is not http:// or https:// with a host")
+		return errors.New("the address must start with http:// or https:// and a host")
 	case u.User != nil:
-		return errors.New("the address has a user or a password in it")
+		return errors.New("the address must not contain a user name or password")
 	}
 	return nil
 }
@@ -129,9 +129,9 @@ func (p *Poster) Post(ctx context.Context, to, secret, id string, body []byte) (
 	case 2:
 		return res.StatusCode, nil
 	case 3:
-		return res.StatusCode, fmt.Errorf("the receiver redirects with %d, which is not followed", res.StatusCode)
+		return res.StatusCode, fmt.Errorf("the receiver returned the redirect %d, which is not followed", res.StatusCode)
 	}
-	return res.StatusCode, fmt.Errorf("the receiver answers %d %s", res.StatusCode, http.StatusText(res.StatusCode))
+	return res.StatusCode, fmt.Errorf("the receiver returned %d %s", res.StatusCode, http.StatusText(res.StatusCode))
 }
 
 // withoutURL takes the address out of an error: many receivers have a token in theirs.

@@ -109,7 +109,7 @@ func (f *Follower) Admit(ctx context.Context, name string, r *repo.Repo, k key.P
 		}
 	}
 	if p != nil && d.grantsMore(p, k) {
-		return fmt.Errorf("%s: %w: the Directory has not taken the change of teams yet", p.Name, repo.ErrNotPermitted)
+		return fmt.Errorf("%s: %w: the repository's Directory does not have the latest team changes yet", p.Name, repo.ErrNotPermitted)
 	}
 	return nil
 }
@@ -183,7 +183,7 @@ func (f *Follower) follow(ctx context.Context, name string, r *repo.Repo) (*plan
 	f.recordResult(name, after)
 	for _, trouble := range after.troubles {
 		if !slices.Contains(before.troubles, trouble) {
-			f.host.Log().Warn("a repository does not follow the people", "repository", name, "reason", trouble)
+			f.host.Log().Warn("cannot update a repository's people and teams", "repository", name, "reason", trouble)
 		}
 	}
 	return d, nil
@@ -236,7 +236,7 @@ func (d *planner) plan(roll people.Snapshot, refused map[string]error) (steps []
 
 	if !editions.Of(d.edition).AdditionalKeys && len(troubles) > 0 { // it would be said of everybody
 		troubles = slices.DeleteFunc(troubles, func(t string) bool { return strings.HasSuffix(t, directory.ErrEdition.Error()) })
-		troubles = append(troubles, "its edition has no keys that a host keeps: aergo upgrade")
+		troubles = append(troubles, "its edition does not support keys stored by a host; run aergo upgrade")
 	}
 	return steps, troubles
 }

@@ -53,11 +53,11 @@ func (d *planner) next(p *people.Person) step {
 	switch {
 	case p.Name == d.Owner.Name && (p.Has(d.Owner.Key) || slices.Contains(p.Former, d.Owner.Key)):
 		if p.Left {
-			s.trouble = p.Name + " has left, and still owns it"
+			s.trouble = p.Name + " is revoked, but still owns it"
 		}
 	case p.Left:
 		if known != nil && known.Key != (directory.Key{}) {
-			s.trouble = fmt.Sprintf("%s has left, but its Directory knows this name by another key: aergo directory revoke %[1]s", p.Name)
+			s.trouble = fmt.Sprintf("%s is revoked, but its Directory has this name with another key; run aergo directory revoke %[1]s", p.Name)
 		}
 	case known != nil && d.isSame(p):
 		return d.update(s, p, *known)
@@ -65,7 +65,7 @@ func (d *planner) next(p *people.Person) step {
 		return d.restore(s, p)
 	case !slices.ContainsFunc(d.granted, p.In):
 	case known != nil:
-		s.trouble = fmt.Sprintf("its Directory knows another %s; if that is the same person: aergo people key %[1]s %x", p.Name, known.Key)
+		s.trouble = fmt.Sprintf("its Directory has a different %s; if that is the same person, run aergo people key %[1]s %x", p.Name, known.Key)
 	default:
 		return d.addIfAllowed(s, admissionChange(p))
 	}
@@ -137,7 +137,7 @@ func (d *planner) update(s step, p *people.Person, known directory.Identity) ste
 		case !taken && k != d.Founder.Key:
 			s = d.addIfAllowed(s, directory.Change{Attach: &directory.KeyOf{Name: p.Name, Key: k}, Kept: p.Kept && k == p.Key})
 		case record.Identity != p.Name:
-			s.trouble = fmt.Sprintf("its Directory knows the key %s of %s under another name", k.Short(), p.Name)
+			s.trouble = fmt.Sprintf("its Directory has the key %s of %s under another name", k.Short(), p.Name)
 		}
 	}
 	return s

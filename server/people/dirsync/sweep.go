@@ -47,7 +47,7 @@ func (f *Follower) syncRepository(ctx context.Context, name string) {
 	if err != nil && ctx.Err() == nil && !errors.Is(err, repo.ErrNoRepository) {
 		f.lookup(name)
 		f.recordResult(name, syncResult{failed: time.Now(), troubles: []string{err.Error()}})
-		f.host.Log().Error("a repository does not follow the people", "repository", name, "reason", err.Error())
+		f.host.Log().Error("cannot update a repository's people and teams", "repository", name, "reason", err.Error())
 	}
 }
 

@@ -9,7 +9,7 @@ import (
 )
 
 // ErrSearch says that a filter makes no sense, or finds too much.
-var ErrSearch = errors.New("the search is refused")
+var ErrSearch = errors.New("the LDAP server refused the search")
 
 // Escape returns a text as a value in a filter.
 func Escape(text string) string { return client.EscapeFilter(text) }

@@ -29,9 +29,9 @@ const (
 
 var (
 	// ErrPassword says that there is no such name, or that the password is not its own.
-	ErrPassword = errors.New("the name or the password is wrong")
+	ErrPassword = errors.New("wrong name or password")
 	// ErrServer says that the server does not answer, or not as the settings expect.
-	ErrServer = errors.New("the LDAP server cannot be asked")
+	ErrServer = errors.New("the request to the LDAP server failed")
 )
 
 // Server says where people are, and how to find them.
@@ -157,7 +157,7 @@ func (s Server) connect(ctx context.Context) (*client.Conn, error) {
 	if !secure && (s.TLS != nil || !isLoopback(raw.RemoteAddr())) {
 		if err := conn.StartTLS(config); err != nil {
 			_ = conn.Close()
-			return nil, fmt.Errorf("no TLS: %w", err)
+			return nil, fmt.Errorf("cannot start TLS: %w", err)
 		}
 	}
 	return conn, nil

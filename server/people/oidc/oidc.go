@@ -30,9 +30,9 @@ const timeout = 10 * time.Second // of one request to the provider
 
 var (
 	// ErrRefused means that the provider's answer, as the browser has relayed it, does not prove a sign-in.
-	ErrRefused = errors.New("the sign-in is refused")
+	ErrRefused = errors.New("sign-in was refused")
 	// ErrProvider means that the provider is unreachable, or does not follow the protocol.
-	ErrProvider = errors.New("the provider cannot be asked")
+	ErrProvider = errors.New("the request to the sign-in provider failed")
 )
 
 // Config says where the provider is, and what it knows the host by.
@@ -69,7 +69,7 @@ type safeTransport struct{ next http.RoundTripper }
 // RoundTrip implements http.RoundTripper.
 func (g safeTransport) RoundTrip(r *http.Request) (*http.Response, error) {
 	if !IsSafe(r.URL) {
-		return nil, errors.New("the address is not one of HTTPS")
+		return nil, errors.New("the address must start with https://")
 	}
 	return g.next.RoundTrip(r)
 }
@@ -122,11 +122,11 @@ func (p *Provider) flow(ctx context.Context, callback string) (*openid.Provider,
 func (p *Provider) Finish(ctx context.Context, a Attempt, answer url.Values) (people.Account, error) {
 	switch {
 	case a.State == "" || !equalSecrets(answer.Get("state"), a.State):
-		return people.Account{}, fmt.Errorf("%w: it was not begun in this browser", ErrRefused)
+		return people.Account{}, fmt.Errorf("%w: it was not started in this browser", ErrRefused)
 	case answer.Has("iss") && answer.Get("iss") != p.config.Issuer:
-		return people.Account{}, fmt.Errorf("%w: another provider has answered", ErrRefused)
+		return people.Account{}, fmt.Errorf("%w: the response came from a different provider", ErrRefused)
 	case answer.Has("error"):
-		return people.Account{}, fmt.Errorf("%w: the provider says %.200q",
+		return people.Account{}, fmt.Errorf("%w: the provider returned %.200q",
 			ErrRefused, cmp.Or(answer.Get("error_description"), answer.Get("error")))
 	}
 
@@ -137,7 +137,7 @@ func (p *Provider) Finish(ctx context.Context, a Attempt, answer url.Values) (pe
 	}
 	tokens, err := flow.Exchange(ctx, answer.Get("code"), oauth2.VerifierOption(a.Verifier))
 	if refusal := new(oauth2.RetrieveError); errors.As(err, &refusal) && refusal.ErrorCode == "invalid_grant" {
-		return people.Account{}, fmt.Errorf("%w: the provider does not take its code", ErrRefused)
+		return people.Account{}, fmt.Errorf("%w: the provider rejected the authorization code", ErrRefused)
 	}
 	if err != nil {
 		return people.Account{}, fmt.Errorf("%w: %w", ErrProvider, err)
@@ -168,7 +168,7 @@ func (p *Provider) claims(ctx context.Context, found *openid.Provider, id *openi
 		return nil, fmt.Errorf("%w: %w", ErrProvider, err)
 	}
 	if party, named := said["azp"]; named && party != any(p.config.Client) {
-		return nil, fmt.Errorf("%w: the provider's token is for another program", ErrRefused)
+		return nil, fmt.Errorf("%w: the provider's token is for another client", ErrRefused)
 	}
 	if said[p.config.NameClaim] != nil && said[p.config.GroupsClaim] != nil || found.UserInfoEndpoint() == "" {
 		return said, nil
@@ -183,7 +183,7 @@ func (p *Provider) claims(ctx context.Context, found *openid.Provider, id *openi
 		return nil, fmt.Errorf("%w: %w", ErrProvider, err)
 	}
 	if info.Subject != id.Subject {
-		return nil, fmt.Errorf("%w: the provider tells of somebody else", ErrRefused)
+		return nil, fmt.Errorf("%w: the provider returned a different user", ErrRefused)
 	}
 
 	for claim, v := range more {
@@ -203,7 +203,7 @@ func (p *Provider) account(subject string, said map[string]any) (people.Account,
 	a := people.Account{ID: "oidc " + p.config.Issuer + " " + subject}
 	a.Email, _ = said["email"].(string)
 	if a.Name, _ = said[p.config.NameClaim].(string); a.Name == "" {
-		return a, fmt.Errorf("%w: the provider sends no %s, which oidc_name takes names from", ErrRefused, p.config.NameClaim)
+		return a, fmt.Errorf("%w: the provider did not send the claim %s, which oidc_name requires", ErrRefused, p.config.NameClaim)
 	}
 
 	switch groups := said[p.config.GroupsClaim].(type) {

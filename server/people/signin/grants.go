@@ -60,8 +60,8 @@ func (s *Service) CheckRepositoryAdmin(v gateway.Visit) error {
 }
 
 func errNotRepositoryAdmin(name string) error {
-	hint := "an administrator can change that: aergo directory grant " + name + " admin"
-	return forbidden(name+" does not administer this repository", hint)
+	hint := "ask an administrator to run aergo directory grant " + name + " admin"
+	return forbidden(name+" is not an administrator of this repository", hint)
 }
 
 func (s *Service) grantsOf(v gateway.Visit) (grantsJSON, error) {
@@ -133,7 +133,7 @@ func (s *Service) applyGrant(v gateway.Visit, asked grantJSON) (object.Hash, err
 	may, ok := directory.ParsePermission(asked.May)
 	if !ok && asked.May != directory.None.String() {
 		return object.Hash{}, gateway.NewError(http.StatusBadRequest, "usage",
-			"there is no such permission", "use read, propose, write, admin or none")
+			"unknown permission", "use read, propose, write, admin or none")
 	}
 
 	g := directory.Grant{Subject: asked.Who, Pattern: cmp.Or(asked.Branches, "*"), May: may}

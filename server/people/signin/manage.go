@@ -154,7 +154,8 @@ func (s *Service) applyChange(v gateway.Visit, req people.Request) (people.Resul
 		return people.Result{}, err
 	}
 	if gives := req.Verb == people.AddToken || req.Verb == people.AddKey; gives && p.Name != asker.Name && !isProgram(p) {
-		return people.Result{}, forbidden("only "+p.Name+" can add tokens and keys of "+p.Name, "the operator can: aergo people token "+p.Name)
+		return people.Result{}, forbidden("only "+p.Name+" can add tokens and keys of "+p.Name,
+			"ask the operator to run aergo people token "+p.Name)
 	}
 	req.Person = p.Name
 	return s.registry.Do(v.Context(), asker.Name, req)

@@ -124,8 +124,8 @@ func (s *Service) Caller(v gateway.Visit) (*people.Person, error) {
 	}
 
 	if p == nil || !p.Has(v.Who().Key) {
-		return nil, forbidden(v.Who().Name+" is not one of the people of this host",
-			"the operator can change that: aergo people add "+v.Who().Name)
+		return nil, forbidden(v.Who().Name+" has no account on this host",
+			"ask the operator to run aergo people add "+v.Who().Name)
 	}
 	return p, nil
 }
@@ -140,8 +140,8 @@ func (s *Service) checkAdmin(v gateway.Visit) error {
 }
 
 func errNotAdmin(p *people.Person) error {
-	return forbidden(p.Name+" does not manage the people of this host",
-		"the operator can change that: aergo people join "+p.Name+" "+people.Admins)
+	return forbidden(p.Name+" is not an administrator of this host",
+		"ask the operator to run aergo people join "+p.Name+" "+people.Admins)
 }
 
 func forbidden(message, hint string) error {

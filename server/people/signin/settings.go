@@ -82,11 +82,11 @@ func (c *Config) Check() error {
 	case c.OIDC.Issuer != "" && !isSafeIssuer:
 		return setting.Invalidf("oidc_issuer", "it must begin with https://")
 	case (c.OIDC.Issuer == "") != (c.OIDC.Client == ""):
-		return setting.Invalidf("oidc_issuer", "it goes together with oidc_client")
+		return setting.Invalidf("oidc_issuer", "it must be set together with oidc_client")
 	case (c.LDAP.URL == "") != (c.LDAP.Base == ""):
-		return setting.Invalidf("ldap_url", "it goes together with ldap_base")
+		return setting.Invalidf("ldap_url", "it must be set together with ldap_base")
 	case (c.LDAP.Bind == "") != (c.LDAPPasswordFile == ""):
-		return setting.Invalidf("ldap_bind", "it goes together with ldap_password")
+		return setting.Invalidf("ldap_bind", "it must be set together with ldap_password")
 	}
 
 	for _, rule := range c.Groups {
@@ -135,7 +135,7 @@ func (c *Config) readFiles() (err error) {
 	}
 	trusted := x509.NewCertPool()
 	if !trusted.AppendCertsFromPEM([]byte(certificates)) {
-		return setting.Invalidf("signin_ca", "%s has no certificate in PEM", c.CA)
+		return setting.Invalidf("signin_ca", "%s contains no PEM certificate", c.CA)
 	}
 	c.OIDC.TLS = &tls.Config{RootCAs: trusted, MinVersion: tls.VersionTLS12}
 	c.LDAP.TLS = c.OIDC.TLS

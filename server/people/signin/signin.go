@@ -75,7 +75,7 @@ func (s *Service) origin(v gateway.Visit) (string, error) {
 	r := v.Request()
 	at := &url.URL{Scheme: "http", Host: r.Host}
 	if !oidc.IsSafe(at) || r.Header.Get("X-Forwarded-For") != "" {
-		return "", forbidden("people cannot sign in from other machines yet", "the operator has to set signin_url")
+		return "", forbidden("signing in from other machines is not set up", "ask the operator to set signin_url")
 	}
 	return at.String(), nil
 }
@@ -136,13 +136,13 @@ func (s *Service) checkPassword(v gateway.Visit) (gateway.Answer, error) {
 	}
 	form := v.Request().PostForm
 	page := signInPage{
-		Next: localPath(form.Get("next")), Name: strings.TrimSpace(form.Get("name")), Problem: "The name or the password is wrong.",
+		Next: localPath(form.Get("next")), Name: strings.TrimSpace(form.Get("name")), Problem: "Wrong name or password.",
 	}
 	if len(page.Name) > maxTypedBytes {
 		page.Name = ""
 	}
 	if !s.guesses.Try(page.Name, s.cookies.now()) {
-		page.Problem = "Too many passwords were tried. Try again in five minutes."
+		page.Problem = "Too many failed attempts. Try again in five minutes."
 		return s.renderSignIn(v, http.StatusTooManyRequests, page)
 	}
 
@@ -167,13 +167,14 @@ func (s *Service) reportFailure(err error) error {
 	}
 	s.host.Log().Error("sign-in", "error", err.Error())
 	return gateway.NewError(http.StatusBadGateway, "unreachable",
-		"the server that knows the accounts cannot be asked", "the log of the daemon says why")
+		"the request to the sign-in server failed", "see the daemon's log")
 }
 
 // startSession begins the session of an account that a provider has vouched for.
 func (s *Service) startSession(v gateway.Visit, account people.Account, next string) (gateway.Answer, error) {
 	var p *people.Person
-	err := forbidden(fmt.Sprintf("%.80q is not in the group %s", account.Name, s.Require), "ask the administrator of the accounts")
+	err := forbidden(fmt.Sprintf("%.80q is not in the group %s", account.Name, s.Require),
+		"ask your account administrator to add you to that group")
 	if s.allowsGroups(account.Groups) {
 		account.Groups = s.teamsOf(account.Groups)
 		p, err = s.registry.Admit(v.Context(), account)

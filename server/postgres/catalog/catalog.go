@@ -112,7 +112,7 @@ func (c *Catalog) Prepare(ctx context.Context, sql string) (*Statement, error) {
 }
 
 func errCatalogInChange() error {
-	return pgparse.Unsupported("the catalog in a statement that changes something")
+	return pgparse.Unsupported("reading the catalog in a statement that changes data")
 }
 
 // translateBatches translates a long INSERT. It translates an INSERT for each batch of rows, and joins the
@@ -146,7 +146,7 @@ func (d *database) translateBatches(sql string, batches []lexer.Span) (*Statemen
 			text.WriteByte(',')
 		}
 		if text.Len()+len(st.SQL)-rowsAt > pgparse.MaxBytes {
-			err := pgparse.Errorf(pgparse.CodeLimit, "the statement has more than %d MiB in aergo's SQL", pgparse.MaxBytes>>20)
+			err := pgparse.Errorf(pgparse.CodeLimit, "the statement exceeds %d MiB after translation to aergo's SQL", pgparse.MaxBytes>>20)
 			return nil, err.WithHint("insert fewer rows at a time, or use COPY")
 		}
 		text.WriteString(st.SQL[rowsAt:])

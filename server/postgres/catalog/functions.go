@@ -52,7 +52,7 @@ func (d *database) currentSetting(v []any) any {
 	} else if len(v) > 1 && v[1] == true {
 		return nil
 	}
-	return pgparse.Errorf(pgparse.CodeUndefinedObject, "there is no setting %s", name)
+	return pgparse.Errorf(pgparse.CodeUndefinedObject, "unknown setting %s", name)
 }
 
 func (d *database) sessionFunctions() map[string]ev.Function {
@@ -230,7 +230,7 @@ func encodingName(v []any) any {
 func prettySize(v []any) any {
 	n, fits := v[0].(decimal.Number).Int64()
 	if !fits || n < 0 {
-		return pgparse.Unsupported("a size that is no count of bytes")
+		return pgparse.Unsupported("a size that is not a number of bytes")
 	}
 	units := []string{"bytes", "kB", "MB", "GB", "TB", "PB"}
 	for ; n >= 10<<10 && len(units) > 1; units = units[1:] {

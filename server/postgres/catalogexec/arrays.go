@@ -86,7 +86,7 @@ func series(from, to, step int64) []any {
 func generateSeries(v []any) any {
 	from, to, step := v[0].(int64), v[1].(int64), append(v, int64(1))[2].(int64)
 	if step == 0 {
-		return errors.New("the step of a series is 0")
+		return errors.New("the step of a series must not be 0")
 	} else if (to-from)/step >= maxSeries {
 		return tooLarge()
 	}

@@ -109,7 +109,7 @@ func (q *Query) Show(v any, t Type) string { return q.in.show(v, t) }
 // checkCanceled is called in every loop, and ends a query whose context is done.
 func (c *compiler) checkCanceled() {
 	if c.steps++; c.steps%1024 == 0 && c.ctx.Err() != nil {
-		panic(pgparse.Errorf(pgparse.CodeLimit, "the query was ended")) // Run says why
+		panic(pgparse.Errorf(pgparse.CodeLimit, "the query was canceled")) // Run says why
 	}
 }
 
@@ -122,7 +122,7 @@ func (c *compiler) spend(bytes int) {
 }
 
 func tooLarge() *pgparse.Error {
-	return pgparse.Errorf(pgparse.CodeLimit, "the query about the catalog takes too much memory")
+	return pgparse.Errorf(pgparse.CodeLimit, "the catalog query needs too much memory")
 }
 
 // estimateBytes is roughly how many bytes values take.

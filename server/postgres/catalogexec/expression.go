@@ -251,7 +251,7 @@ func (c *compiler) caseExpr(args []*pgparse.Expr, sc *scope) *expr {
 func (c *compiler) singleColumn(q *pgparse.Query, sc *scope) (Column, func() []any) {
 	rel := c.query(q, sc)
 	if len(rel.columns) != 1 {
-		panic(pgparse.Errorf(pgparse.CodeSyntax, "the query in brackets has %d columns, and one is needed", len(rel.columns)))
+		panic(pgparse.Errorf(pgparse.CodeSyntax, "the subquery returns %d columns, but must return one", len(rel.columns)))
 	}
 
 	all := func() []any {

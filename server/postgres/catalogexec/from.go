@@ -48,7 +48,7 @@ func applyAlias(all []binding, table string, names []string) []binding {
 	}
 	all = slices.DeleteFunc(all, func(b binding) bool { return b.hidden })
 	if len(names) > len(all) {
-		panic(pgparse.Errorf(pgparse.CodeUndefinedColumn, "%s has %d columns, and %d are named", table, len(all), len(names)))
+		panic(pgparse.Errorf(pgparse.CodeUndefinedColumn, "%s has %d columns, but %d names are given", table, len(all), len(names)))
 	}
 
 	for i := range all {

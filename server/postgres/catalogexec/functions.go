@@ -132,7 +132,7 @@ func split(text, separator string) []string {
 func splitPart(v []any) any {
 	parts, n := split(v[0].(string), v[1].(string)), int(v[2].(int64))
 	if n == 0 {
-		return errors.New("split_part counts from 1")
+		return errors.New("the position in split_part must be at least 1")
 	} else if n < 0 {
 		n += len(parts) + 1
 	}
@@ -211,7 +211,7 @@ func format(v []any) any {
 		case rest == "" || !strings.Contains("sIL", rest[:1]):
 			return pgparse.Unsupported("%%%.1s in format", rest)
 		case len(args) == 0 || args[0] == nil && rest[0] == 'I':
-			return errors.New("format lacks an argument")
+			return errors.New("too few arguments for format")
 		}
 
 		switch text, isText := args[0].(string); {

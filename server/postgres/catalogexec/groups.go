@@ -169,7 +169,7 @@ func (c *compiler) grouping(s *selection, q *pgparse.Select, sc *scope) {
 	if q.Having != nil {
 		before := len(s.phases.windows.all) + len(s.phases.sets.all)
 		if s.having = c.condition(q.Having, sc); len(s.phases.windows.all)+len(s.phases.sets.all) > before {
-			panic(pgparse.Errorf(pgparse.CodeGrouping, "HAVING comes before windows and functions that return rows"))
+			panic(pgparse.Errorf(pgparse.CodeGrouping, "HAVING cannot contain window functions or functions that return rows"))
 		}
 	} else if s.group != nil || s.phases.aggregates.all != nil {
 		s.having = constant(Bool, true)

@@ -108,14 +108,14 @@ func TestRefusesUnsupportedQueries(t *testing.T) {
 func TestRefusesWrongShapes(t *testing.T) {
 	checkRefusals(t, pgparse.CodeSyntax, []refusal{
 		{"SELECT @(DISTINCT 'a')", "max", "lower", "lower is not an aggregate"},
-		{"SELECT (SELECT @)", "1", "1, 2", "has 2 columns, and one is needed"},
+		{"SELECT (SELECT @)", "1", "1, 2", "returns 2 columns, but must return one"},
 		{"SELECT 1 UNION SELECT @", "1", "1, 2", "one query has 1 columns, and the other 2"},
 		{"VALUES (1, 2), (@)", "3, 4", "3", "differ in length"},
 	})
 	checkRefusals(t, pgparse.CodeGrouping, []refusal{
 		{"SELECT 1 FROM t WHERE @(next) > 0", "abs", "max", "the aggregate max is not allowed"},
 		{"SELECT 1 WHERE @ > 0", "1", "rank() OVER ()", "a window function is not allowed"},
-		{"SELECT 1 FROM t HAVING @ > 0", "count(*)", "rank() OVER ()", "HAVING comes before"},
+		{"SELECT 1 FROM t HAVING @ > 0", "count(*)", "rank() OVER ()", "HAVING cannot contain"},
 		{"SELECT n, count(*) FROM t @", "GROUP BY n", "", "neither in GROUP BY"},
 		{"SELECT 1 FROM t HAVING @ > 0", "max(n)", "n", "neither in GROUP BY"},
 	})
@@ -130,15 +130,15 @@ func TestRefusesUnknownNames(t *testing.T) {
 		{"SELECT @.n FROM t", "t", "u", "column u.n does not exist"},
 		{"SELECT (t).@ FROM t", "n", "m", "record has no field m"},
 		{"SELECT (@).n FROM t", "t", "ARRAY(SELECT t)", "record[] has no field n"},
-		{"SELECT 1 FROM t u(@)", "a, b", "a, b, c", "u has 2 columns, and 3 are named"},
-		{"WITH w(@) AS (SELECT 1) SELECT a FROM w", "a", "a, b", "a query has 1 columns, and 2 are named"},
+		{"SELECT 1 FROM t u(@)", "a, b", "a, b, c", "u has 2 columns, but 3 names are given"},
+		{"WITH w(@) AS (SELECT 1) SELECT a FROM w", "a", "a, b", "a query has 1 columns, but 2 names are given"},
 		{"SELECT 1 FROM t JOIN t u(n, m) USING (@)", "n", "m", "column m of USING"},
 		{"SELECT 1 FROM t JOIN t u(n, m) USING (@)", "n", "next", "column next of USING"},
 		{"SELECT n FROM t ORDER BY @", "1", "0", "no column 0"},
 		{"SELECT n FROM t ORDER BY @", "1", "2", "no column 2"},
 	})
 	checkRefusals(t, pgparse.CodeAmbiguousColumn, []refusal{
-		{"SELECT @ FROM t a, t b", "a.n", "n", "column n is in several tables"},
+		{"SELECT @ FROM t a, t b", "a.n", "n", "column n is ambiguous: several tables have it"},
 	})
 	checkRefusals(t, pgparse.CodeUndefinedTable, []refusal{
 		{"SELECT @.* FROM t", "t", "u", "no table for u.*"},
@@ -164,11 +164,11 @@ func TestRefusesWrongTypes(t *testing.T) {
 
 func TestRefusesWrongValues(t *testing.T) {
 	checkRefusals(t, pgparse.CodeInvalidArgument, []refusal{
-		{"SELECT generate_series(1, 2, @)", "1", "0", "the step of a series is 0"},
+		{"SELECT generate_series(1, 2, @)", "1", "0", "the step of a series must not be 0"},
 		{"SELECT substr('abc', 1, @)", "0", "-1", "the length of a substring is negative"},
-		{"SELECT split_part('a,b', ',', @)", "1", "0", "counts from 1"},
-		{"SELECT format('%s'@)", ", 1", "", "lacks an argument"},
-		{"SELECT format('@', NULL)", "%L", "%I", "lacks an argument"},
+		{"SELECT split_part('a,b', ',', @)", "1", "0", "must be at least 1"},
+		{"SELECT format('%s'@)", ", 1", "", "too few arguments"},
+		{"SELECT format('@', NULL)", "%L", "%I", "too few arguments"},
 		{"SELECT json_build_object(@)", "'a', 1", "'a'", "in pairs"},
 		{"SELECT json_build_object(@, 1)", "'a'", "NULL", "in pairs"},
 		{"SELECT 1 LIMIT @", "0", "-1", "is negative"},

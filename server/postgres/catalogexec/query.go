@@ -59,7 +59,7 @@ func (c *compiler) with(all []*pgparse.CommonTable, outer *scope) *scope {
 
 func withNames(columns []Column, names []string) []Column {
 	if len(names) > len(columns) {
-		panic(pgparse.Errorf(pgparse.CodeUndefinedColumn, "a query has %d columns, and %d are named", len(columns), len(names)))
+		panic(pgparse.Errorf(pgparse.CodeUndefinedColumn, "a query has %d columns, but %d names are given", len(columns), len(names)))
 	}
 	columns = defaultColumnsToText(columns)
 	for i, name := range names {

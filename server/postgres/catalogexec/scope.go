@@ -100,7 +100,7 @@ func findColumn(bindings []binding, table, name string) (found *expr) {
 			continue
 		}
 		if found != nil {
-			panic(pgparse.Errorf(pgparse.CodeAmbiguousColumn, "column %s is in several tables", name))
+			panic(pgparse.Errorf(pgparse.CodeAmbiguousColumn, "column %s is ambiguous: several tables have it", name))
 		}
 		found = b.value
 	}

@@ -69,7 +69,7 @@ func (p *parser) expect(words ...string) {
 
 func (p *parser) unexpected() {
 	if p.Next().Kind == lexer.End {
-		panic(pgparse.Errorf(pgparse.CodeSyntax, "the statement ends too early"))
+		panic(pgparse.Errorf(pgparse.CodeSyntax, "unexpected end of statement"))
 	}
 	panic(pgparse.Errorf(pgparse.CodeSyntax, "%.40s is not expected here", p.Next().Text))
 }
@@ -129,7 +129,7 @@ func (p *parser) command() Command {
 		p.Take()
 		return Nothing{"UNLISTEN"}
 	case "listen", "notify":
-		p.unsupported(strings.ToUpper(verb), "SELECT * FROM aergo_log shows what has happened")
+		p.unsupported(strings.ToUpper(verb), "query aergo_log to see the changes")
 	case "prepare", "execute":
 		p.unsupported(strings.ToUpper(verb)+" as a statement", `let the driver prepare statements; psql has \bind`)
 	case "declare":
@@ -211,7 +211,7 @@ func (p *parser) set() Command {
 		return SetModes{Modes: p.modes()}
 	}
 	if p.Accept("constraints") {
-		p.unsupported("SET CONSTRAINTS", "rules hold after each row: change rows in an order that keeps them")
+		p.unsupported("SET CONSTRAINTS", "rules are checked after each row, so change the rows in an order that satisfies them")
 	}
 
 	if c.Name = p.setting(); c.Name == "" {
@@ -250,7 +250,7 @@ func (p *parser) declare() Command {
 	p.expect("cursor")
 	p.Accept("without", "hold")
 	if p.Accept("with", "hold") {
-		p.unsupported("cursors that outlast their transaction", "leave WITH HOLD out, and write BEGIN first")
+		p.unsupported("cursors that outlast their transaction", "leave WITH HOLD out, and run BEGIN first")
 	}
 	p.expect("for")
 	c.Query, p.Pos = strings.Clone(p.Source[p.Next().At:]), len(p.Tokens)-1
@@ -260,7 +260,7 @@ func (p *parser) declare() Command {
 func (p *parser) fetch(moves bool) Command {
 	c := Fetch{Count: 1, Moves: moves}
 	if p.Is("prior", "first", "last", "absolute", "relative", "backward", "-") || p.Next().Text == "0" {
-		p.unsupported("cursors that go anywhere but forwards", "write FETCH 100 FROM NAME")
+		p.unsupported("cursor directions other than forward", "write FETCH 100 FROM NAME")
 	}
 	p.oneOf("next", "forward")
 	if n, err := strconv.ParseUint(p.Next().Text, 10, 64); err == nil && n > 0 {

@@ -12,9 +12,9 @@ import (
 
 var (
 	// ErrOption is wrapped by errors about options.
-	ErrOption = errors.New("bad option of COPY")
+	ErrOption = errors.New("invalid COPY option")
 	// ErrRow is wrapped by errors about input that is not in the format.
-	ErrRow = errors.New("bad row")
+	ErrRow = errors.New("invalid row")
 )
 
 // Format is how rows are written.

@@ -22,9 +22,9 @@ import (
 
 var (
 	// ErrReadOnly is wrapped by errors about changes where a connection only reads.
-	ErrReadOnly = errors.New("the connection only reads")
+	ErrReadOnly = errors.New("the connection is read-only")
 	// ErrUnknown is wrapped when a transaction has been submitted, and nobody knows yet what becomes of it.
-	ErrUnknown = errors.New("the transaction is submitted, and may still be committed")
+	ErrUnknown = errors.New("the transaction was submitted, and may still be committed")
 )
 
 // Name is a repository, with the branch or revision that a database name selects.

@@ -17,7 +17,7 @@ type PendingWriter struct{}
 func (PendingWriter) May(ctx context.Context, r *repo.Repo, branch ref.Name) error {
 	head, err := r.Inside().Refs.Head(ctx)
 	if err == nil && head.Branch != branch {
-		return ReadOnlyError("aergo checkout "+string(branch), "changes are pending on the branch that is checked out, and %s is not", branch)
+		return ReadOnlyError("aergo checkout "+string(branch), "only the checked-out branch can be changed, and %s is not checked out", branch)
 	}
 	return err
 }

@@ -24,7 +24,8 @@ func Sign(
 ) (repo.Submission, repo.PendingSummary, error) {
 	in, s := r.Inside(), repo.Submission{Branch: name}
 	if len(message) > object.MaxMessageBytes {
-		return s, repo.PendingSummary{}, fmt.Errorf("%w: a message has at most %d bytes", repo.ErrTooLarge, object.MaxMessageBytes)
+		return s, repo.PendingSummary{},
+			fmt.Errorf("%w: a commit message can have at most %d bytes", repo.ErrTooLarge, object.MaxMessageBytes)
 	}
 	ground, err := mempool.BaseStateOf(ctx, in, name)
 	if err != nil {
@@ -47,8 +48,8 @@ func Sign(
 		return s, out, err
 	}
 	if p.Values {
-		err := fmt.Errorf("%w: a row has a file, or a value so long that it is stored by itself", repo.ErrTooLarge)
-		return s, out, problem.WithHint("write it in a clone, then aergo commit and aergo push", err)
+		err := fmt.Errorf("%w: a row contains a file or a long value, which cannot be written over this connection", repo.ErrTooLarge)
+		return s, out, problem.WithHint("make the change in a clone, then run aergo commit and aergo push", err)
 	}
 
 	signer, err := in.Signer(ctx, in.Opts.Identity)
@@ -93,8 +94,8 @@ func baseOf(ctx context.Context, r *plumbing.Repository, ground mempool.BaseStat
 // NotAtomicError is the error for changes that need several transactions where only a single one is applied
 // atomically.
 func NotAtomicError(transactions uint64) error {
-	const hint = "commit each change of columns by itself, and up to 512 KiB of rows at a time; or make the changes in a clone, and push them"
-	return problem.WithHint(hint, fmt.Errorf("%w: a network applies only one transaction of the ledger atomically, and these changes need %d",
+	const hint = "commit each schema change separately, and up to 512 KiB of rows at a time; or make the changes in a clone, and push them"
+	return problem.WithHint(hint, fmt.Errorf("%w: a network applies only one ledger transaction atomically, but these changes need %d",
 		repo.ErrTooLarge, transactions))
 }
 
@@ -102,14 +103,14 @@ func NotAtomicError(transactions uint64) error {
 // happened. The submission must be a single transaction, or have been sealed as a whole.
 func CheckApplied(s repo.SubmitResult) error {
 	if !s.Held() {
-		return fmt.Errorf("%w: no block holds the transaction: %s", sqledit.ErrOvertaken, s.Refusal)
+		return fmt.Errorf("%w: the transaction was rejected: %s", sqledit.ErrOvertaken, s.Refusal)
 	}
 	excluded := s.Exclusions()
 	if len(excluded) == 0 {
 		return nil
 	}
 
-	const hint = "aergo excluded shows what is left out, and aergo excluded drop TX settles it"
-	return problem.WithHint(hint, fmt.Errorf("%w: block %s has left the transaction out: %s",
+	const hint = "run aergo excluded to see it, and aergo excluded drop TX to discard it"
+	return problem.WithHint(hint, fmt.Errorf("%w: commit %s excluded the transaction: %s",
 		sqledit.ErrOvertaken, s.Block.Short(), excluded[0].Reason))
 }

@@ -30,9 +30,9 @@ func lex(source string) lexer.Cursor {
 		case t.Kind == lexer.OpenQuote:
 			panic(Errorf(CodeSyntax, "the closing quote is missing"))
 		case t.Text == "$":
-			panic(Errorf(CodeSyntax, "a parameter is written as $1"))
+			panic(Errorf(CodeSyntax, "a parameter must be written like $1"))
 		case t.Kind == lexer.Stray, t.Kind == lexer.Name && t.Text[0] != '"':
-			panic(Errorf(CodeSyntax, "%q has no meaning here", t.Text[0]))
+			panic(Errorf(CodeSyntax, "unexpected character %q", t.Text[0]))
 		case t.Kind == lexer.Number && !isDecimal(t.Text):
 			panic(Errorf(CodeSyntax, "%.40s is not a number", t.Text))
 		case t.Kind == lexer.String && strings.EqualFold(t.Text[:1], "e") && !isText(t.Unquoted()):

@@ -58,7 +58,7 @@ const maxWrittenBytes = 8 * pgparse.MaxBytes
 
 func (t *translator) spend(bytes int) {
 	if t.written += bytes; t.written > maxWrittenBytes {
-		panic(pgparse.Errorf(pgparse.CodeLimit, "the statement is too large in aergo's SQL"))
+		panic(pgparse.Errorf(pgparse.CodeLimit, "the statement is too large after translation to aergo's SQL"))
 	}
 }
 

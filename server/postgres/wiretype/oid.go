@@ -40,7 +40,7 @@ const (
 )
 
 // ErrMisfit is wrapped by errors about values that do not fit a type.
-var ErrMisfit = errors.New("no value of type")
+var ErrMisfit = errors.New("not a value of type")
 
 // facts are what is known of a type.
 type facts struct {

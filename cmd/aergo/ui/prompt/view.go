@@ -55,7 +55,7 @@ func (m *menu) View() tea.View {
 	if m.problem != "" && m.hint != "" {
 		lines = append(lines, m.styles.plain.Width(width).Render("hint: "+ui.Clean(m.hint)))
 	}
-	help := "a key, or arrows and enter: choose   s: skip   q: quit"
+	help := "shortcut, or arrows and enter: choose   s: skip   q: quit"
 	if m.isTyping {
 		help = "enter: set the value   esc: back"
 	}

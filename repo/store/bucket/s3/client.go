@@ -169,7 +169,7 @@ func (c *Client) List(ctx context.Context, prefix string, fn func(name string) e
 			return nil
 		}
 		if page.NextContinuationToken == "" || page.NextContinuationToken == r.query.Get("continuation-token") {
-			return fmt.Errorf("%s: the server does not say where its list goes on", c.addressOf(c.key(prefix)))
+			return fmt.Errorf("%s: the server returned a partial listing without a continuation token", c.addressOf(c.key(prefix)))
 		}
 		r.query.Set("continuation-token", page.NextContinuationToken)
 	}

@@ -120,10 +120,10 @@ func (r *credentialSource) find(ctx context.Context) (accessKeys, error) {
 
 	printed, err := exec.CommandContext(ctx, command[0], command[1:]...).Output()
 	if err != nil {
-		return accessKeys{}, fmt.Errorf("the credential_process of the profile fails: %w", err)
+		return accessKeys{}, fmt.Errorf("the profile's credential_process failed: %w", err)
 	}
 	if k = (accessKeys{}); json.Unmarshal(printed, &k) != nil || k.ID == "" { // the error might quote a secret
-		return accessKeys{}, errors.New("the credential_process of the profile prints no keys")
+		return accessKeys{}, errors.New("the profile's credential_process printed no credentials")
 	}
 	return k, nil
 }

@@ -37,7 +37,7 @@ const (
 	byteTime      = 20 * time.Microsecond
 )
 
-var errStalled = errors.New("nothing moves on the line")
+var errStalled = errors.New("the connection has stalled")
 
 func newTransport() *http.Transport {
 	const bufferBytes = 256 << 10
@@ -221,15 +221,15 @@ func (c *Client) translateError(r request, keys accessKeys, err error) error {
 	case no.status == http.StatusConflict:
 		return fmt.Errorf("%s: %w: %w", at, bucket.ErrBusy, no)
 	case no.Code == "NoSuchBucket":
-		return fmt.Errorf("%w: there is no bucket %s", bucket.ErrRefused, c.at.Bucket)
+		return fmt.Errorf("%w: bucket %s does not exist", bucket.ErrRefused, c.at.Bucket)
 	case no.status == http.StatusNotFound:
 		return fmt.Errorf("%s: %w", at, bucket.ErrNotExist)
 	case no.region != "" && no.region != c.region() && no.status <= http.StatusBadRequest:
-		return fmt.Errorf("%s: %w: the bucket is in the region %q, and not in %s", at, bucket.ErrRefused, no.region, c.region())
+		return fmt.Errorf("%s: %w: the bucket is in region %q, not %s", at, bucket.ErrRefused, no.region, c.region())
 	case isDenied && keys.ID == "":
-		return fmt.Errorf("%s: %w, which was given no keys", at, bucket.ErrRefused)
+		return fmt.Errorf("%s: %w: no credentials are configured", at, bucket.ErrRefused)
 	case isDenied, no.isNotUnderstood():
 		return fmt.Errorf("%s: %w: %w", at, bucket.ErrRefused, no)
 	}
-	return fmt.Errorf("%s: the server answers %d: %w", at, no.status, no)
+	return fmt.Errorf("%s: the server returned status %d: %w", at, no.status, no)
 }
