@@ -54,10 +54,17 @@ func (x *Executor) loadConflicts(ctx context.Context) (err error) {
 // countConflicts updates the number of listed transactions, and adds or removes the index of waiting
 // transactions, after the last transaction of a block. It reads states, so the result does not depend on who
 // has written the records, nor in how many runs.
+//
+// A block that changes nothing leaves the state as it is, even if an earlier edition has left it without the
+// number. A protected branch accepts the empty block of an upgrade only on that condition.
 func (x *Executor) countConflicts(ctx context.Context) error {
 	if !editions.Of(x.edition).CountsConflicts || x.next.Parent == nil {
 		return nil
 	}
+	if len(x.entries) == 0 && x.tree.Root() == x.next.parentState() {
+		return nil
+	}
+
 	edits, err := conflicts.Recount(ctx, state.New(x.nodes, x.next.parentState()), x.tree)
 	if err != nil {
 		return err
