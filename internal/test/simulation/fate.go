@@ -109,13 +109,23 @@ func (all branchEdits) fateByWrites(e *edit) fate {
 
 // isContested reports whether a merge has a reason to ask about an edit: it depends on other rows, its column
 // was dropped without sight of it, or its cell has an edit whose author neither saw it nor was seen by its
-// author.
+// author. A decision to leave its row deleted is such an edit too.
 func (all branchEdits) isContested(e *edit) bool {
 	return e.dependent || all.wasMadeTwice(e.wholeRow()) || all.any(func(other *edit) bool {
 		isConcurrent := other != e && !other.seen.has(e) && !e.seen.has(other)
 		dropsColumn := other.kind == removal && other.row == "" && other.contains(e.cell) && !other.seen.has(e)
+		if isConcurrent && all.keepsDeleted(other, e.wholeRow()) {
+			return true
+		}
 		return dropsColumn || isConcurrent && (other.contains(e.cell) || e.contains(other.cell) || other.row == "" && other.table == e.table)
 	})
+}
+
+// keepsDeleted reports whether d is a decision that gave up an edit of a row in favour of the row's deletion.
+func (all branchEdits) keepsDeleted(d *edit, row cell) bool {
+	return d.kind == decision &&
+		all.any(func(e *edit) bool { return e.kind == removal && e.cell == row && d.seen.has(e) && !d.givesUp.has(e) }) &&
+		all.any(func(e *edit) bool { return e.kind != removal && e.wholeRow() == row && d.givesUp.has(e) })
 }
 
 // isOverruled reports whether a row was edited or kept by a person who knew of a deletion. That also
