@@ -223,31 +223,3 @@ func (s *server) commit(v gateway.Visit) (gateway.Answer, error) {
 	})
 	return gateway.JSON(out), err
 }
-
-func (s *server) decide(v gateway.Visit) (gateway.Answer, error) {
-	table, err := v.RequireParam("table")
-	if err != nil {
-		return gateway.Answer{}, err
-	}
-	seat, err := s.seat(v)
-	if err == nil {
-		err = v.Allow(Decide, seat.Branch)
-	}
-	var in sheet.Decision
-	if err == nil {
-		err = v.Decode(&in)
-	}
-	if err != nil {
-		return gateway.Answer{}, err
-	}
-
-	var out repo.Decision
-	err = s.withSigner(v, seat, "resolve", func(d *sheet.Session, api repo.API) error {
-		req, err := d.Request(v.Context(), table, in)
-		if err == nil {
-			out, err = api.Decide(v.Context(), req)
-		}
-		return err
-	})
-	return gateway.JSON(map[string]any{"block": out.Block, "open": out.Open}), err
-}

@@ -34,7 +34,7 @@ export class Actions {
 
   // type stores a text. In a cell that a merge has left open it decides at once.
   type(row, column, text) {
-    if (row.marks?.[column]?.open) return this.decide({ row: row.id, column: this.#rows.columns[column].name, text, formatted: true });
+    if (row.marks?.[column]?.open) return this.decide({ row: row.id, at: row.block, column: this.#rows.columns[column].name, text, formatted: true });
     return this.#rows.edit([{ do: "set", row, column, text, formatted: true }]);
   }
 
