@@ -18,8 +18,13 @@ import (
 // excludedTx returns the transaction that the last merge of codecs left out.
 func excludedTx(t testing.TB, w *world) string {
 	t.Helper()
+	return excludedTxOf(t, w, "codecs")
+}
+
+func excludedTxOf(t testing.TB, w *world, name string) string {
+	t.Helper()
 	tx := ""
-	err := w.repos["codecs"].Excluded(t.Context(), "", func(x repo.Exclusion) error {
+	err := w.repos[name].Excluded(t.Context(), "", func(x repo.Exclusion) error {
 		if tx == "" {
 			tx = shape.TxID(x.Transaction)
 		}

@@ -198,10 +198,8 @@ func TestBrowserReadsALedger(t *testing.T) {
 		t.Errorf("%d old values, %d new ones", del, ins)
 	}
 	r.picture("block")
-	r.follow("#excluded .pager a")
+	r.open("/r/codecs/-/tx?tx=" + excludedTx(t, w))
 	r.sees("what the author saw", "namespace", "zeronet", "multiaddr")
-	r.picture("excluded")
-	r.follow(".conflict h3 a")
 	r.sees("Transaction", "Status by branch", "spring", "applied")
 	r.open("/r/codecs/-/tree?rev=master@6")
 	if size := evaluate[[]float64](r, "(b => [b.width, b.height])(document.querySelector('svg.dtt').getBoundingClientRect())"); size[0] < 600 || size[1] < size[0]/5 { // eight lanes and two lines of text, 248 by 1,200
@@ -278,10 +276,10 @@ func TestBrowserReadsOnAnyScreen(t *testing.T) {
 		"block": "/r/codecs/-/block?rev=master@9", "payments": "/r/codecs/-/block?rev=master@6",
 		"diff": "/r/codecs/-/diff?from=june-2019&to=master&table=codecs", "tree": "/r/codecs/-/tree?rev=master@6",
 		"table": "/r/codecs/-/table?table=codecs", "stock": "/r/codecs/-/table?table=stock&at=master@5",
-		"row": "/r/codecs/-/row?table=codecs&key=0x1000", "excluded": "/r/codecs/-/excluded", "tx": "/r/codecs/-/tx?tx=" + tx,
+		"row": "/r/codecs/-/row?table=codecs&key=0x1000", "tx": "/r/codecs/-/tx?tx=" + tx,
 		"contract": "/r/codecs/-/contract?name=stock", "search": "/r/codecs/-/search?q=0x02",
 		"missing": "/r/codecs/-/block?rev=nobody", "hostile": "/r/team/hostile",
-		"hostile-block": "/r/team/hostile/-/block?rev=master@3", "hostile-excluded": "/r/team/hostile/-/excluded",
+		"hostile-block": "/r/team/hostile/-/block?rev=master@3", "hostile-tx": "/r/team/hostile/-/tx?tx=" + excludedTxOf(t, w, "team/hostile"),
 		"hostile-table": "/r/team/hostile/-/table?table=t",
 	}
 	for _, scheme := range []string{"light", "dark"} {

@@ -165,7 +165,8 @@ func (v *visit) resolveExcluded() (answer, error) {
 	return v.redirectAfterPost(err, Link(v.name, "excluded"))
 }
 
-// repairsFromForm returns the changes of rows that the cells of a form stand for.
+// repairsFromForm returns the changes of rows that the cells of a form stand for. A cell is named like "0.2":
+// the index of its operation in the transaction, and of its field there.
 func (v *visit) repairsFromForm(r repo.API, story repo.Story, cells, values []string) ([]repo.RowChange, error) {
 	if len(cells) != len(values) || len(cells) == 0 {
 		return nil, usageError("the form is incomplete")

@@ -13,6 +13,7 @@ import (
 	"aergo/internal/test/must"
 	"aergo/internal/test/repotest"
 	"aergo/repo"
+	"aergo/repo/shape"
 	"aergo/table"
 	"aergo/table/value"
 )
@@ -129,7 +130,7 @@ func TestCellsAreEdited(t *testing.T) {
 	}
 }
 
-// TestExclusionsAreSettled decides conflicts by the forms on their page.
+// TestExclusionsAreSettled decides conflicts in each way that the route settle has.
 func TestExclusionsAreSettled(t *testing.T) {
 	t.Parallel()
 	for how, want := range map[string]string{"drop": `{"n":3}`, "set": `{"n":4}`, "replay": `{"n":2}`} {
@@ -142,12 +143,11 @@ func TestExclusionsAreSettled(t *testing.T) {
 		s.commit("bob", "ours", `{"op":"put","table":"t","key":"a","fields":{"n":3}}`)
 		s.merge("other", "merge")
 		g := w.editable()
-		form := filled(t, get(t, g, "ada", "/r/mine/-/excluded").Body.String(), "/r/mine/-/settle", 0)
-		if form.Get("value") != "2" {
-			t.Fatalf("the form has %v", form)
-		}
-		form.Set("value", "4")
-		form.Set("how", how)
+		form := url.Values{"how": {how}, "cell": {"0.0"}, "value": {"4"}}
+		must.Do(t, s.r.Excluded(t.Context(), "", func(x repo.Exclusion) error {
+			form.Set("tx", shape.TxID(x.Transaction))
+			return nil
+		}))
 		if out := sendForm(g, "ada", "same-origin", "/r/mine/-/settle", form); out.Code != http.StatusSeeOther {
 			t.Fatalf("%s: %d %s", how, out.Code, out.Body)
 		}
@@ -156,8 +156,8 @@ func TestExclusionsAreSettled(t *testing.T) {
 		if got := rowJSON(row); got != want {
 			t.Errorf("%s makes %s, want %s", how, got, want)
 		}
-		if page := get(t, g, "ada", "/r/mine/-/excluded").Body.String(); !strings.Contains(page, "Nothing is excluded") {
-			t.Errorf("%s: it is open still: %s", how, page)
+		if open := get(t, g, "ada", "/api/v1/repositories/mine/-/excluded").Body.String(); !strings.Contains(open, `"items":[]`) {
+			t.Errorf("%s: it is open still: %s", how, open)
 		}
 		form.Set("how", "replay") // from a page that is open in another tab
 		if out := sendForm(g, "ada", "same-origin", "/r/mine/-/settle", form); out.Code != http.StatusConflict {
@@ -171,7 +171,7 @@ func TestPagesReadUnlessTold(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	g := w.gateway()
-	if strings.Contains(get(t, g, "ada", "/r/codecs/-/excluded").Body.String(), `method="post"`) {
+	if strings.Contains(get(t, g, "ada", "/r/codecs/-/row?table=codecs&key=0x1000").Body.String(), `method="post"`) {
 		t.Error("there is a form")
 	}
 	if out := sendForm(g, "ada", "same-origin", "/r/codecs/-/settle", nil); out.Code != http.StatusNotFound {

@@ -28,7 +28,7 @@ func TestEnterUsesWhatWasTyped(t *testing.T) {
 			}
 		}
 	}
-	if forms < 8 {
+	if forms < 7 {
 		t.Errorf("found %d forms only", forms)
 	}
 }

@@ -16,7 +16,6 @@ type limits struct {
 	blocks       int // of a history
 	lines        int // of a history that go on below a page; its address has to hold them
 	heads        int // of branches whose history is drawn together
-	excluded     int
 	rows         int
 	changes      int
 	columns      int
@@ -50,7 +49,7 @@ func (l limits) withDefaults() limits {
 	return limits{
 		items: cmp.Or(l.items, 1000), listBytes: cmp.Or(l.listBytes, 4<<20),
 		repositories: cmp.Or(l.repositories, 50), blocks: cmp.Or(l.blocks, 50), lines: cmp.Or(l.lines, 160), heads: cmp.Or(l.heads, 64),
-		excluded: cmp.Or(l.excluded, 30), rows: cmp.Or(l.rows, 100), changes: cmp.Or(l.changes, 200), columns: cmp.Or(l.columns, 60),
+		rows: cmp.Or(l.rows, 100), changes: cmp.Or(l.changes, 200), columns: cmp.Or(l.columns, 60),
 		diffColumns: cmp.Or(l.diffColumns, 40), overview: cmp.Or(l.overview, 100), choices: cmp.Or(l.choices, 200),
 		events: cmp.Or(l.events, 50), eventBlocks: cmp.Or(l.eventBlocks, 200),
 		found: cmp.Or(l.found, 100), foundTables: cmp.Or(l.foundTables, 200), foundRows: cmp.Or(l.foundRows, 5), reaches: cmp.Or(l.reaches, 64),

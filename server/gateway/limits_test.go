@@ -38,7 +38,7 @@ func TestPagesShowSoMuch(t *testing.T) {
 	s.commit("ada", "More rules")
 	g := w.gateway(func(o *Options) {
 		o.limits = limits{
-			items: 3, repositories: 1, blocks: 2, heads: 2, excluded: 1, rows: 2, changes: 2, columns: 2,
+			items: 3, repositories: 1, blocks: 2, heads: 2, rows: 2, changes: 2, columns: 2,
 			diffColumns: 1, overview: 2, choices: 2, found: 3, foundTables: 1, foundRows: 1, foundCells: 1,
 		}
 	})
@@ -52,7 +52,6 @@ func TestPagesShowSoMuch(t *testing.T) {
 		{"/r/codecs", `<li><a href="/r/codecs\?at=(june|tag)`, 2, ""},
 		{"/r/codecs/-/history", `<svg class="lanes"`, 2, "Older commits"},
 		{"/r/codecs/-/history", `<option value="[^"]`, 2, "3 more lines of history are not drawn"},
-		{"/r/codecs/-/excluded", `<article class="conflict">`, 1, ">More<"},
 		{"/r/codecs/-/diff?from=june-2019&table=codecs", `<td class="sign"`, 2, "More changes"},
 		{"/r/codecs/-/diff?from=june-2019&table=codecs", `<th>Row</th><th>[^<]*</th></tr>`, 1, "more columns than are shown"},
 		{"/r/codecs/-/search?q=tag", `<li><span class="code">`, 3, "There is more"},

@@ -1,61 +1,17 @@
 package gateway
 
 import (
-	"errors"
-	"strconv"
+	"net/http"
 
 	"aergo/repo"
-	"aergo/repo/object"
 	"aergo/repo/shape"
 	"aergo/server/gateway/txview"
 )
 
-type excludedView struct {
-	Rev       string
-	Block     object.Hash
-	Conflicts []txview.Conflict
-	Next      string
-	First     int
-	Settling  bool // there are forms
-}
-
-func (v *visit) excludedPage() (answer, error) {
-	m := excludedView{Rev: v.query["rev"]}
-	skip, err := v.resumeCounted("rev")
-	if err != nil {
-		return answer{}, err
-	}
-	id, at, err := v.resolveAt("rev")
-	if err != nil {
-		return answer{}, err
-	}
-	m.Block = id
-
-	formats := Visit{v}.Formats(at)
-
-	// Orders are for the branch that is checked out.
-	home, _ := v.homeBranch()
-	m.Settling = home.Head == id && v.mayEdit()
-	err = v.openConflicts(v.ctx, at, skipItems(skip, func(c repo.Conflict, _ string) error {
-		if len(m.Conflicts) == v.g.opts.limits.excluded {
-			m.Next = cursor{[]string{at}, strconv.Itoa(skip + len(m.Conflicts))}.String()
-			return errFull
-		}
-		item := txview.ConflictOf(c)
-		if err := item.FormatValues(v.ctx, c, formats); err != nil {
-			return err
-		}
-		if m.Settling {
-			item.Choices = txview.Choices(c)
-		}
-		m.Conflicts = append(m.Conflicts, item)
-		return nil
-	}))
-	if err != nil && !errors.Is(err, errFull) {
-		return answer{}, err
-	}
-	m.First = skip + 1
-	return v.render(answer{}, "excluded", pageFrame{Title: "Excluded", At: m.Rev, Main: m})
+// redirectExcluded lists the excluded transactions as a query, unless a part brings a page of conflicts.
+func (v *visit) redirectExcluded() (answer, error) {
+	to := Link(v.known, "query", "sql", "SELECT * FROM aergo_excluded", "at", v.query["rev"])
+	return answer{status: http.StatusSeeOther, contentType: pageType, transient: true, header: [][2]string{{"Location", to}}}, nil
 }
 
 type txView struct {

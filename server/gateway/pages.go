@@ -75,7 +75,7 @@ func pageRoutes() []route {
 		page("value", (*visit).serveValue, "table", "key", "field", "at").requiring("field", "table", "key"),
 		page("files", withCaching((*visit).filesPage), "path", "table", "at", "after"),
 		page("file", (*visit).serveFile, "path", "table", "at").requiring("path"),
-		page("excluded", withCaching((*visit).excludedPage), "rev", "cursor"),
+		page("excluded", (*visit).redirectExcluded, "rev", "cursor"),
 		page("tx", withCaching((*visit).txPage), "tx").requiring("tx"),
 		page("contracts", withCaching((*visit).contractsPage), "at", "after"),
 		page("contract", (*visit).contractPage, "name", "at").requiring("name"),

@@ -134,7 +134,7 @@ func TestHostileNamesAreText(t *testing.T) {
 	for _, target := range []string{
 		"/r/team/hostile", "/r/team/hostile/-/history", "/r/team/hostile/-/block?rev=master@3",
 		"/r/team/hostile/-/diff?from=master@0", "/r/team/hostile/-/table?table=t",
-		"/r/team/hostile/-/row?table=t&key=" + key, "/r/team/hostile/-/excluded",
+		"/r/team/hostile/-/row?table=t&key=" + key, "/r/team/hostile/-/tx?tx=" + excludedTxOf(t, w, "team/hostile"),
 		"/r/team/hostile/-/search?q=" + key, "/r/team/hostile/-/contract?name=" + key,
 	} {
 		body := get(t, g, "", target).Body.String()
@@ -290,17 +290,16 @@ func TestPagesShowWhatTheyAreFor(t *testing.T) {
 		"/r/codecs/-/block?rev=master@6":               {"5,000 transactions", `<figure class="icicle"`, "critical path", "All changes"},
 		"/r/codecs/-/diff?from=june-2019":              {"3 added", "accounts", "More changes"},
 		"/r/codecs/-/diff?from=june-2019&table=codecs": {"ZeroNet site address", "0x0201"},
-		"/r/codecs/-/tree?rev=master@6&workers=4": {"Contended rows", `<svg class="dtt"`, "accounts/exchange", "4 workers",
-			"in parallel"},
+		"/r/codecs/-/tree?rev=master@6&workers=4": {
+			"Contended rows", `<svg class="dtt"`, "accounts/exchange", "4 workers", "in parallel",
+		},
 		"/r/codecs/-/tree?rev=master@0":             {"has no transactions"},
 		"/r/codecs/-/table?table=codecs":            {"0x00", "identity", "the first 100 rows"},
 		"/r/codecs/-/table?table=stock&at=master@5": {">eu<", ">42<", "null", "10.25"},
 		"/r/codecs/-/row?table=codecs&key=0x1000":   {"zeronet", "Prices of March", "ada"},
-		"/r/codecs/-/excluded": {
-			"what the author saw", "namespace", "zeronet", "multiaddr", "both sides changed this field", "no row",
-		},
-		"/r/codecs/-/excluded?rev=june-2019": {"Nothing is excluded"},
+		"/r/codecs/-/excluded":                      {"aergo_excluded", "field-changed"},
 		"/r/codecs/-/tx?tx=" + tx: {
+			"what the author saw", "namespace", "zeronet",
 			"Correct what was counted", "excluded", "multiaddr", "spring", "applied", "merge by ada",
 		},
 		"/r/codecs/-/contract?name=stock":                 {"what both sides added counts"},

@@ -4,7 +4,6 @@ package txview
 
 import (
 	"context"
-	"fmt"
 	"strings"
 	"time"
 
@@ -14,7 +13,6 @@ import (
 	"aergo/repo/shape"
 	rowkey "aergo/repo/state/key"
 	"aergo/server/gateway/cells"
-	"aergo/server/gateway/htmlform"
 	"aergo/table"
 	"aergo/table/keytext"
 	"aergo/table/value"
@@ -42,8 +40,6 @@ type Conflict struct {
 	Operations  []Operation
 	Cells       []Dispute
 	MoreCells   int
-	Choices     []Choice // in a form
-	IsListed    bool     // its values are there to be chosen
 }
 
 // Dispute is a field, or a row, in which a transaction and a branch disagree.
@@ -76,12 +72,12 @@ type Field struct {
 	Cell cells.Cell
 }
 
-// ConflictOf returns a conflict as pages show it, without choices.
+// ConflictOf returns a conflict as pages show it.
 func ConflictOf(c repo.Conflict) Conflict {
 	item := Conflict{
 		Transaction: shape.TxID(c.Transaction), Short: c.Transaction.String(), Author: c.Author.Name, Written: c.Written, Message: c.Message,
 		Block: c.Block, Height: c.Height, Decided: c.Decided, Reason: c.Reason.String(), Rule: shape.Rule(c.Reason), Words: cells.Line(c.Words),
-		Operations: Operations(c.Operations), MoreCells: max(len(c.Cells)-MaxCells, 0), IsListed: c.IsListed,
+		Operations: Operations(c.Operations), MoreCells: max(len(c.Cells)-MaxCells, 0),
 	}
 	for _, x := range c.Cells[:min(len(c.Cells), MaxCells)] {
 		item.Cells = append(item.Cells, Dispute{
@@ -181,37 +177,3 @@ func Operations(ops []repo.Operation) []Operation {
 	}
 	return out
 }
-
-// Choice is a cell of an excluded transaction in a form.
-type Choice struct {
-	Cell string
-	Row  string
-	htmlform.Field
-}
-
-// Choices returns the cells of a conflict for which a value can be typed.
-func Choices(c repo.Conflict) []Choice {
-	var out []Choice
-	for _, x := range c.Cells[:min(len(c.Cells), MaxCells)] {
-		for i, o := range c.Operations {
-			if o.Table != x.Table || KeyText(o.Key) != KeyText(x.Key) {
-				continue
-			}
-			for j, f := range o.Fields {
-				if f.Name != x.Field {
-					continue
-				}
-				if c.IsListed && !o.Code.IsDelta() && x.Theirs.Exists {
-					f.Enc = x.Theirs.Value // with what has been added to it since
-				}
-				if in, ok := htmlform.Input(f.Name, f.Enc); ok {
-					out = append(out, Choice{cellName(i, j), o.Table + "/" + KeyText(o.Key), in})
-				}
-			}
-		}
-	}
-	return out
-}
-
-// cellName names a cell in a form: the place of its operation in the transaction, and of its field there.
-func cellName(op, field int) string { return fmt.Sprintf("%d.%d", op, field) }
