@@ -109,9 +109,10 @@ func (s *server) parseChoice(v gateway.Visit, name ref.Name, id conflictID) (req
 	return req, err
 }
 
-// signedMessage names a guest in a message, since the owner's key signs for guests.
+// signedMessage names the caller in a message, unless they own the clone. The owner's key signs for guests,
+// and a daemon's key signs the order that discards a change.
 func (s *server) signedMessage(v gateway.Visit, message string) string {
-	if s.Clone == nil || s.isOwner(v) {
+	if s.isOwner(v) {
 		return message
 	}
 	return fmt.Sprintf("%s, as %s has chosen", message, v.Who().Name)

@@ -66,8 +66,9 @@ func describeConflict(v gateway.Visit, formats *display.Revision, at object.Hash
 	}
 
 	others := distinctClaims(c.Others)
-	item.Sides = []side{d.describe(repo.Claim{Version: c.Ours}, chooseOurs)}
-	for _, x := range others[:min(len(others), maxSides)] {
+	d.claims = append([]repo.Claim{{Version: c.Ours}}, others[:min(len(others), maxSides)]...)
+	item.Sides = []side{d.describe(d.claims[0], chooseOurs)}
+	for _, x := range d.claims[1:] {
 		choice := chooseTheirs
 		if x.By != nil && (len(others) > 1 || c.Table == "") {
 			choice = shape.TxID(x.By.Transaction)
@@ -81,7 +82,9 @@ func describeConflict(v gateway.Visit, formats *display.Revision, at object.Hash
 		item.Tx = item.Sides[1].Tx
 	case item.MayKeepBoth:
 		item.Summary = "Different rows were added with the same key."
-	case c.Field == "" && !item.IsSchema && !others[0].Waits:
+	case len(others) > 0 && others[0].Waits:
+		item.Summary = cmp.Or(item.Summary, "The other change was not applied: it conflicts with this side, or breaks a rule.")
+	case c.Field == "" && !item.IsSchema:
 		item.Summary = "One side deleted the row, and the other edited it."
 	}
 	return item, nil
@@ -104,6 +107,7 @@ func distinctClaims(all []repo.Claim) (out []repo.Claim) {
 // sideWriter puts the sides of one conflict into words.
 type sideWriter struct {
 	cell    *repo.OpenCell
+	claims  []repo.Claim // of all sides on the page
 	formats *display.Table
 	schema  *table.Schema
 }
@@ -137,12 +141,24 @@ func (w sideWriter) describe(x repo.Claim, choice string) side {
 	return out
 }
 
-// text returns a value in its file's format, without rounding: two sides must not look alike.
+// text returns a value as its file shows it, but without rounding if two sides would then look alike.
 func (w sideWriter) text(column string, enc []byte) string {
 	if cellText(enc) == "" {
 		return ""
 	}
-	return cells.Lines(w.formats.Column(column).Format(rowkey.Append(nil, w.cell.Key...)).Exact(enc))
+	values := [][]byte{enc}
+	for _, x := range w.claims {
+		if column == w.cell.Field {
+			values = append(values, x.Value)
+		}
+		for _, f := range x.Fields {
+			if f.Name == column {
+				values = append(values, f.Enc)
+			}
+		}
+	}
+	format := w.formats.Column(column).Format(rowkey.Append(nil, w.cell.Key...))
+	return cells.Lines(format.Contrast(values...)[0])
 }
 
 func (w sideWriter) fields(all []value.Field) (out []sideField) {

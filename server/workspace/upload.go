@@ -3,6 +3,8 @@ package workspace
 import (
 	"cmp"
 	"encoding/json"
+	"errors"
+	"fmt"
 	"io"
 	"net/http"
 	"slices"
@@ -95,7 +97,12 @@ func readUpload(v gateway.Visit) (u worktree.Upload, err error) {
 		}
 	}
 
+	// The gateway's own hint, to send the request in parts, would have each part replace the table's rows.
 	u.Data, err = io.ReadAll(v.Request().Body)
+	if tooLarge, ok := errors.AsType[*http.MaxBytesError](err); ok {
+		return u, gateway.NewError(http.StatusRequestEntityTooLarge, "too-large",
+			fmt.Sprintf("the file is larger than %d MiB", tooLarge.Limit>>20), "put it into the folder of a clone, and add it there")
+	}
 	return u, err
 }
 

@@ -1,0 +1,72 @@
+package host_test
+
+import (
+	"encoding/json"
+	"net/http"
+	"net/url"
+	"regexp"
+	"testing"
+
+	"aergo/consensus/directory"
+	"aergo/internal/test/hosttest"
+	"aergo/internal/test/must"
+	"aergo/internal/test/repotest"
+	"aergo/server/workspace"
+)
+
+const uploadStock = hosttest.ShopAPI + "table-file?name=stock.csv"
+
+// uploadFile previews stock.csv and commits it.
+func uploadFile(t *testing.T, v *hosttest.Visitor, branch, content string) {
+	t.Helper()
+	route := uploadStock + "&base=none&branch=" + branch
+	var preview struct{ Head string }
+	must.Do(t, json.Unmarshal([]byte(v.Wants(http.StatusOK, `"head"`, route, content)), &preview))
+	v.Wants(http.StatusOK, `"commit"`, route+"&head="+preview.Head, content)
+}
+
+// Bob may write, and dan may read.
+func TestReadersChangeNothingInTheWorkspace(t *testing.T) {
+	t.Parallel()
+	h := hosttest.NewShop(t, workspace.Service{})
+	h.Grant("shop", "role:readers", directory.Read)
+	bob, dan := h.Hire("bob", "finance"), h.Hire("dan", "readers")
+	const file = "id,name\n1,Pen\n"
+
+	uploadFile(t, bob, "master", file)
+	head := repotest.Head(t, h.Repository("shop"))
+
+	dan.Wants(http.StatusOK, file, "/r/shop/-/download?table=stock", nil)
+	dan.Wants(http.StatusForbidden, "not-permitted", uploadStock+"&head="+head.String(), file+"2,Ink\n")
+	for page, form := range map[string]url.Values{
+		"columns?table=stock":    {"do": {"drop"}, "column": {"name"}},
+		"branches":               {"do": {"create"}, "name": {"side"}},
+		"branches?branch=master": {"do": {"merge"}, "name": {"master"}},
+		"revert?rev=master":      {"message": {"Back"}},
+		"commit":                 {"message": {"Mine"}},
+		"sync":                   {"do": {"fetch"}},
+	} {
+		dan.Wants(http.StatusForbidden, "", "/r/shop/-/"+page, form)
+	}
+
+	branches, _, err := h.Repository("shop").Branches(t.Context())
+	must.Do(t, err)
+	if len(branches) != 1 || repotest.Head(t, h.Repository("shop")) != head {
+		t.Errorf("a reader has changed the branches to %v", branches)
+	}
+}
+
+// The host's key signs the order that discards a change, so only the message can name the person.
+func TestAResolutionNamesItsAuthor(t *testing.T) {
+	t.Parallel()
+	h := hosttest.NewShop(t, workspace.Service{})
+	bob := h.Hire("bob", "finance")
+	uploadFile(t, bob, "master", "id,name\n1,Pen\n")
+	bob.Wants(http.StatusOK, "", "/r/shop/-/branches", url.Values{"do": {"create"}, "name": {"side"}})
+	uploadFile(t, bob, "side", "id,name\n1,Nib\n")
+	uploadFile(t, bob, "master", "id,name\n1,Cap\n")
+
+	page := bob.Wants(http.StatusOK, "Keep ours", "/r/shop/-/branches?branch=master", url.Values{"do": {"merge"}, "name": {"side"}})
+	id := regexp.MustCompile(`name="conflict" value="([^"]+)"`).FindStringSubmatch(page)[1]
+	bob.Wants(http.StatusOK, "as bob has chosen", "/r/shop/-/conflicts", url.Values{"conflict": {id}, "choice": {"ours"}})
+}
