@@ -299,7 +299,7 @@ func TestPagesShowWhatTheyAreFor(t *testing.T) {
 		"/r/codecs/-/row?table=codecs&key=0x1000":   {"zeronet", "Prices of March", "ada"},
 		"/r/codecs/-/excluded":                      {"aergo_excluded", "field-changed"},
 		"/r/codecs/-/tx?tx=" + tx: {
-			"what the author saw", "namespace", "zeronet",
+			"what the author saw", "namespace", "zeronet", "both sides changed this field",
 			"Correct what was counted", "excluded", "multiaddr", "spring", "applied", "merge by ada",
 		},
 		"/r/codecs/-/contract?name=stock":                 {"what both sides added counts"},
