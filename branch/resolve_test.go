@@ -125,7 +125,8 @@ func TestHeadersOfResolvedBlocks(t *testing.T) {
 		{"nothing", "", block, func(*draft) {}},
 		{"another resolver", "its branch has", block, func(d *draft) { d.header.Resolver = rules("ours").Hash() }},
 		{"no resolver", "merge mode and its merge logic do not match", block, func(d *draft) { d.header.Resolver = object.Hash{} }},
-		{"resolver of a plain merge", "merge mode and its merge logic do not match", plain, func(d *draft) { d.header.Resolver = m.logic.Hash() }},
+		{"resolver of a plain merge", "merge mode and its merge logic do not match", plain,
+			func(d *draft) { d.header.Resolver = m.logic.Hash() }},
 		{"another mode", "its merge mode is", block, func(d *draft) {
 			d.header.MergeMode, d.header.Resolver, d.header.Extensions = object.ModeExclude, object.Hash{}, nil
 		}},

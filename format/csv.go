@@ -276,7 +276,8 @@ func (c *csvReader) fitToHeader() (isRow bool, err error) {
 		return false, &Error{Line: s.line, Err: NewError(ErrLayout, jsonscan.FenceCause)}
 	}
 	if len(s.cells) != c.width {
-		return false, &Error{Line: s.line, Err: NewError(ErrLayout, "wrong number of cells: %d in the row, %d in the header", len(s.cells), c.width)}
+		return false, &Error{Line: s.line,
+			Err: NewError(ErrLayout, "wrong number of cells: %d in the row, %d in the header", len(s.cells), c.width)}
 	}
 	if len(c.nameless) > 0 && c.nameless[0] == 0 && c.t.Len() == 0 && !blank(s.cells[0]) {
 		if err := c.nameIndex(); err != nil {

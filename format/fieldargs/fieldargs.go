@@ -103,7 +103,8 @@ func cutField(arg string) (name, text string, isJSON bool, err error) {
 		}
 		b.WriteByte(arg[i])
 	}
-	return "", "", false, format.NewError(format.ErrSyntax, "%s: expected FIELD=VALUE or FIELD:=JSON", inputerr.Abbreviate(fmt.Sprintf("%q", arg)))
+	return "", "", false, format.NewError(format.ErrSyntax, "%s: expected FIELD=VALUE or FIELD:=JSON",
+		inputerr.Abbreviate(fmt.Sprintf("%q", arg)))
 }
 
 // jsonFields reads the JSON of a field, or of the fields below a path.

@@ -139,7 +139,8 @@ func TestLongGovernorWithoutAnswer(t *testing.T) {
 			}
 			w.member("d1").submit(fmt.Sprint("row ", i))
 			w.agree(2 + i)
-			if got := w.member("d2").notices(); !strings.Contains(got, "council failed, so the network continues") || !strings.Contains(got, test.want) {
+			if got := w.member("d2").notices(); !strings.Contains(got, "council failed, so the network continues") ||
+				!strings.Contains(got, test.want) {
 				t.Errorf("%s\nnotices: %s", test.source, got)
 			}
 		}

@@ -141,7 +141,8 @@ func (v Service) SetContractWith(ctx context.Context, name string, source []byte
 				&lang.Error{Line: t.Line, Column: 1, Message: t.Case + " gives " + t.Got + ", but the test expects " + cmp.Or(t.Want, "a result")},
 			}
 		default:
-			return edit.PendingSummary{}, fmt.Errorf("%w: line %d: %s returns %s, but the test expects %s", resolver.ErrProgram, t.Line, t.Case, t.Got, t.Want)
+			return edit.PendingSummary{}, fmt.Errorf("%w: line %d: %s returns %s, but the test expects %s",
+				resolver.ErrProgram, t.Line, t.Case, t.Got, t.Want)
 		}
 	}
 	if isProgram {

@@ -169,7 +169,8 @@ func (d *Session) orderedChanges(ctx context.Context, f *draft.Draft) ([]*Change
 				why = string(c.Problem)
 			}
 			return nil, userError{
-				edit.ErrConflict, fmt.Sprintf("row %s of %s: %s", inputerr.Abbreviate(c.Name), c.Table, why), "resolve the conflict in the table, with aergo web",
+				edit.ErrConflict, fmt.Sprintf("row %s of %s: %s", inputerr.Abbreviate(c.Name), c.Table, why),
+				"resolve the conflict in the table, with aergo web",
 			}
 		}
 

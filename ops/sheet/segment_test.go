@@ -193,7 +193,8 @@ func TestASearchDoesNotFindErasedValues(t *testing.T) {
 
 func TestSumsAreExactAndFollowTheDraft(t *testing.T) {
 	s := newShop(t)
-	s.edit("Bo", s.set("a1", "price", "90.071.992.547.409.930,01"), Edit{Do: Delete, Row: s.row("Bo", "b2").ID}, s.set("new-1", "price", "0,1"))
+	s.edit("Bo", s.set("a1", "price", "90.071.992.547.409.930,01"),
+		Edit{Do: Delete, Row: s.row("Bo", "b2").ID}, s.set("new-1", "price", "0,1"))
 	got, err := s.session("Bo").Summarize(t.Context(), Request{Table: "prices", Count: 9}, 1, 2)
 	if err != nil || got.Count != 5 || got.Numbers != 3 || got.Sum != "90071992547409931.10" || got.Shown != "90.071.992.547.409.931,10" {
 		t.Errorf("the summary is %+v: %v", got, err)

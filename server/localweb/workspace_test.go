@@ -52,7 +52,8 @@ func newTeam(t *testing.T) (ann, ben *member) {
 	must.Do(t, err)
 	added := repotest.Added("ben")
 	added.Add.Key = key.Public()
-	_, err = hub.ChangeDirectory(t.Context(), repo.DirectoryChange{Changes: []directory.Change{added, repotest.Granted("ben", "*", directory.Write)}})
+	_, err = hub.ChangeDirectory(t.Context(),
+		repo.DirectoryChange{Changes: []directory.Change{added, repotest.Granted("ben", "*", directory.Write)}})
 	must.Do(t, err)
 	must.Do(t, hub.Close())
 
@@ -316,7 +317,8 @@ func TestChangesAreGuarded(t *testing.T) {
 	}
 	refuse(guest, onBranch, "")
 	refuse(ann, onBranch, "another site", "Sec-Fetch-Site", "cross-site")
-	for _, form := range []string{"do=sync&branch=master", "do=fetch", "do=connect&address=" + ann.folder, "do=publish&address=" + ann.folder} {
+	for _, form := range []string{"do=sync&branch=master", "do=fetch", "do=connect&address=" + ann.folder,
+		"do=publish&address=" + ann.folder} {
 		guest.page("sync", form, http.StatusForbidden, "only the owner")
 	}
 	guest.page("branches", "do=switch&name=master", http.StatusForbidden)

@@ -80,7 +80,8 @@ func (s *server) checkEdit(v gateway.Visit, name ref.Name) error {
 		return err
 	}
 	if name == plumbing.ProposalsBranch {
-		return gateway.NewError(http.StatusForbidden, "not-permitted", "this branch is internal and cannot be edited", "aergo proposals changes it")
+		return gateway.NewError(http.StatusForbidden, "not-permitted",
+			"this branch is internal and cannot be edited", "aergo proposals changes it")
 	}
 
 	err := v.Allow(Edit, name)

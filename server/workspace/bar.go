@@ -90,7 +90,7 @@ func (s *server) withFiles(v gateway.Visit, fn func(t *worktree.Tree) error) err
 	if err != nil {
 		return err
 	}
-	defer t.Close()
+	defer func() { _ = t.Close() }() // nothing was written
 	return fn(t)
 }
 

@@ -158,7 +158,8 @@ func (f ContractFunction) refuseWriting() error {
 	for _, p := range f.Parameters {
 		command = append(command, strings.ToUpper(p.Name))
 	}
-	return &CallError{fmt.Sprintf("%s.%s changes data, so a query cannot call it", f.Contract, f.Name), strings.Join(command, " ") + " calls it"}
+	return &CallError{fmt.Sprintf("%s.%s changes data, so a query cannot call it", f.Contract, f.Name),
+		strings.Join(command, " ") + " calls it"}
 }
 
 // Call calls the function with encoded arguments, and subtracts its steps from leftSteps. The error wraps
