@@ -49,7 +49,7 @@ func (p *proposalFixture) act(v *visitor, kind string, status int, says string) 
 func TestAuthorsCannotApproveWithAnotherKey(t *testing.T) {
 	p := newProposed(t)
 	p.act(p.ben, "approve", 409, "and so cannot approve it")
-	if page := p.ben.Wants(200, "ben, 1 transaction", "/r/shop/-/proposals/1", nil); strings.Contains(page, `value="approve"`) {
+	if page := p.ben.Wants(200, "ben, 1 change", "/r/shop/-/proposals/1", nil); strings.Contains(page, `value="approve"`) {
 		t.Error("ben's page has the button")
 	}
 
