@@ -79,13 +79,12 @@ func (s *styleSet) codeOf(name string) string {
 
 // dataStyleCode returns the code of a data style. Its maps name the sections before its own.
 func (s *styleSet) dataStyleCode(style *xmledit.Node) string {
-	var sections []string
-	conditions := ""
+	var sections, conditions []string
 	for m := range style.All("map") {
-		conditions += strings.TrimPrefix(m.Get("condition"), "value()")
+		conditions = append(conditions, strings.TrimPrefix(m.Get("condition"), "value()"))
 		sections = append(sections, sectionCode(s.byName[m.Get("apply-style-name")]))
 	}
-	switch conditions {
+	switch strings.Join(conditions, "") {
 	case "", ">=0", ">0<0", ">0<0=0":
 		return strings.Join(append(sections, sectionCode(style)), ";")
 	}

@@ -77,7 +77,7 @@ func (s *columnStats) observeDate(enc []byte) error {
 	s.hasNanos = s.hasNanos || at.Nanosecond()%int(time.Microsecond) != 0
 	s.isFar = s.isFar || at.Before(time.Unix(0, math.MinInt64)) || at.After(time.Unix(0, math.MaxInt64))
 	if s.hasNanos && s.isFar {
-		return errors.New("Parquet supports timestamps with nanoseconds only for the years 1678 to 2261")
+		return errors.New("in Parquet, timestamps with nanoseconds must be in the years 1678 to 2261")
 	}
 	return nil
 }
