@@ -119,7 +119,7 @@ func TestTypeScriptClient(t *testing.T) {
 		[]byte("CREATE FUNCTION transfer(sender TEXT, receiver TEXT, amount DECIMAL) AS RETURN 0; END;"))
 	must.Do(t, err)
 	s.commit("ada", "Another version")
-	if seen := visit(); !strings.Contains(seen.Preview, "version") {
+	if seen := visit(); !strings.Contains(seen.Preview, "the function has changed") {
 		t.Errorf("the client of another version is told %s", seen.Preview)
 	}
 }

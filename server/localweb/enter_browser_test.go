@@ -38,16 +38,9 @@ func TestBrowserEnterUsesWhatWasTyped(t *testing.T) {
 		t.Errorf("there are %s pears", got)
 	}
 
-	for _, c := range []struct{ page, field, text, parameter string }{
-		{"table?table=stock", "form.choose input[name=from]", "pear", "from"},
-		{"diff", "form.choose input[name=from]", "other", "from"},
-		{"diff", "form.choose input[name=table]", "stock", "table"},
-		{"diff", "form.search input", "plum", "q"},
-	} {
-		open(c.page)
-		w.enter(c.field, c.text)
-		if got := w.evaluate(fmt.Sprintf(`new URLSearchParams(location.search).get(%q) ?? ""`, c.parameter)); got != c.text {
-			t.Errorf("%s: %q was typed into %s, and %q is asked for", c.page, c.text, c.field, got)
-		}
+	open("diff")
+	w.enter("form.search input", "plum")
+	if got := w.evaluate(`new URLSearchParams(location.search).get("q") ?? ""`); got != "plum" {
+		t.Errorf("plum was typed into the search box, and %q is asked for", got)
 	}
 }

@@ -39,7 +39,7 @@ func TestBrowserShowsConflict(t *testing.T) {
 	_, err = r.Merge(t.Context(), repo.MergeRequest{Source: "sale"})
 	must.Do(t, err)
 
-	const width, height = 860, 475
+	const width, height = 860, 520
 	w := newWorker(t)
 	h := w.sit(width, serveTo(t, r).URL())
 	h.do(chromedp.EmulateViewport(width, height, chromedp.EmulateScale(2)))
