@@ -52,7 +52,7 @@ type UploadResult struct {
 	Sample []format.Change
 }
 
-// UploadPlan is an upload with the file and table that it belongs to.
+// UploadPlan describes how an uploaded file will be staged, and which table it creates or updates.
 type UploadPlan struct {
 	Upload
 	IsNew bool // the table does not exist
@@ -168,7 +168,8 @@ func (p *UploadPlan) Stage(ctx context.Context, api repo.API) (UploadResult, err
 	})
 }
 
-// withFile calls fn with a tree in which the upload is the working file.
+// withFile calls fn with a working tree that has the upload as the table's file. Unless the upload is in
+// place, that is a temporary tree, checked out at the version that the user has downloaded.
 func (p *UploadPlan) withFile(
 	ctx context.Context, api repo.API, fn func(context.Context, *Tree) (UploadResult, error),
 ) (out UploadResult, err error) {

@@ -90,7 +90,8 @@ func (f *Format) AppendDate(dst, iso []byte) []byte {
 	return dst
 }
 
-// AppendExactDate is like AppendDate, but appends the ISO form if ReadDate would not get the date back.
+// AppendExactDate is like AppendDate, but appends the ISO form if the format omits a part of the date, so
+// that ReadDate could not parse the text into the same date.
 func (f *Format) AppendExactDate(dst, iso []byte) []byte {
 	shown := f.AppendDate(nil, iso)
 	want, _, _ := value.ParseDate(iso)

@@ -20,7 +20,7 @@ type ColumnFormat struct {
 	byMark, byKey map[string]*numfmt.Format
 }
 
-// Of returns the format of the cell in the row with an encoded key.
+// Of returns the number format of this column's cell in a row, given the row's encoded key.
 func (c *ColumnFormat) Of(tuple []byte) *numfmt.Format {
 	if len(c.byMark)+len(c.byKey) == 0 || tuple == nil {
 		return c.Usual

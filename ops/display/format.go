@@ -54,7 +54,7 @@ func (f Format) AppendShown(dst, enc []byte) []byte {
 	return f.append(dst, enc, (*numfmt.Format).AppendNumber, (*numfmt.Format).AppendDate)
 }
 
-// AppendExact is like AppendShown, but leaves nothing out.
+// AppendExact is like AppendShown, but does not round: 0.31049 appears as 31.049%, not as 31.0%.
 func (f Format) AppendExact(dst, enc []byte) []byte {
 	return f.append(dst, enc, (*numfmt.Format).AppendExactNumber, (*numfmt.Format).AppendExactDate)
 }

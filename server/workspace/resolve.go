@@ -30,7 +30,8 @@ func idOf(c *repo.OpenCell) conflictID {
 	return conflictID{c.Table, rowkey.Append(nil, c.Key...), c.Field, c.Fingerprint()}
 }
 
-// String returns the ID for a hidden field, in which a browser would rewrite the line breaks of names.
+// String encodes the ID for a hidden field of an HTML form. It uses base64, because a browser rewrites line
+// breaks in a field, and a key or a column's name may have some.
 func (id conflictID) String() string {
 	data, _ := json.Marshal(id) // it has only strings and bytes
 	return base64.RawURLEncoding.EncodeToString(data)
