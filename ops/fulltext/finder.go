@@ -22,15 +22,12 @@ func (f *Finder) In(text []byte) bool {
 
 // AppendFolded appends a text as a Finder compares it: in lower case and without accents.
 func AppendFolded(dst, text []byte) []byte {
-	for rest := decompose(text); len(rest) > 0; {
-		if c := rest[0]; c < utf8.RuneSelf { // most are, and tables are searched by the million
-			if 'A' <= c && c <= 'Z' {
-				c += 'a' - 'A'
-			}
-			dst, rest = append(dst, c), rest[1:]
-			continue
-		}
+	dst, text = appendFoldedASCII(dst, text) // most texts are ASCII, and tables are searched by the million
+	if len(text) == 0 {
+		return dst
+	}
 
+	for rest := decompose(text); len(rest) > 0; dst, rest = appendFoldedASCII(dst, rest) {
 		r, size := utf8.DecodeRune(rest)
 		rest = rest[size:]
 		if !isAccent(r) {
@@ -38,4 +35,19 @@ func AppendFolded(dst, text []byte) []byte {
 		}
 	}
 	return dst
+}
+
+// appendFoldedASCII appends a text in lower case up to its first character outside ASCII, and returns the
+// rest.
+func appendFoldedASCII(dst, text []byte) (out, rest []byte) {
+	for i, c := range text {
+		if c >= utf8.RuneSelf {
+			return dst, text[i:]
+		}
+		if 'A' <= c && c <= 'Z' {
+			c += 'a' - 'A'
+		}
+		dst = append(dst, c)
+	}
+	return dst, nil
 }

@@ -62,16 +62,22 @@ func asSmallDecimal(enc []byte) (negative bool, magnitude uint64, scale int, ok 
 	if len(enc) < 5 || enc[0] != 0x84 || enc[1] != tagDecimal {
 		return false, 0, 0, false
 	}
-	r := object.ReaderOf(enc)
-	r.Array(4)
-	r.Uint()
-	scale = int(r.UintMax(MaxScale))
-	negative = r.Uint() == 1
-	digits := r.Bytes(StoredBits / 8)
-	for _, b := range digits {
+	// The scale, the sign and the length of the digits take a byte each, but a scale from 24 on takes two.
+	scale, rest := int(enc[2]), enc[3:]
+	if scale == 24 && rest[0] >= 24 && rest[0] <= MaxScale && len(rest) > 2 {
+		scale, rest = int(rest[0]), rest[1:]
+	} else if scale == 0 || scale >= 24 {
+		return false, 0, 0, false
+	}
+	size := int(rest[1] - 0x40)
+	if rest[0] > 1 || size > 8 || len(rest) < 2+size {
+		return false, 0, 0, false
+	}
+
+	for _, b := range rest[2 : 2+size] {
 		magnitude = magnitude<<8 | uint64(b)
 	}
-	return negative, magnitude, scale, r.Err() == nil && len(digits) <= 8 && scale > 0
+	return rest[0] == 1, magnitude, scale, true
 }
 
 // AsSmall returns the content of a number whose digits fit 63 bits, which nearly all do, as coefficient /

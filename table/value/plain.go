@@ -25,6 +25,8 @@ func AppendPlain(dst, enc []byte) []byte {
 	switch KindOf(enc) {
 	case KindInvalid, KindAbsent:
 		return dst
+	case KindInteger, KindDecimal:
+		return appendNumeral(dst, enc)
 	case KindText:
 		s, _ := AsText(enc)
 		return append(dst, s...)
