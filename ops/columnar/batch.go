@@ -34,6 +34,9 @@ func (v *Vector) Append(enc []byte) {
 	v.ends = append(v.ends, uint32(len(v.data)))
 }
 
+// Reset empties the vector, and keeps its memory.
+func (v *Vector) Reset() { *v = Vector{data: v.data[:0], ends: v.ends[:0]} }
+
 // Len returns the number of rows.
 func (v *Vector) Len() int { return len(v.ends) }
 
@@ -67,9 +70,9 @@ func (b *Batch) SizeBytes() int {
 
 // reset empties the batch, and keeps its memory.
 func (b *Batch) reset() {
-	b.Keys = Vector{data: b.Keys.data[:0], ends: b.Keys.ends[:0]}
-	for i, v := range b.Columns {
-		b.Columns[i] = Vector{data: v.data[:0], ends: v.ends[:0]}
+	b.Keys.Reset()
+	for i := range b.Columns {
+		b.Columns[i].Reset()
 	}
 }
 
@@ -95,6 +98,7 @@ type Splitter struct {
 	fields  []Field
 	stored  []int // the fields that are no parts of the key, in the order in which rows have them
 	keyed   []int // the others
+	parts   []key.Component
 	scratch []byte
 }
 
@@ -148,10 +152,10 @@ func (s *Splitter) add(to *Batch, tuple, row []byte) {
 }
 
 func (s *Splitter) addKey(to *Batch, tuple []byte) {
-	parts, _ := key.Decode(tuple) // a damaged key is an error where it is shown
+	s.parts, _ = key.AppendDecoded(s.parts[:0], tuple) // a damaged key is an error where it is shown
 	for _, i := range s.keyed {
-		if part := s.fields[i].Part; part < len(parts) {
-			s.scratch = appendComponent(s.scratch[:0], parts[part])
+		if part := s.fields[i].Part; part < len(s.parts) {
+			s.scratch = appendComponent(s.scratch[:0], s.parts[part])
 		} else {
 			s.scratch = value.AppendNull(s.scratch[:0])
 		}

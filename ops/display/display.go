@@ -173,3 +173,6 @@ func (c Column) Format(tuple []byte) Format {
 	}
 	return Format{Number: c.numbers.Of(tuple), TextDates: c.numbers.TextDates}
 }
+
+// HasFormats reports whether any cell of the column has another format than the zero Format.
+func (c Column) HasFormats() bool { return c.numbers != nil || c.notation != locale.Style{} }

@@ -23,6 +23,7 @@ type Cache struct {
 	formats           display.Cache
 	results, segments lruList
 	maxSegmentBytes   int // replaces segmentBytes in tests
+	topRows           int // replaces topRows in tests
 
 	mu    sync.Mutex
 	locks map[object.Hash]chan struct{}

@@ -24,6 +24,8 @@ type Column struct {
 	field   string // as rows and drafts name it
 	part    int    // of the key
 	formats display.Column
+	// hasFormats is formats.HasFormats, which a scan would otherwise work out for each cell.
+	hasFormats bool
 }
 
 func isBlank(enc []byte) bool {

@@ -18,6 +18,7 @@ import (
 	rowkey "aergo/repo/state/key"
 	"aergo/table"
 	"aergo/table/keytext"
+	"aergo/table/rowcodec"
 	"aergo/table/value"
 )
 
@@ -95,6 +96,7 @@ func (g *grid) arrangeColumns(found []format.Column) {
 		}
 		c := &Column{Name: f.Name, Type: f.Type.String(), Key: f.Key, Counter: stated.Counter, stated: stated, field: stated.Field()}
 		c.formats = g.formats.Column(f.Name)
+		c.hasFormats = c.formats.HasFormats()
 		if f.Type == value.TypeBool {
 			c.Checkbox = []string{c.text(value.AppendBool(nil, false)), c.text(value.AppendBool(nil, true))}
 		}
@@ -162,29 +164,65 @@ func (g *grid) storedRow(ctx context.Context, at object.Hash, tuple []byte) ([]b
 
 // values returns what each column has in a row.
 func (g *grid) values(tuple, row []byte) ([][]byte, error) {
-	return g.appendValues(nil, nil, tuple, row)
+	return g.newRowDecoder(nil).decode(tuple, row)
 }
 
-// appendValues appends values, with nothing for the columns that are not wanted; nil wants all.
-func (g *grid) appendValues(dst [][]byte, wanted []bool, tuple, row []byte) ([][]byte, error) {
+// rowDecoder takes stored rows apart into the values of some columns. It is for one goroutine.
+type rowDecoder struct {
+	columns []*Column
+	keyed   []int // the wanted columns of the key
+	stored  []int // the other wanted columns, in the order in which rows have their fields
+
+	key    []rowkey.Component
+	values [][]byte
+}
+
+// newRowDecoder returns a decoder of the wanted columns; nil wants all.
+func (g *grid) newRowDecoder(wanted []bool) *rowDecoder {
+	d := &rowDecoder{columns: g.columns, values: make([][]byte, len(g.columns))}
 	for i, c := range g.columns {
-		var enc []byte
 		switch {
 		case wanted != nil && !wanted[i]:
-		case !c.Key:
-			enc, _ = table.Lookup(row, c.field)
+		case c.Key:
+			d.keyed = append(d.keyed, i)
 		default:
-			key, err := rowkey.Decode(tuple)
-			if err == nil && c.part < len(key) {
-				enc, err = format.ValueOf(nil, key[c.part])
-			}
-			if err != nil {
+			d.stored = append(d.stored, i)
+		}
+	}
+	slices.SortFunc(d.stored, func(a, b int) int { return cmp.Compare(g.columns[a].field, g.columns[b].field) })
+	return d
+}
+
+// decode returns the value of each column, or nothing if the column is not wanted or the row lacks it. The
+// values are valid until the next call.
+func (d *rowDecoder) decode(tuple, row []byte) (_ [][]byte, err error) {
+	if len(d.keyed) > 0 {
+		if d.key, err = rowkey.AppendDecoded(d.key[:0], tuple); err != nil {
+			return nil, err
+		}
+	}
+	for _, i := range d.keyed {
+		d.values[i] = d.values[i][:0]
+		if part := d.columns[i].part; part < len(d.key) {
+			if d.values[i], err = format.ValueOf(d.values[i], d.key[part]); err != nil {
 				return nil, err
 			}
 		}
-		dst = append(dst, enc)
 	}
-	return dst, nil
+
+	fields := rowcodec.CursorOf(row)
+	more := fields.Next()
+	for _, i := range d.stored {
+		name := d.columns[i].field
+		for more && string(fields.Name) != name && string(fields.Name) < name {
+			more = fields.Next()
+		}
+		d.values[i] = nil
+		if more && string(fields.Name) == name {
+			d.values[i] = fields.Value
+		}
+	}
+	return d.values, nil
 }
 
 func tupleOf(id string) ([]byte, error) {

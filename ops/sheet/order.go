@@ -2,8 +2,10 @@ package sheet
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"fmt"
+	"math"
 	"slices"
 
 	"aergo/ops/plumbing"
@@ -16,27 +18,45 @@ const (
 	maxSortBytes  = 256       // of a text, by which it is sorted
 	maxOrderBytes = 256 << 20 // of the keys of its rows, and of what they are sorted by
 	maxFollowed   = 10_000    // changed rows, beyond which it is made anew
+	// topRows is the length of a partial order. Most views are only looked at near their top, and picking
+	// these rows takes a fraction of the time and memory of sorting millions.
+	topRows = 2 * MaxRows
 )
 
-// rowOrder is the rows of a view in one state. It never changes.
+// rowOrder is the rows of a view in one state: all of them, or only the first. It never changes.
 type rowOrder struct {
-	root object.Hash // of the state
-	data []byte
-	rows []span
+	root  object.Hash // of the state
+	total int         // rows of the view
+	data  []byte
+	rows  []span
 }
 
-// span is where a row stands in data: its rank from, its encoded key from, and its end.
-type span struct{ rank, key, end uint32 }
+// span locates a row in rowOrder.data, where its rank is followed by its encoded key.
+type span struct {
+	start               uint32
+	rankBytes, keyBytes uint16
+}
 
-func (o *rowOrder) tuple(s span) []byte { return o.data[s.key:s.end] }
-func (o *rowOrder) rank(s span) []byte  { return o.data[s.rank:s.key] }
+func (o *rowOrder) rank(s span) []byte  { return o.data[s.start:][:s.rankBytes] }
+func (o *rowOrder) tuple(s span) []byte { return o.data[s.start+uint32(s.rankBytes):][:s.keyBytes] }
 
-// sortedRows returns the rows of a view at the head. A new view scans the table's segments, and a known one
-// applies the rows that have changed since.
-func (g *grid) sortedRows(ctx context.Context, v View) (*rowOrder, error) {
+// has reports whether the order has the first n rows of its view, or all of a shorter view.
+func (o *rowOrder) has(n int) bool { return len(o.rows) >= min(n, o.total) }
+
+// appendRow appends a row to data.
+func (o *rowOrder) appendRow(rank, tuple []byte) span {
+	s := span{uint32(len(o.data)), uint16(len(rank)), uint16(len(tuple))}
+	o.data = append(o.data, rank...)
+	o.data = append(o.data, tuple...)
+	return s
+}
+
+// sortedRows returns at least the first n rows of a view at the head. A new view scans the table's segments,
+// and a known one applies the rows that have changed since.
+func (g *grid) sortedRows(ctx context.Context, v View, n int) (*rowOrder, error) {
 	cache, root := g.session.cache, g.session.head.Header.State
 	name := fmt.Sprintf("%s %s %#v", g.cacheName(), g.Erasures.Sum(), v)
-	if o, _ := cache.results.get(name).(*rowOrder); o != nil && o.root == root {
+	if o, _ := cache.results.get(name).(*rowOrder); o != nil && o.root == root && o.has(n) {
 		return o, nil
 	}
 
@@ -46,7 +66,7 @@ func (g *grid) sortedRows(ctx context.Context, v View) (*rowOrder, error) {
 	}
 	defer done()
 	old, _ := cache.results.get(name).(*rowOrder)
-	if old != nil && old.root == root {
+	if old != nil && old.root == root && old.has(n) {
 		return old, nil
 	}
 
@@ -54,13 +74,17 @@ func (g *grid) sortedRows(ctx context.Context, v View) (*rowOrder, error) {
 	if err != nil {
 		return nil, err
 	}
-	if old == nil || s.updateOrder(ctx, old) != nil { // also if the old state is gone
-		if err := s.scan(ctx); err != nil {
+	if old == nil || !old.has(n) || s.updateOrder(ctx, old) != nil || !s.has(n) { // also if the old state is gone
+		limit := cmp.Or(cache.topRows, topRows)
+		if n > limit {
+			limit = math.MaxInt
+		}
+		if err := s.scan(ctx, limit); err != nil {
 			return nil, err
 		}
 	}
 	s.root = root
-	cache.results.put(cacheEntry{name, s.rowOrder, cap(s.data) + 12*cap(s.rows)}, cacheBytes)
+	cache.results.put(cacheEntry{name, s.rowOrder, cap(s.data) + 8*cap(s.rows)}, cacheBytes)
 	return s.rowOrder, nil
 }
 
@@ -71,7 +95,12 @@ type sorter struct {
 	filter     *rowFilter
 	by         int // column; -1 for the key
 	descending bool
-	values     [][]byte
+
+	// Buffers.
+	selected   []int
+	texts      [][]byte
+	rankBuffer []byte
+	items      []sortItem
 }
 
 func (g *grid) newSorter(v View) (*sorter, error) {
@@ -90,36 +119,46 @@ func (g *grid) newSorter(v View) (*sorter, error) {
 }
 
 // add appends a row to data and its span to a list, if there is such a row and the view has it.
-func (s *sorter) add(list []span, tuple, row []byte) (_ []span, err error) {
+func (s *sorter) add(list []span, d *rowDecoder, tuple, row []byte) ([]span, error) {
 	if row == nil {
 		return list, nil
 	}
-	if s.values, err = s.grid.appendValues(s.values[:0], s.filter.reads, tuple, row); err != nil || !s.filter.matches(tuple, s.values) {
+	values, err := d.decode(tuple, row)
+	if err != nil || !s.filter.matches(tuple, values) {
 		return list, err
 	}
-	var enc []byte
+	var rank []byte
 	if s.by >= 0 {
-		enc = s.values[s.by]
+		rank = s.filter.appendRank(nil, s.grid.columns[s.by], values[s.by])
 	}
-	return append(list, s.appendRow(tuple, enc)), s.checkSize()
+	return append(list, s.appendRow(rank[:min(len(rank), maxSortBytes)], tuple)), s.checkSize()
 }
 
-// appendRow appends a row to data, given its key and its value in the column that is sorted by.
-func (s *sorter) appendRow(tuple, enc []byte) span {
-	from := len(s.data)
-	s.data = s.appendRank(s.data, enc)
-	key := len(s.data)
-	s.data = append(s.data, tuple...)
-	return span{uint32(from), uint32(key), uint32(len(s.data))}
+// selectRows returns the positions of the rows of a segment that the view has.
+func (s *sorter) selectRows(in *segment) []int {
+	s.selected = s.filter.selectRows(s.selected[:0], in)
+	s.texts = s.texts[:0]
+	return s.selected
 }
 
-func (s *sorter) appendRank(dst, enc []byte) []byte {
+// rankAt returns the rank of a row of the segment that selectRows saw last. It is valid until the next call.
+func (s *sorter) rankAt(in *segment, row int) []byte {
 	if s.by < 0 {
-		return dst
+		return nil
 	}
-	end := len(dst) + maxSortBytes
-	dst = s.filter.appendRank(dst, s.grid.columns[s.by], enc)
-	return dst[:min(len(dst), end)]
+	rank, isText := appendRankStart(s.rankBuffer[:0], s.grid.columns[s.by].stated.Type, in.values[s.by].At(row))
+	if isText { // which the segment holds folded already
+		if len(s.texts) == 0 {
+			s.texts = in.appendTexts(s.texts, s.by)
+		}
+		text := s.texts[row]
+		if end := bytes.IndexByte(text, textSeparator); end >= 0 {
+			text = text[:end]
+		}
+		rank = append(rank, text[:min(len(text), maxSortBytes-len(rank))]...)
+	}
+	s.rankBuffer = rank
+	return rank
 }
 
 func (s *sorter) checkSize() error {
@@ -146,38 +185,61 @@ func (s *sorter) compareTo(rank, tuple []byte, b span) int {
 	}
 }
 
-// sortValue returns the value by which a row of a segment is sorted.
-func (s *sorter) sortValue(in *segment, row int) []byte {
-	if s.by < 0 {
-		return nil
-	}
-	return in.values[s.by].At(row)
-}
-
-// scan makes the order of the whole table.
-func (s *sorter) scan(ctx context.Context) error {
+// scan makes the order of the first rows of the view, up to a limit.
+//
+// Once it has several times as many rows, it sorts them and keeps the first. The last of these is then a
+// bound: a row that sorts after it can never be among the first, and is only counted.
+func (s *sorter) scan(ctx context.Context, limit int) error {
 	s.rowOrder = &rowOrder{}
-	total, err := s.grid.Count(ctx, nil, nil)
+	count, err := s.grid.Count(ctx, nil, nil)
 	if err != nil {
 		return err
 	}
 
-	var rows []int
-	scanned := 0
+	scanned, isBounded := 0, false
 	err = s.grid.eachSegment(ctx, s.filter.reads, func(in *segment) error {
-		rows = s.filter.selectRows(rows[:0], in)
-		s.rows = reserve(s.rows, len(rows), scanned, int(total))
-		s.data = reserve(s.data, in.keys.SizeBytes()+maxSortBytes*len(rows), scanned, int(total))
+		rows := s.selectRows(in)
+		if limit == math.MaxInt {
+			s.rows = reserve(s.rows, len(rows), scanned, int(count))
+			s.data = reserve(s.data, in.keys.SizeBytes()+maxSortBytes*len(rows), scanned, int(count))
+		}
 		scanned += in.keys.Len()
+		s.total += len(rows)
+
 		for _, row := range rows {
-			s.rows = append(s.rows, s.appendRow(in.keys.At(row), s.sortValue(in, row)))
+			rank, tuple := s.rankAt(in, row), in.keys.At(row)
+			if !isBounded || s.compareTo(rank, tuple, s.rows[limit-1]) < 0 {
+				s.rows = append(s.rows, s.appendRow(rank, tuple))
+			}
+		}
+		if len(s.rows)/4 >= limit {
+			s.keepFirst(limit)
+			isBounded = true
 		}
 		return s.checkSize()
 	})
-	if err == nil && s.by >= 0 {
-		s.sortByRank(s.descending)
+	if err == nil {
+		s.keepFirst(limit)
 	}
 	return err
+}
+
+// keepFirst sorts the rows, and drops all but the first n from rows and data.
+func (s *sorter) keepFirst(n int) {
+	if s.by >= 0 {
+		s.items = slices.Grow(s.items[:0], 2*len(s.rows))
+		s.sortByRank(s.items[:2*len(s.rows)], s.descending)
+	}
+	if len(s.rows) <= n {
+		return
+	}
+
+	first := rowOrder{data: make([]byte, 0, len(s.data))}
+	s.rows = s.rows[:n]
+	for i, row := range s.rows {
+		s.rows[i] = first.appendRow(s.rank(row), s.tuple(row))
+	}
+	s.data = first.data
 }
 
 // reserve makes room for n more elements in a list that has come of some of a table's rows. It expects the
@@ -190,10 +252,11 @@ func reserve[T any](list []T, n, scanned, total int) []T {
 	return slices.Grow(list, n+min(expected+expected/8, 32*len(list), max(len(list), maxOrderBytes/16)))
 }
 
-// updateOrder makes the order of that of another state, and of the rows in which the two differ.
+// updateOrder derives the order from that of another state, and from the rows in which the two differ.
 func (s *sorter) updateOrder(ctx context.Context, old *rowOrder) error {
 	s.rowOrder = &rowOrder{data: slices.Clip(old.data)}
 	now, rows := s.grid.State()
+	d := s.grid.newRowDecoder(s.filter.reads)
 
 	var gone, come []span
 	changed := 0
@@ -201,8 +264,8 @@ func (s *sorter) updateOrder(ctx context.Context, old *rowOrder) error {
 		if changed++; changed > maxFollowed {
 			return errEnough
 		}
-		if gone, err = s.add(gone, key[len(rows.From):], before); err == nil {
-			come, err = s.add(come, key[len(rows.From):], after)
+		if gone, err = s.add(gone, d, key[len(rows.From):], before); err == nil {
+			come, err = s.add(come, d, key[len(rows.From):], after)
 		}
 		return err
 	})
@@ -210,7 +273,13 @@ func (s *sorter) updateOrder(ctx context.Context, old *rowOrder) error {
 		return err
 	}
 
+	s.total = old.total - len(gone) + len(come)
 	changes := slices.Concat(gone, come)
+	if !old.has(old.total) { // of the rows after its last, a partial order knows only the number
+		changes = slices.DeleteFunc(changes, func(row span) bool {
+			return len(old.rows) == 0 || s.compare(row, old.rows[len(old.rows)-1]) > 0
+		})
+	}
 	slices.SortStableFunc(changes, s.compare) // a row that keeps its place goes before it comes
 	isGone := map[span]bool{}
 	for _, row := range gone {

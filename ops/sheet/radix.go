@@ -13,7 +13,7 @@ type sortItem struct {
 	// digits are digitBytes of the rank, padded with zeros, and a last byte that counts how many bytes the
 	// rank has left, up to digitBytes+1. The count sorts "a" before "a\x00", and shows if a tie is final.
 	digits uint64
-	row    uint32 // the position in rowOrder.rows, which breaks ties
+	row    span // its start breaks ties
 }
 
 const (
@@ -22,19 +22,17 @@ const (
 	minRadixItems = 128
 )
 
-// sortByRank sorts rows that are in the order of their keys as sorter.compare would.
-func (o *rowOrder) sortByRank(descending bool) {
-	items := make([]sortItem, len(o.rows))
-	for i := range items {
-		items[i].row = uint32(i)
+// sortByRank sorts the rows as sorter.compare would. Rows with equal ranks must be in the order of their
+// keys, in rows and in data. The buffer has two items for each row.
+func (o *rowOrder) sortByRank(buffer []sortItem, descending bool) {
+	items, spare := buffer[:len(o.rows)], buffer[len(o.rows):]
+	for i, row := range o.rows {
+		items[i].row = row
 	}
-	o.sortFrom(o.commonPrefix(), items, make([]sortItem, len(items)), descending)
-
-	sorted := make([]span, len(items))
+	o.sortFrom(o.commonPrefix(), items, spare, descending)
 	for i, item := range items {
-		sorted[i] = o.rows[item.row]
+		o.rows[i] = item.row
 	}
-	o.rows = sorted
 }
 
 // commonPrefix returns the number of bytes with which all ranks begin, such as "item " in item 1 to item 99.
@@ -61,11 +59,7 @@ func (o *rowOrder) sortFrom(offset int, items, spare []sortItem, descending bool
 		flip = 1<<64 - 1
 	}
 	for i := range items {
-		rest := o.rank(o.rows[items[i].row])[offset:]
-		var digits [digitBytes + 1]byte
-		copy(digits[:], rest)
-		digits[digitBytes] = byte(min(len(rest), digitBytes+1))
-		items[i].digits = binary.BigEndian.Uint64(digits[:]) ^ flip
+		items[i].digits = readDigits(o.rank(items[i].row)[offset:]) ^ flip
 	}
 	sortByDigits(items, spare)
 
@@ -81,6 +75,18 @@ func (o *rowOrder) sortFrom(offset int, items, spare []sortItem, descending bool
 	}
 }
 
+// readDigits returns sortItem.digits for the rest of a rank.
+func readDigits(rest []byte) uint64 {
+	if len(rest) > digitBytes {
+		return binary.BigEndian.Uint64(rest)&^0xff | (digitBytes + 1)
+	}
+	digits := uint64(len(rest))
+	for i, b := range rest {
+		digits |= uint64(b) << (56 - 8*i)
+	}
+	return digits
+}
+
 // sortByDigits is a stable radix sort that skips the bytes in which no items differ.
 func sortByDigits(items, spare []sortItem) {
 	if len(items) < minRadixItems {
@@ -88,7 +94,7 @@ func sortByDigits(items, spare []sortItem) {
 			if a.digits != b.digits {
 				return cmp.Compare(a.digits, b.digits)
 			}
-			return cmp.Compare(a.row, b.row)
+			return cmp.Compare(a.row.start, b.row.start)
 		})
 		return
 	}

@@ -24,6 +24,10 @@ type segment struct {
 	texts  [][]byte          // by column: the search text of each cell, followed by cellEnd
 }
 
+func newSegment(columns int) *segment {
+	return &segment{values: make([]columnar.Vector, columns), texts: make([][]byte, columns)}
+}
+
 func (s *segment) sizeBytes() int {
 	const overhead = 80 // of a column
 	size := s.keys.SizeBytes() + overhead
@@ -47,6 +51,15 @@ func (s *segment) find(found []bool, column int, word []byte) {
 	}
 }
 
+// appendTexts appends the search text of each cell of a column.
+func (s *segment) appendTexts(dst [][]byte, column int) [][]byte {
+	for rest := s.texts[column]; len(rest) > 0; {
+		end := bytes.IndexByte(rest, cellEnd)
+		dst, rest = append(dst, rest[:end]), rest[end+1:]
+	}
+	return dst
+}
+
 // segmentSet holds the cached segments of a table. Cache.lockScans guards it.
 type segmentSet struct {
 	erasures  object.Hash // under which they were read; an erasure changes the rows behind a hash
@@ -56,7 +69,7 @@ type segmentSet struct {
 
 const (
 	// partsPerTask are read by one goroutine, since neighbours share the frames of a pack.
-	partsPerTask = 8
+	partsPerTask = 16
 	// maxEagerColumns is the width up to which a scan reads the columns that it does not need yet.
 	maxEagerColumns = 64
 )
@@ -119,7 +132,7 @@ func (g *grid) widenColumns(ctx context.Context, parts []state.Part, wanted []bo
 		return wanted, nil
 	}
 	all := slices.Repeat([]bool{true}, len(g.columns))
-	sample, err := g.readSegment(ctx, parts[len(parts)/2], all)
+	sample, err := g.newSegmentReader(all).read(ctx, parts[len(parts)/2])
 	if err != nil {
 		return nil, err
 	}
@@ -159,8 +172,9 @@ func (g *grid) loadSegments(ctx context.Context, set *segmentSet, parts []state.
 
 	tasks := slices.Collect(slices.Chunk(missing, partsPerTask))
 	err := parallel.Each(ctx, runtime.GOMAXPROCS(0), len(tasks), func(task int) (err error) {
+		reader := g.newSegmentReader(wanted)
 		for _, i := range tasks[task] {
-			if segments[i], err = g.readSegment(ctx, parts[i], wanted); err != nil {
+			if segments[i], err = reader.read(ctx, parts[i]); err != nil {
 				return err
 			}
 		}
@@ -169,30 +183,49 @@ func (g *grid) loadSegments(ctx context.Context, set *segmentSet, parts []state.
 	return segments, cmp.Or(err, ctx.Err())
 }
 
-func (g *grid) readSegment(ctx context.Context, part state.Part, wanted []bool) (*segment, error) {
-	s := &segment{values: make([]columnar.Vector, len(g.columns)), texts: make([][]byte, len(g.columns))}
-	_, rows := g.State()
-	var folder rowFilter
-	var values [][]byte
+// segmentReader reads parts into segments. It is for one goroutine.
+type segmentReader struct {
+	grid    *grid
+	wanted  []bool
+	decoder *rowDecoder
+	folder  rowFilter
+	scratch segment // grows once, so that each segment is allocated at its final size
+}
+
+func (g *grid) newSegmentReader(wanted []bool) *segmentReader {
+	return &segmentReader{grid: g, wanted: wanted, decoder: g.newRowDecoder(wanted), scratch: *newSegment(len(g.columns))}
+}
+
+func (r *segmentReader) read(ctx context.Context, part state.Part) (*segment, error) {
+	_, rows := r.grid.State()
 	var rowErr error
 	err := part.Range(ctx, rows, func(key, row []byte) {
-		if rowErr != nil {
-			return
-		}
-		tuple := key[len(rows.From):]
-		values, rowErr = g.appendValues(values[:0], wanted, tuple, row)
-		s.keys.Append(tuple)
-		for i, enc := range values {
-			if wanted[i] {
-				s.values[i].Append(enc)
-				s.texts[i] = append(folder.appendSearchText(s.texts[i], g.columns[i], tuple, enc), cellEnd)
-			}
+		if rowErr == nil {
+			rowErr = r.add(key[len(rows.From):], row)
 		}
 	})
 
-	s.keys = s.keys.Clone() // without spare capacity
+	s, from := newSegment(len(r.wanted)), &r.scratch
+	s.keys = from.keys.Clone()
+	from.keys.Reset()
 	for i := range s.values {
-		s.values[i], s.texts[i] = s.values[i].Clone(), slices.Clone(s.texts[i])
+		s.values[i] = from.values[i].Clone()
+		from.values[i].Reset()
+		s.texts[i] = slices.Clone(from.texts[i])
+		from.texts[i] = from.texts[i][:0]
 	}
 	return s, cmp.Or(err, rowErr)
+}
+
+func (r *segmentReader) add(tuple, row []byte) error {
+	values, err := r.decoder.decode(tuple, row)
+	s := &r.scratch
+	s.keys.Append(tuple)
+	for i, enc := range values {
+		if r.wanted[i] {
+			s.values[i].Append(enc)
+			s.texts[i] = append(r.folder.appendSearchText(s.texts[i], r.grid.columns[i], tuple, enc), cellEnd)
+		}
+	}
+	return err
 }

@@ -104,19 +104,24 @@ func (v modelView) rows(committed, edited map[int]modelRow) (out []modelRow) {
 	return out
 }
 
+func (s *shop) checkRows(v View, from int, want []modelRow) {
+	s.t.Helper()
+	w := s.window("Bo", Request{View: v, From: from})
+	if w.Total != len(want) || len(w.Rows) != min(100, len(want)-from) {
+		s.t.Fatalf("%+v has %d rows, want %d", v, w.Total, len(want))
+	}
+	for i, row := range w.Rows {
+		if r := want[from+i]; !slices.Equal(row.Cells, []string{fmt.Sprint(r.id), r.name, r.price()}) {
+			s.t.Fatalf("row %d of %+v is %q, want %+v", from+i, v, row.Cells, r)
+		}
+	}
+}
+
 func (s *shop) checkView(rng *rand.Rand, v View, want []modelRow) {
 	s.t.Helper()
 	from := rng.IntN(len(want) + 1)
 	for _, from := range []int{0, from, max(0, len(want)-100)} {
-		w := s.window("Bo", Request{View: v, From: from})
-		if w.Total != len(want) || len(w.Rows) != min(100, len(want)-from) {
-			s.t.Fatalf("%+v has %d rows, want %d", v, w.Total, len(want))
-		}
-		for i, row := range w.Rows {
-			if r := want[from+i]; !slices.Equal(row.Cells, []string{fmt.Sprint(r.id), r.name, r.price()}) {
-				s.t.Fatalf("row %d of %+v is %q, want %+v", from+i, v, row.Cells, r)
-			}
-		}
+		s.checkRows(v, from, want)
 	}
 
 	from /= 4
@@ -145,17 +150,25 @@ func TestViewsAgreeWithAModel(t *testing.T) {
 	s := &shop{t: t, r: repotest.New(t)}
 	s.add("prices", string(file), "id")
 
+	followed := []modelView{{View: View{Sort: "name"}}, {View: View{Sort: "price", Descending: true, Search: "a"}}, {View: View{Search: "2"}}}
 	for round := range max(4, tier.Rounds(t, 28)) {
 		s.cache.maxSegmentBytes = round / 2 % 2 * smallCache
+		s.cache.topRows = []int{100, 103, 0}[round%3]
 		edited := map[int]modelRow{}
 		var edits []Edit
 		for range 6 {
 			r := randomRow(rng, 1+rng.IntN(size))
+			if top := followed[rng.IntN(len(followed))].rows(committed, nil); rng.IntN(2) == 0 {
+				r.id = top[rng.IntN(110)].id
+			}
 			id := fmt.Sprintf("%x", rowkey.Append(nil, rowkey.Int(int64(r.id))))
 			edited[r.id] = r
 			edits = append(edits, Edit{Do: Set, Row: id, Column: "name", Text: r.name}, Edit{Do: Set, Row: id, Column: "price", Text: r.price()})
 		}
 		s.edit("Bo", edits...)
+		for _, v := range followed { // only their top, so that they stay partial from commit to commit
+			s.checkRows(v.View, 0, v.rows(committed, edited))
+		}
 		for range 8 {
 			v := randomView(rng)
 			s.checkView(rng, v.View, v.rows(committed, edited))

@@ -99,13 +99,11 @@ func (s *summer) addRange(ctx context.Context, v View, first, last int) error {
 		wanted[i] = true
 	}
 	values := make([][]byte, len(s.columns))
-	var rows []int
 	var id []byte
 	return s.eachSegment(ctx, wanted, func(in *segment) error {
-		rows = by.filter.selectRows(rows[:0], in)
-		for _, row := range rows {
+		for _, row := range by.selectRows(in) {
 			tuple := in.keys.At(row)
-			if !isInside(tuple, by.sortValue(in, row)) {
+			if !isInside(by.rankAt(in, row), tuple) {
 				continue
 			}
 			for i := s.left; i <= s.right; i++ {
@@ -119,8 +117,8 @@ func (s *summer) addRange(ctx context.Context, v View, first, last int) error {
 }
 
 // rangePredicate returns a function that reports whether a row of a view is between two positions, given the
-// row's key and the value by which it is sorted.
-func (s *summer) rangePredicate(ctx context.Context, v View, first, last int) (func(tuple, enc []byte) bool, *sorter, error) {
+// row's rank and key.
+func (s *summer) rangePredicate(ctx context.Context, v View, first, last int) (func(rank, tuple []byte) bool, *sorter, error) {
 	by, err := s.newSorter(v)
 	if err != nil {
 		return nil, nil, err
@@ -132,15 +130,13 @@ func (s *summer) rangePredicate(ctx context.Context, v View, first, last int) (f
 			return nil, nil, err
 		}
 		to, err := tree.KeyAfter(ctx, prefix, uint64(last))
-		return func(tuple, _ []byte) bool {
+		return func(_, tuple []byte) bool {
 			return bytes.Compare(tuple, from[len(prefix):]) >= 0 && bytes.Compare(tuple, to[len(prefix):]) <= 0
 		}, by, err
 	}
 
-	by.rowOrder, err = s.sortedRows(ctx, v)
-	var rank []byte
-	return func(tuple, enc []byte) bool {
-		rank = by.appendRank(rank[:0], enc)
+	by.rowOrder, err = s.sortedRows(ctx, v, last+1)
+	return func(rank, tuple []byte) bool {
 		return by.compareTo(rank, tuple, by.rows[first]) >= 0 && by.compareTo(rank, tuple, by.rows[last]) <= 0
 	}, by, err
 }

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"slices"
 
-	"aergo/ops/columnar"
 	"aergo/ops/fulltext"
 	"aergo/ops/plumbing"
 	"aergo/table/value"
@@ -136,6 +135,15 @@ const (
 
 // appendSearchText appends the folded texts by which a cell is found: its value, and how it is shown.
 func (rf *rowFilter) appendSearchText(dst []byte, c *Column, tuple, enc []byte) []byte {
+	if !c.hasFormats {
+		if value.IsNumber(enc) {
+			return value.AppendPlain(dst, enc)
+		}
+		if text, ok := value.AsText(enc); ok {
+			return fulltext.AppendFolded(dst, text)
+		}
+	}
+
 	f := c.formats.Format(tuple)
 	rf.text = f.AppendText(rf.text[:0], enc)
 	dst = fulltext.AppendFolded(dst, rf.text)
@@ -175,29 +183,5 @@ func (rf *rowFilter) filterPredicate(c *Column, f Filter, isFormatted bool) (fun
 }
 
 func isEmpty(enc []byte) bool {
-	text, isText := value.AsText(enc)
-	return isBlank(enc) || isText && len(text) == 0
-}
-
-// The first byte of a rank.
-const (
-	rankOrdered = iota // numbers and dates
-	rankText
-	rankEmpty
-)
-
-// appendRank appends bytes that sort as people expect of a value: numbers by amount, dates by time, texts in
-// either case.
-func (rf *rowFilter) appendRank(dst []byte, c *Column, enc []byte) []byte {
-	t := c.stated.Type
-	switch {
-	case isEmpty(enc):
-		return append(dst, rankEmpty)
-	case value.IsNumber(enc) && t != value.TypeText:
-		return (&columnar.Field{Type: value.TypeDecimal}).AppendKey(append(dst, rankOrdered), enc)
-	case t.IsDate() && t.Fits(enc):
-		return (&columnar.Field{Type: t}).AppendKey(append(dst, rankOrdered), enc)
-	}
-	rf.text = c.formats.Format(nil).AppendText(rf.text[:0], enc)
-	return fulltext.AppendFolded(append(dst, rankText), rf.text)
+	return isBlank(enc) || len(enc) == 1 && value.KindOf(enc) == value.KindText
 }

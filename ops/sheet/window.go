@@ -5,6 +5,7 @@ import (
 	"encoding/hex"
 	"fmt"
 	"maps"
+	"math"
 	"slices"
 	"strings"
 
@@ -206,14 +207,14 @@ func (b *windowBuilder) selectRows(ctx context.Context, req Request) (ids []stri
 		return b.selectByKey(ctx, req)
 	}
 
-	o, err := b.sortedRows(ctx, req.View)
+	o, err := b.sortedRows(ctx, req.View, min(req.From, math.MaxInt-req.Count)+req.Count)
 	if err != nil {
 		return nil, 0, err
 	}
 	for i := req.From; i < len(o.rows) && len(ids) < req.Count; i++ {
 		ids = append(ids, hex.EncodeToString(o.tuple(o.rows[i])))
 	}
-	return ids, len(o.rows), b.addTyped(req.View)
+	return ids, o.total, b.addTyped(req.View)
 }
 
 // selectByKey is selectRows for all rows in the order of their keys. It reads none before the window.

@@ -53,6 +53,7 @@ func BenchmarkSheet(b *testing.B) {
 		{"first sort", http.MethodGet, rows + "&sort=left" + anew, ""},
 		{"sort numbers", http.MethodGet, rows + "&sort=price" + anew, ""},
 		{"sort texts", http.MethodGet, rows + "&sort=name&order=descending" + anew, ""},
+		{"sort and scroll far", http.MethodGet, rows + "&sort=price&from=500000" + anew, ""},
 		{"filter", http.MethodGet, rows + `&filter=[{"column":"price","is":">","text":"#"}]`, ""},
 		{"search a word", http.MethodGet, rows + "&search=item+#", ""},
 		{"search a number", http.MethodGet, rows + "&search=#", ""},
