@@ -229,7 +229,7 @@ func (s *stage) applyDiscovered(h *workerState) error {
 	}
 
 	for i, before := range h.after {
-		row, exists, err := applyEffect(s.runtime, before.Data, before.Exists, &effects[i])
+		row, exists, err := applyEffect(s.runtime, nil, before.Data, before.Exists, &effects[i])
 		if errors.Is(err, execution.ErrEffect) {
 			h.out.Exclude(tooLarge(&effects[i]))
 			return nil

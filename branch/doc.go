@@ -10,7 +10,8 @@
 //
 //   - Ledger, which bundles a repository's store, runtime and Directory (its identities and permissions).
 //     Ledger.Commit and Ledger.Seal make blocks, and Ledger.Validate checks a block by executing it again.
-//   - Executor, which runs the transactions of one block on all cores. Executor.run describes how.
+//   - Executor, which runs the transactions of one block on all cores. Executor.run describes how, and
+//     plain.go describes its short path for plain rows.
 //   - Overlay and Rehearsal, which run transactions one by one in memory, with the same results.
 //   - PendingBatch, which holds transactions that are not signed yet.
 //

@@ -71,6 +71,7 @@ type Executor struct {
 	stageTransactions int                             // StageTransactions, except in tests
 	cutTransactions   int                             // cutTransactions, except in tests
 	discoveryCalls    int                             // discoveryCalls, except in tests
+	declaresAll       bool                            // see Ledger.DeclaresAll
 
 	published  accesslist.Lists // access lists of the block being validated
 	discovered accesslist.Lists // access lists found for the block being produced
@@ -121,6 +122,7 @@ func (l *Ledger) newExecutor(chain Chain, w store.Writer, next NextBlock, scratc
 		dependencies:      map[string]execution.Dependency{},
 		directory:         l.Directory,
 		discoveryCalls:    discoveryCalls,
+		declaresAll:       l.DeclaresAll,
 	}
 
 	x.useEdition(l, l.Edition)
@@ -206,7 +208,7 @@ func ownTree(int) (*dtt.Tree, error) { return nil, nil }
 // run executes the transactions of spans. It is the loop behind both Propose and Follow.
 //
 // A feed decodes the transactions ahead of time and asks the runtime which rows and fields each may read or
-// write. run collects them into a stage of up to StageTransactions. For each stage, runStage then
+// write. A collector gathers them into a stage of up to StageTransactions. For each stage, runStage then
 //
 //  1. loads all declared rows in one sorted pass over the state,
 //  2. plans a transaction tree from the declarations, or checks the published tree against them,
@@ -225,6 +227,8 @@ func ownTree(int) (*dtt.Tree, error) { return nil, nil }
 // all earlier transactions and before all later transactions. So does a transaction whose declaration an
 // earlier transaction may have made stale (see trackDependencies).
 //
+// Single operations on distinct rows of tables without rules skip the declarations; see plain.go.
+//
 // Stage boundaries are counted from the start of the block, not of the call, so a block that is produced in
 // several calls is cut at the same positions as when a validator runs it in a single call.
 //
@@ -233,21 +237,9 @@ func ownTree(int) (*dtt.Tree, error) { return nil, nil }
 func (x *Executor) run(
 	ctx context.Context, spans []Span, ranges func() (chunkRange, bool, error), treeFor func(stage int) (*dtt.Tree, error),
 ) error {
-	s, stages := x.stage, 0
+	s := x.stage
 	s.reset()
-	flush := func() error {
-		if len(s.txs) == 0 {
-			return nil
-		}
-		tree, err := treeFor(stages)
-		if err == nil {
-			err = x.runStage(ctx, spans, tree)
-		}
-		stages++
-		s.reset()
-		return err
-	}
-
+	s.tail.reset()
 	if len(x.marks) == 0 {
 		x.marks = make(map[object.Hash]uint64, len(spans))
 	}
@@ -272,44 +264,18 @@ func (x *Executor) run(
 	if ranges != nil {
 		in.nextRange = ranges
 	}
-	defer in.drain()
+	in.plain = x.plainDeclarer()
 
-	left := CountTransactions(spans)
-	checksUnseen := x.resumed != nil && left >= minParallelTransactions // fewer run serially anyway
-	for {
-		p, err := in.next(ctx)
-		if err != nil {
-			return err
-		}
-		if p == nil {
-			if err := flush(); err != nil {
-				return err
-			}
-			return errors.Join(x.saveConflicts(ctx), x.findRevertedDependency(ctx))
-		}
-		if len(s.txs) == 0 {
-			s.reserve(max(len(p.txs), min(left, x.stageTransactions)), p)
-		}
-		left -= len(p.txs)
-		if checksUnseen {
-			if err := x.checkUnseenDependencies(ctx, p.accesses); err != nil {
-				return err
-			}
-		}
-		for i := range p.txs {
-			x.trackDependencies(&p.txs[i], p.declared(i))
-			s.add(p.txs[i], p.declared(i))
-			if (x.count+len(s.txs))%x.stageTransactions == 0 {
-				if err := flush(); err != nil {
-					return err
-				}
-			}
-		}
+	c := collector{x: x, in: in, treeFor: treeFor, left: CountTransactions(spans)}
+	c.checksUnseen = x.resumed != nil && c.left >= minParallelTransactions // fewer run serially anyway
+	if err := c.collectAll(ctx); err != nil {
+		return err
 	}
+	return errors.Join(x.saveConflicts(ctx), x.findRevertedDependency(ctx))
 }
 
-// runStage schedules and runs the current stage, and writes its changes. given is the stage's published tree,
-// or nil to plan a tree.
+// runStage schedules and runs the declared transactions of the stage, and writes their changes. given is
+// their published tree, or nil to plan a tree.
 func (x *Executor) runStage(ctx context.Context, spans []Span, given *dtt.Tree) error {
 	s := x.stage
 	s.results = slices.Grow(s.results[:0], len(s.txs))[:len(s.txs)]
@@ -332,17 +298,21 @@ func (x *Executor) runStage(ctx context.Context, spans []Span, given *dtt.Tree) 
 		tree = *given
 		err = x.runPublishedTree(ctx, spans, lists, tree)
 	}
-	if err == nil {
-		err = x.recordResults(spans, tree)
-	}
 	if err != nil {
 		return err
 	}
+	return x.finishStage(ctx, spans, tree, s.edits())
+}
 
+// finishStage records the results of the transactions that have run by tree, and applies their edits.
+func (x *Executor) finishStage(ctx context.Context, spans []Span, tree dtt.Tree, edits []state.Edit) (err error) {
+	if err := x.recordResults(spans, tree); err != nil {
+		return err
+	}
 	if x.onDecided != nil && x.count == x.publishedCount {
 		x.onDecided()
 	}
-	x.tree, err = x.tree.Update(ctx, x.writer, s.edits(), x.pool.Workers())
+	x.tree, err = x.tree.Update(ctx, x.writer, edits, x.pool.Workers())
 	return err
 }
 

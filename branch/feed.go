@@ -1,6 +1,7 @@
 package branch
 
 import (
+	"bytes"
 	"context"
 	"fmt"
 	"slices"
@@ -17,8 +18,9 @@ type feed struct {
 	chain     Chain
 	runtime   Runtime
 	declarer  execution.Declarer
-	lists     *accesslist.Lists // replace the declarations of calls
-	assigned  int               // number of transactions assigned to portions
+	plain     execution.PlainDeclarer // if not nil, portions of plain transactions are left undeclared
+	lists     *accesslist.Lists       // replace the declarations of calls
+	assigned  int                     // number of transactions assigned to portions
 	spans     []Span
 	nextRange func() (chunkRange, bool, error)
 	ahead     []*portion
@@ -44,10 +46,17 @@ type portion struct {
 	txs      []stageTx
 	ends     []uint32 // end of each transaction's accesses
 	accesses []execution.Access
-	keys     []byte // last arena for the keys of accesses, kept for reuse
+	keys     arena // for the keys of accesses and rows
 	err      error
 	done     chan struct{}
+
+	// isPlain is set if all transactions are plain. They then have rows instead of accesses.
+	isPlain bool
+	rows    []namedRow
 }
+
+// namedRow holds the state keys of the row of a plain transaction, and of its table's schema.
+type namedRow struct{ key, schemaKey []byte }
 
 // portionTransactions is the number of transactions at which a portion is full. A chunk range is never split,
 // so a portion may have more.
@@ -117,10 +126,10 @@ func (f *feed) next(ctx context.Context) (*portion, error) {
 		f.ahead = append(f.ahead, p)
 		if f.workers > 1 {
 			p.done = make(chan struct{})
-			go func() {
+			go func(plain execution.PlainDeclarer) {
 				defer close(p.done)
-				p.read(ctx, f)
-			}()
+				p.err = p.read(ctx, f, plain)
+			}(f.plain)
 		}
 	}
 	if len(f.ahead) == 0 {
@@ -130,7 +139,7 @@ func (f *feed) next(ctx context.Context) (*portion, error) {
 	p := f.ahead[0]
 	f.ahead = slices.Delete(f.ahead, 0, 1)
 	if p.done == nil {
-		p.read(ctx, f)
+		p.err = p.read(ctx, f, f.plain)
 	} else {
 		<-p.done
 	}
@@ -179,8 +188,22 @@ func (f *feed) newPortion() (*portion, error) {
 	return p, nil
 }
 
-// read decodes the portion's transactions and computes their declarations. It leaves any error in p.err.
-func (p *portion) read(ctx context.Context, f *feed) {
+// read decodes the portion's chunks and declares its transactions, unless plain, which may be nil, finds that
+// they are all plain.
+func (p *portion) read(ctx context.Context, f *feed, plain execution.PlainDeclarer) error {
+	if err := p.readChunks(ctx, f); err != nil {
+		return err
+	}
+	p.keys.reset()
+	p.isPlain = plain != nil && p.findRows(f, plain)
+	if p.isPlain {
+		return nil
+	}
+	return p.declare(f)
+}
+
+// readChunks fills p.txs.
+func (p *portion) readChunks(ctx context.Context, f *feed) (err error) {
 	var chunk *object.Chunk
 	var last object.Hash
 	var names []string
@@ -191,31 +214,11 @@ func (p *portion) read(ctx context.Context, f *feed) {
 	}
 
 	p.txs = slices.Grow(p.txs[:0], int(n))
-	p.ends = slices.Grow(p.ends[:0], int(n))
-	p.accesses = slices.Grow(p.accesses[:0], usualAccesses*int(n))
-	keys := p.keys[:0]
-	defer func() { p.keys = keys[:0] }()
-	take := func(a execution.Access) {
-		// The runtime reuses its key buffer, so the key is copied. Consecutive accesses of a row share the
-		// copy.
-		if n := len(p.accesses); n > 0 && string(p.accesses[n-1].Key) == string(a.Key) {
-			a.Key = p.accesses[n-1].Key
-		} else {
-			if cap(keys)-len(keys) < len(a.Key) {
-				keys = make([]byte, 0, max(16<<10, len(a.Key)))
-			}
-			from := len(keys)
-			keys = append(keys, a.Key...)
-			a.Key = keys[from:len(keys):len(keys)]
-		}
-		p.accesses = append(p.accesses, a)
-	}
-
 	for _, at := range p.ranges {
 		ref := at.batch.Chunks[at.chunk]
 		if chunk == nil || ref.Hash != last || ref.Count != uint64(len(chunk.Transactions)) {
-			if chunk, p.err = f.chain.Chunk(ctx, at.batch, at.chunk); p.err != nil {
-				return
+			if chunk, err = f.chain.Chunk(ctx, at.batch, at.chunk); err != nil {
+				return err
 			}
 			last = ref.Hash
 			// Small batches mostly have the same dictionary.
@@ -227,13 +230,57 @@ func (p *portion) read(ctx context.Context, f *feed) {
 		for i := range at.count {
 			it := stageTx{tx: &chunk.Transactions[at.skip+i], dict: dict, span: at.span, index: at.first + i}
 			it.list = f.lists.At(p.first + len(p.txs))
-			if p.err = f.declare(&it, take); p.err != nil {
-				return
-			}
 			p.txs = append(p.txs, it)
-			p.ends = append(p.ends, uint32(len(p.accesses)))
 		}
 	}
+	return nil
+}
+
+// findRows reports whether all transactions are plain, and if so fills p.rows. A merge's ruling does not
+// matter, since it changes only rows that its transaction names.
+func (p *portion) findRows(f *feed, plain execution.PlainDeclarer) bool {
+	var k, plainSchema []byte
+	p.rows = slices.Grow(p.rows[:0], len(p.txs))
+	for i := range p.txs {
+		it := &p.txs[i]
+		if span := &f.spans[it.span]; it.list != nil || span.Decided || span.Resolving != nil {
+			return false
+		}
+
+		var schema []byte
+		k, schema = plain.AppendRowKey(k[:0], it.tx, it.dict)
+		if schema == nil || !bytes.Equal(schema, plainSchema) && !plain.IsPlainTable(schema) {
+			return false
+		}
+		plainSchema = schema
+		p.rows = append(p.rows, namedRow{key: p.keys.clone(k), schemaKey: schema})
+	}
+	return true
+}
+
+// declare fills p.accesses and p.ends.
+func (p *portion) declare(f *feed) error {
+	p.keys.reset()
+	p.ends = slices.Grow(p.ends[:0], len(p.txs))
+	p.accesses = slices.Grow(p.accesses[:0], usualAccesses*len(p.txs))
+	take := func(a execution.Access) {
+		// The runtime reuses its key buffer, so the key is copied. Consecutive accesses of a row share the
+		// copy.
+		if n := len(p.accesses); n > 0 && bytes.Equal(p.accesses[n-1].Key, a.Key) {
+			a.Key = p.accesses[n-1].Key
+		} else {
+			a.Key = p.keys.clone(a.Key)
+		}
+		p.accesses = append(p.accesses, a)
+	}
+
+	for i := range p.txs {
+		if err := f.declare(&p.txs[i], take); err != nil {
+			return err
+		}
+		p.ends = append(p.ends, uint32(len(p.accesses)))
+	}
+	return nil
 }
 
 // declare calls take for every access that the transaction may make.

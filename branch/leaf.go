@@ -25,6 +25,10 @@ type workerState struct {
 	exclusive    *exclusiveView // replaces view for a transaction that runs alone
 	discovery    discoveryView  // replaces both during access discovery
 	after        []dirtyrows.Row
+
+	plain  plainView // replaces view on the short path
+	buffer []byte    // the row after the last effect on the short path
+	rows   arena     // all such rows of the stage
 }
 
 // writableSlot returns the slot of the row that e changes, or an error if the transaction has not declared
@@ -98,20 +102,27 @@ func (s *stage) runOne(ctx context.Context, span *Span, i int, at dtt.Space, h *
 	if err := s.runtime.Run(it.tx, it.dict, seen, span.mergeContext(it.index, &h.mergeContext), &h.out); err != nil {
 		return err
 	}
-	d.cost = h.out.CostUnits
-	d.hasDeltas = h.out.HasDeltas
-	d.isTimed = h.out.Timed
 	if len(h.out.Effects) > 0 {
 		if err := apply(s, h); err != nil {
 			return err
 		}
 	}
+	s.setResult(span, i, &h.out)
+	return nil
+}
 
-	d.verdict = h.out.Verdict
-	d.exclusion = h.out.Exclusion
-	d.resultHash = nil
-	d.watched = watchedEffects(s.conflicts, h.out.Effects)
-	output := h.out.Told()
+// setResult stores the outcome of transaction i, whose effects have been applied.
+func (s *stage) setResult(span *Span, i int, out *execution.Outcome) {
+	d := &s.results[i]
+	*d = txResult{
+		verdict:   out.Verdict,
+		exclusion: out.Exclusion,
+		cost:      out.CostUnits,
+		hasDeltas: out.HasDeltas,
+		isTimed:   out.Timed,
+		watched:   watchedEffects(s.conflicts, out.Effects),
+	}
+	output := out.Told()
 	if output != nil {
 		hash := object.Sum(output.Encode())
 		d.resultHash = &hash
@@ -119,7 +130,6 @@ func (s *stage) runOne(ctx context.Context, span *Span, i int, at dtt.Space, h *
 	if d.exclusion != nil {
 		d.exclusion.Reason = reasonUnder(span.Mode, d.exclusion.Reason)
 	}
-	return nil
 }
 
 // reasonUnder returns the reason to record for an exclusion under a merge mode. Conflicts are attributed to
@@ -167,7 +177,7 @@ func (s *stage) apply(h *workerState) error {
 	h.cells = h.cells[:0]
 	for i, id := range h.ids {
 		c, e := s.cell(at, id), &h.out.Effects[i]
-		row, exists, err := applyEffect(s.runtime, c.row, c.exists, e)
+		row, exists, err := applyEffect(s.runtime, nil, c.row, c.exists, e)
 		if errors.Is(err, execution.ErrEffect) {
 			h.out.Exclude(tooLarge(e))
 			return nil
@@ -186,9 +196,10 @@ func (s *stage) apply(h *workerState) error {
 	return nil
 }
 
-// applyEffect returns the row after e. The error wraps execution.ErrEffect if the row becomes too large.
-func applyEffect(rt Runtime, row []byte, exists bool, e *execution.Effect) ([]byte, bool, error) {
-	after, there, err := rt.Apply(row, exists, e)
+// applyEffect returns the row after e, in the memory of the empty buffer if that is enough. The error wraps
+// execution.ErrEffect if the row becomes too large.
+func applyEffect(rt Runtime, buffer, row []byte, exists bool, e *execution.Effect) ([]byte, bool, error) {
+	after, there, err := rt.AppendApplied(buffer, row, exists, e)
 	if err == nil && len(after) > state.MaxValueBytes {
 		err = execution.ErrEffect
 	}

@@ -196,7 +196,7 @@ func (d *Overlay) run(tx *object.Transaction, dict any, m *execution.MergeContex
 		if err != nil {
 			return err
 		}
-		row, exists, err := applyEffect(d.runtime, before.Data, before.Exists, e)
+		row, exists, err := applyEffect(d.runtime, nil, before.Data, before.Exists, e)
 		if errors.Is(err, execution.ErrEffect) {
 			out.Exclude(tooLarge(e))
 			return nil

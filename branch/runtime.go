@@ -31,6 +31,8 @@ type Runtime interface {
 	// Apply returns a row after an effect. It fails with execution.ErrEffect if the effect does not fit the
 	// row.
 	Apply(row []byte, exists bool, e *execution.Effect) ([]byte, bool, error)
+	// AppendApplied is like Apply, but appends the row to dst.
+	AppendApplied(dst, row []byte, exists bool, e *execution.Effect) ([]byte, bool, error)
 	// Operations passes a transaction's table operations to take. They are valid only during that call.
 	Operations(tx *object.Transaction, dict any, take func([]operation.Op))
 	// Settle returns the settler that a merge of edition 0 uses to net out repeated changes of a row.

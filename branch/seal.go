@@ -46,6 +46,8 @@ type Ledger struct {
 	// an empty cache.
 	Nodes  *state.Cache
 	Erased erasure.Source
+	// DeclaresAll turns off the short path for plain transactions, so that tests can compare the two paths.
+	DeclaresAll bool
 }
 
 // ProtectionChecker returns the checker for the rules of protected branches.

@@ -85,6 +85,7 @@ type stage struct {
 	prefixes      map[string]bool // key prefixes that transactions scan
 	prefixLengths []int           // distinct lengths of the prefixes
 	rowBytes      int             // maximum size of a row
+	tail          plainTail       // transactions that follow txs and have not been declared; reset leaves it
 }
 
 func newStage(runtime Runtime, workers int) *stage {
@@ -94,6 +95,7 @@ func newStage(runtime Runtime, workers int) *stage {
 		units:    map[unitKey]dtt.Unit{},
 		workers:  make([]workerState, workers),
 		rowBytes: state.MaxValueBytes,
+		tail:     newPlainTail(),
 	}
 	s.reset()
 	return s

@@ -53,13 +53,32 @@ func (rt *Runtime) Edition() uint64 { return rt.rules.Edition }
 // Prepare returns a chunk's dictionary in the form that the other methods take.
 func (rt *Runtime) Prepare(names []string) any { return operation.NewDictWithRules(names, rt.rules) }
 
-// decode returns the operations of a transaction, nil if it is malformed.
-func (buf *scratch) decode(tx *object.Transaction, dict any) []Op {
-	d, ok := dict.(*Dict)
-	if !ok || tx.Kind != object.TransactionOperations || tx.CostLimit != 0 || len(tx.FeePayer) != 0 {
+// dictOf returns the dictionary for the payload of tx, or nil if tx is malformed whatever its payload.
+func dictOf(tx *object.Transaction, dict any) *Dict {
+	if tx.Kind != object.TransactionOperations || tx.CostLimit != 0 || len(tx.FeePayer) != 0 {
 		return nil
 	}
 	if _, critical := object.UnknownCritical(tx.Extensions); critical {
+		return nil
+	}
+	d, _ := dict.(*Dict)
+	return d
+}
+
+// AppendRowKey appends to dst the state key of the only row that tx names, and also returns the state key of
+// its table's schema: see execution.PlainDeclarer.
+func AppendRowKey(dst []byte, tx *object.Transaction, dict any) (keys, schemaKey []byte) {
+	d := dictOf(tx, dict)
+	if d == nil {
+		return dst, nil
+	}
+	return d.AppendRowKey(dst, tx.Payload)
+}
+
+// decode returns the operations of a transaction, nil if it is malformed.
+func (buf *scratch) decode(tx *object.Transaction, dict any) []Op {
+	d := dictOf(tx, dict)
+	if d == nil {
 		return nil
 	}
 	buf.decoder.Reset(d)
@@ -211,7 +230,12 @@ func (rt *Runtime) Lookup(row []byte, name string) ([]byte, bool, error) {
 // Apply returns the row after an effect, and whether it exists. The error wraps execution.ErrEffect if the
 // row would be too large.
 func (rt *Runtime) Apply(row []byte, exists bool, e *execution.Effect) ([]byte, bool, error) {
-	after, exists, err := roweffect.ApplyWithin(nil, row, exists, e, rt.rules.RowBytes)
+	return rt.AppendApplied(nil, row, exists, e)
+}
+
+// AppendApplied is like Apply, but appends the row to dst.
+func (rt *Runtime) AppendApplied(dst, row []byte, exists bool, e *execution.Effect) ([]byte, bool, error) {
+	after, exists, err := roweffect.ApplyWithin(dst, row, exists, e, rt.rules.RowBytes)
 	if errors.Is(err, ErrRowTooLarge) {
 		err = fmt.Errorf("%w: %w", execution.ErrEffect, err)
 	}

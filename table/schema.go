@@ -303,7 +303,8 @@ func (s *Schema) keyFits(tuple []byte) bool {
 	if s == nil || len(s.Key) == 0 {
 		return true
 	}
-	comps, err := key.Decode(tuple)
+	var few [4]key.Component
+	comps, err := key.AppendDecoded(few[:0], tuple)
 	if err != nil || len(comps) != len(s.Key) {
 		return false
 	}

@@ -1,6 +1,7 @@
 package vm
 
 import (
+	"bytes"
 	"fmt"
 
 	"aergo/contract/rule"
@@ -78,6 +79,9 @@ func isSchema(k []byte) bool { return len(k) > 0 && key.Kind(k[0]) == key.KindSc
 func (rt *Runtime) checkClosed(view execution.View, effects []execution.Effect) (*object.Exclusion, error) {
 	for i := range effects {
 		e := &effects[i]
+		if !isSchema(e.Key) && !bytes.HasPrefix(e.Key, rt.contractRows) {
+			continue
+		}
 		why := ""
 		var err error
 		switch kind, name, tuple, wrong := key.Split(e.Key); {

@@ -1,9 +1,9 @@
 package vm
 
 import (
+	"bytes"
 	"encoding/hex"
 	"errors"
-	"strings"
 	"sync"
 
 	"aergo/contract/lang"
@@ -23,8 +23,6 @@ type declarer struct {
 	rt   *Runtime
 	base execution.View
 
-	contracts string // what the keys of contracts begin with
-
 	mu    sync.RWMutex
 	ruled map[string]*rule.Set // by the state key of the schema; nil for a table without rules
 }
@@ -32,7 +30,7 @@ type declarer struct {
 // Declarer returns the declarer of accesses for the transactions of a block. base is the state before the
 // block.
 func (rt *Runtime) Declarer(base execution.View) execution.Declarer {
-	return &declarer{rt: rt, base: base, contracts: string(key.TablePrefix(ContractTable)), ruled: map[string]*rule.Set{}}
+	return &declarer{rt: rt, base: base, ruled: map[string]*rule.Set{}}
 }
 
 // ruleSet returns the rules that a table had before the block, by the state key of its schema.
@@ -88,7 +86,7 @@ func (d *declarer) Declare(tx *object.Transaction, dict any, resolver execution.
 			ruled = s != nil
 		case a.Premise == execution.DependsOnAll:
 			ruled = true
-		case a.Mode != execution.Read && strings.HasPrefix(string(a.Key), d.contracts):
+		case a.Mode != execution.Read && bytes.HasPrefix(a.Key, d.rt.contractRows):
 			a.Premise = execution.DependsOnAll
 			add(execution.Access{Part: execution.PartAll}) // it depends on all tables whether that may be
 		}
@@ -130,6 +128,22 @@ func (d *declarer) DeclareRuled(ruling *execution.Ruling, add func(execution.Acc
 		}
 	}
 	return nil
+}
+
+// AppendRowKey implements execution.PlainDeclarer.
+func (*declarer) AppendRowKey(dst []byte, tx *object.Transaction, dict any) (keys, schemaKey []byte) {
+	return table.AppendRowKey(dst, tx, dict)
+}
+
+// IsPlainTable implements execution.PlainDeclarer. A table whose rules cannot be read is not plain, so that
+// Declare reports the error.
+func (d *declarer) IsPlainTable(schemaKey []byte) bool {
+	_, name, _, err := key.Split(schemaKey)
+	if err != nil || name == ContractTable {
+		return false
+	}
+	rules, err := d.ruleSet(schemaKey)
+	return err == nil && rules == nil
 }
 
 // declareRules declares what the rules of tables look at when operations run.

@@ -12,6 +12,7 @@ import (
 	"aergo/contract/rule"
 	"aergo/repo/editions"
 	"aergo/repo/object"
+	"aergo/repo/state/key"
 	"aergo/table"
 	"aergo/table/execution"
 )
@@ -19,10 +20,11 @@ import (
 // Runtime runs all transactions of a block of edition 1 or later. It is safe for concurrent use.
 type Runtime struct {
 	*table.Runtime
-	enforcer  rule.Enforcer
-	languages languages.Registry
-	builtins  []languages.Builtin
-	compiled  contractCache
+	enforcer     rule.Enforcer
+	languages    languages.Registry
+	builtins     []languages.Builtin
+	compiled     contractCache
+	contractRows []byte // prefix of the state keys of contracts
 	// made has the built-in contracts, as *Contract by name. None is ever dropped or replaced: Ethereum's
 	// knows which of its runs wait, and a call back that found another one would have another outcome.
 	made sync.Map
@@ -38,7 +40,8 @@ func newRuntime(tables *table.Runtime) *Runtime {
 	edition := tables.Edition()
 	return &Runtime{
 		Runtime: tables, languages: languages.Of(edition), builtins: languages.Builtins(edition),
-		enforcer: rule.Enforcer{AllowsMixed: editions.Of(edition).MixedTransactions},
+		enforcer:     rule.Enforcer{AllowsMixed: editions.Of(edition).MixedTransactions},
+		contractRows: key.TablePrefix(ContractTable),
 	}
 }
 

@@ -150,6 +150,18 @@ type Declarer interface {
 	DeclareRuled(ruling *Ruling, add func(Access)) error
 }
 
+// PlainDeclarer is a Declarer that can recognize plain transactions without decoding them fully. A plain
+// transaction touches a single row, and apart from that only reads the schema of the row's table, with the
+// premise DependsOnRules. It may be malformed, and then touches nothing.
+type PlainDeclarer interface {
+	Declarer
+	// AppendRowKey appends to dst the state key of the only row that tx names. It also returns the state key
+	// of that row's schema, which is immutable. If tx names no row or several, schemaKey is nil.
+	AppendRowKey(dst []byte, tx *object.Transaction, dict any) (keys, schemaKey []byte)
+	// IsPlainTable reports whether the transactions for which AppendRowKey returns schemaKey are plain.
+	IsPlainTable(schemaKey []byte) bool
+}
+
 // EffectKind is the kind of change that an Effect makes.
 type EffectKind uint8
 

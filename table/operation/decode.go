@@ -55,6 +55,26 @@ func (d *Decoder) Decode(payload []byte) ([]Op, error) {
 	return d.ops, nil
 }
 
+// AppendRowKey appends to dst the state key of the row that a payload names, and also returns the state key
+// of its table's schema. That is nil, and nothing is appended, unless the payload is a single operation other
+// than Define. It reads no further than the key, so Decode may still reject the payload.
+func (d *Dict) AppendRowKey(dst, payload []byte) (keys, schemaKey []byte) {
+	r := object.ReaderOf(payload)
+	if r.Array(MaxOps) != 1 {
+		return dst, nil
+	}
+	r.ArrayOf(7)
+	code := Code(r.UintMax(codeCount - 1))
+	r.Uint() // flags
+	name := r.Uint()
+	tuple := r.Bytes(MaxTupleBytes)
+	if r.Err() != nil || code == Define || name >= uint64(len(d.entries)) || d.entries[name].tableErr != nil {
+		return dst, nil
+	}
+	table := &d.entries[name]
+	return append(append(dst, table.rowPrefix...), tuple...), table.schemaKey
+}
+
 func (d *Decoder) readOp(r *object.Reader, op *Op) {
 	r.ArrayOf(7)
 	op.Code = Code(r.UintMax(codeCount - 1))

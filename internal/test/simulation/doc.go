@@ -13,7 +13,7 @@
 //   - every acknowledged value is shown, is listed as a conflict, or was replaced by a person who saw it, and
 //     no replaced or dropped value is back;
 //   - each addition counts exactly once, and transfers count whole, so that sums are conserved;
-//   - rules hold, every table can be read, and a new head passes verify;
+//   - rules hold, every table can be read, and a new head passes verify, on both paths of the executor;
 //   - a command that fails has changed nothing, or says that it has, and none reports damage or a bug;
 //   - no command takes back a commit that another repository has.
 //

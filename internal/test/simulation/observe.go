@@ -62,6 +62,9 @@ func (w *world) verify(s *site) {
 		_, err := r.Verify(w.ctx, repo.VerifyRequest{})
 		return err
 	})
+	if err == nil {
+		err = w.comparePaths(s)
+	}
 	if err != nil {
 		w.report(violationf("verify", s.name+" verify", "%s: %v", s.name, err))
 	}

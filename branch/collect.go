@@ -1,0 +1,218 @@
+package branch
+
+import (
+	"context"
+	"slices"
+
+	"aergo/dtt"
+	"aergo/internal/parallel"
+	"aergo/table/execution"
+)
+
+// collector fills an executor's stage from a feed, and runs the stage whenever it is full. It decides which
+// transactions are declared, and which take the short path (see plain.go).
+type collector struct {
+	x       *Executor
+	in      *feed
+	treeFor func(stage int) (*dtt.Tree, error) // see Executor.run
+	stages  int                                // number of stages that have run
+	left    int                                // expected number of transactions that have not been collected
+	// checksUnseen is set if declarations may depend on rows that a stored result has changed; see
+	// dependencies.go.
+	checksUnseen bool
+	parts        []portion // reused by declareTail
+}
+
+// collectAll collects and runs all transactions of the feed.
+func (c *collector) collectAll(ctx context.Context) error {
+	defer c.in.drain()
+	for {
+		p, err := c.in.next(ctx)
+		if err != nil {
+			return err
+		}
+		if p == nil {
+			return c.flush(ctx)
+		}
+
+		taken, err := c.addPlain(ctx, p)
+		if err == nil && taken < len(p.txs) {
+			err = c.addDeclared(ctx, p, taken)
+		}
+		if err != nil {
+			return err
+		}
+		c.left -= len(p.txs)
+	}
+}
+
+// expected returns the number of transactions to allocate for, if p is the first portion of a stage.
+func (c *collector) expected(p *portion) int {
+	return max(len(p.txs), min(c.left, c.x.stageTransactions))
+}
+
+// addPlain appends transactions of p to the tail for as long as they qualify, and returns their number. Once
+// a plain transaction has failed to qualify, more are likely to, so the feed declares all that follow.
+func (c *collector) addPlain(ctx context.Context, p *portion) (taken int, err error) {
+	if !p.isPlain || c.in.plain == nil {
+		return 0, nil
+	}
+	t := &c.x.stage.tail
+	if len(t.txs) == 0 {
+		t.txs = slices.Grow(t.txs, c.expected(p))
+		t.rows = slices.Grow(t.rows, c.expected(p))
+	}
+
+	for i := range p.txs {
+		schema := t.findSchema(p.rows[i].schemaKey)
+		if schema == nil {
+			if schema, err = c.addSchema(ctx, p.rows[i].schemaKey); err != nil {
+				return i, err
+			}
+		}
+		if schema == nil || !t.add(&p.txs[i], p.rows[i].key, schema) {
+			c.in.plain = nil
+			return i, nil
+		}
+		if c.isFull() {
+			if err := c.flush(ctx); err != nil {
+				return i, err
+			}
+		}
+	}
+	return len(p.txs), nil
+}
+
+// addSchema adds the schema with state key k to the tail. It returns nil if the block may have given rules to
+// the table, whose transactions are then no longer plain.
+func (c *collector) addSchema(ctx context.Context, k []byte) (*schemaRow, error) {
+	if c.checksUnseen {
+		read := execution.Access{Key: k, Part: execution.PartRow, Mode: execution.Read, Premise: execution.DependsOnRules}
+		if err := c.x.checkUnseenDependencies(ctx, []execution.Access{read}); err != nil {
+			return nil, err
+		}
+	}
+	if c.x.dependencies[string(k)]&execution.DependsOnRules != 0 {
+		return nil, nil
+	}
+
+	schema := &schemaRow{key: k}
+	c.x.stage.tail.schemas[string(k)] = schema
+	return schema, nil
+}
+
+// addDeclared adds the transactions of p from index from on to the stage, with their declarations.
+func (c *collector) addDeclared(ctx context.Context, p *portion, from int) error {
+	s := c.x.stage
+	if p.isPlain {
+		if err := p.declare(c.in); err != nil {
+			return err
+		}
+	}
+	if len(s.txs) == 0 {
+		s.reserve(c.expected(p), p)
+	}
+	if err := c.declareTail(ctx, len(s.tail.txs)); err != nil {
+		return err
+	}
+	if c.checksUnseen {
+		if err := c.x.checkUnseenDependencies(ctx, p.accesses); err != nil {
+			return err
+		}
+	}
+
+	for i := from; i < len(p.txs); i++ {
+		c.x.trackDependencies(&p.txs[i], p.declared(i))
+		s.add(p.txs[i], p.declared(i))
+		if c.isFull() {
+			if err := c.flush(ctx); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// declareTail moves the first n transactions of the tail to the declared transactions. They neither change a
+// dependency nor have a stale one, so there is none to track.
+func (c *collector) declareTail(ctx context.Context, n int) error {
+	s, workers := c.x.stage, c.x.pool.Workers()
+	for txs := range slices.Chunk(s.tail.txs[:n], workers*portionTransactions) {
+		if c.parts == nil {
+			c.parts = make([]portion, workers)
+		}
+		parts := c.parts[:(len(txs)+portionTransactions-1)/portionTransactions]
+		err := parallel.For(ctx, workers, len(parts), func(_, i int) error {
+			parts[i].txs = txs[i*portionTransactions : min(len(txs), (i+1)*portionTransactions)]
+			return parts[i].declare(c.in)
+		})
+		if err != nil {
+			return err
+		}
+
+		for i := range parts {
+			for j, it := range parts[i].txs {
+				s.add(it, parts[i].declared(j))
+			}
+		}
+	}
+
+	if n == len(s.tail.txs) {
+		s.tail.reset()
+	} else {
+		s.tail.drop(n)
+	}
+	return nil
+}
+
+// isFull reports whether the last transaction that was added ends a stage.
+func (c *collector) isFull() bool {
+	s := c.x.stage
+	return (c.x.count+len(s.txs)+len(s.tail.txs))%c.x.stageTransactions == 0
+}
+
+// flush runs and empties the stage: first the declared transactions, then the tail.
+func (c *collector) flush(ctx context.Context) error {
+	s := c.x.stage
+	if len(s.txs)+len(s.tail.txs) == 0 {
+		return nil
+	}
+	given, err := c.treeFor(c.stages)
+	if err != nil {
+		return err
+	}
+	c.stages++
+	defer s.tail.reset()
+	defer s.reset()
+
+	declared, tail, err := c.separateTail(ctx, given)
+	if err == nil && len(s.txs) > 0 {
+		err = c.x.runStage(ctx, c.in.spans, declared)
+	}
+	if err == nil && len(s.tail.txs) > 0 {
+		err = c.x.runTail(ctx, c.in.spans, tail)
+	}
+	return err
+}
+
+// separateTail declares as much of the tail as cannot run after the other transactions. given is the stage's
+// published tree, or nil. If there is one, the results are its parts for the declared transactions and for
+// the tail.
+func (c *collector) separateTail(ctx context.Context, given *dtt.Tree) (declared, tail *dtt.Tree, err error) {
+	s := c.x.stage
+	if len(s.tail.txs) == 0 || given != nil && given.Len() != len(s.txs)+len(s.tail.txs) {
+		return given, nil, c.declareTail(ctx, len(s.tail.txs))
+	}
+
+	if given != nil {
+		first, second := splitTree(*given, len(s.txs))
+		declared, tail = &first, &second
+		if err := c.declareTail(ctx, first.Len()-len(s.txs)); err != nil {
+			return nil, nil, err
+		}
+	}
+	if s.isTailSeparable() {
+		return declared, tail, nil
+	}
+	return given, nil, c.declareTail(ctx, len(s.tail.txs))
+}

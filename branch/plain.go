@@ -1,0 +1,347 @@
+package branch
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"hash/maphash"
+	"slices"
+
+	"aergo/dtt"
+	"aergo/internal/parallel"
+	"aergo/repo/editions"
+	"aergo/repo/state"
+	"aergo/table/execution"
+)
+
+// The short path. Most transactions of a large block are plain: each is a single operation on a row of a
+// table without rules, so it touches only that row, and reads the table's schema (see
+// execution.PlainDeclarer). Plain transactions on distinct rows cannot conflict. They need no declarations,
+// no slots and no locks: their access lists are empty once the uncontended rows are omitted, and every tree
+// is valid for them.
+//
+// So an executor does not declare a plain transaction when it arrives, but appends it to the stage's tail.
+// The invariant is that the tail holds the last transactions of the stage, and that these are plain and name
+// distinct rows. A transaction that would break the invariant has the tail declared first. When the stage is
+// complete, the declared transactions run as usual, and then the tail runs on the resulting state. In
+//
+//	t0: define items
+//	t1: insert items/1
+//	t2: insert items/2
+//
+// t0 is declared and t1 and t2 are the tail. A further "put items/1" would have all four declared.
+//
+// Both paths call Runtime.Run and Executor.recordResults, so verdicts, receipts and conflict records agree.
+// A stage that is all tail also gets the same tree.
+
+// plainTail holds the undeclared transactions at the end of a stage.
+type plainTail struct {
+	txs     []stageTx
+	rows    []plainRow            // parallel to txs
+	schemas map[string]*schemaRow // by state key
+	last    *schemaRow            // the schema that was looked up last
+	keys    arena
+
+	// hashes holds the hashes of the rows' keys. It stays empty for as long as the keys ascend, since they
+	// cannot repeat then.
+	hashes map[uint64]struct{}
+	seed   maphash.Seed
+
+	order  []int32  // indexes of rows, by ascending key
+	sorted [][]byte // the keys in that order
+	edits  []state.Edit
+}
+
+// plainRow is the row of a plain transaction.
+type plainRow struct {
+	key, data []byte
+	schema    *schemaRow
+	exists    bool
+	isChanged bool
+}
+
+// schemaRow is the row that holds the schema of a table.
+type schemaRow struct {
+	key, data []byte
+	exists    bool
+}
+
+func newPlainTail() plainTail {
+	return plainTail{schemas: map[string]*schemaRow{}, hashes: map[uint64]struct{}{}, seed: maphash.MakeSeed()}
+}
+
+func (t *plainTail) reset() {
+	t.drop(len(t.txs))
+	clear(t.edits)
+	clear(t.schemas)
+	clear(t.hashes)
+	t.last = nil
+	t.keys.reset()
+}
+
+// drop removes the first n transactions.
+func (t *plainTail) drop(n int) {
+	t.txs = slices.Delete(t.txs, 0, n)
+	t.rows = slices.Delete(t.rows, 0, n)
+}
+
+// findSchema returns the schema with state key k, or nil if no transaction of the tail has its table.
+func (t *plainTail) findSchema(k []byte) *schemaRow {
+	if t.last == nil || !bytes.Equal(t.last.key, k) {
+		t.last = t.schemas[string(k)]
+	}
+	return t.last
+}
+
+// add appends a transaction on the row with key k. It adds nothing and returns false if the tail may have
+// that row already.
+func (t *plainTail) add(it *stageTx, k []byte, schema *schemaRow) bool {
+	n := len(t.rows)
+	if len(t.hashes) == 0 && n > 0 && bytes.Compare(t.rows[n-1].key, k) >= 0 {
+		for i := range t.rows {
+			t.hashes[maphash.Bytes(t.seed, t.rows[i].key)] = struct{}{}
+		}
+	}
+	if known := len(t.hashes); known > 0 {
+		t.hashes[maphash.Bytes(t.seed, k)] = struct{}{}
+		if len(t.hashes) == known {
+			return false
+		}
+	}
+
+	t.txs = append(t.txs, *it)
+	t.rows = append(t.rows, plainRow{key: t.keys.clone(k), schema: schema})
+	return true
+}
+
+// load reads the schemas and the rows from tree.
+func (t *plainTail) load(ctx context.Context, tree state.Tree, workers int) (err error) {
+	for _, schema := range t.schemas {
+		if schema.data, schema.exists, err = tree.Get(ctx, schema.key); err != nil {
+			return err
+		}
+	}
+
+	t.order = slices.Grow(t.order[:0], len(t.rows))
+	for i := range t.rows {
+		t.order = append(t.order, int32(i))
+	}
+	if len(t.hashes) > 0 {
+		parallel.Sort(workers, t.order, func(a, b int32) int { return bytes.Compare(t.rows[a].key, t.rows[b].key) })
+	}
+	t.sorted = slices.Grow(t.sorted[:0], len(t.rows))
+	for _, i := range t.order {
+		t.sorted = append(t.sorted, t.rows[i].key)
+	}
+	return tree.GetMany(ctx, t.sorted, workers, func(i int, value []byte, ok bool) error {
+		if ok {
+			row := &t.rows[t.order[i]]
+			row.data, row.exists = value, true
+		}
+		return nil
+	})
+}
+
+// changes returns the rows that have changed, in key order.
+func (t *plainTail) changes() []state.Edit {
+	t.edits = slices.Grow(t.edits[:0], len(t.rows))
+	for _, i := range t.order {
+		if row := &t.rows[i]; row.isChanged {
+			t.edits = append(t.edits, state.Edit{Key: row.key, Value: row.data, Delete: !row.exists})
+		}
+	}
+	return t.edits
+}
+
+// plainDeclarer returns the declarer that recognizes plain transactions, or nil if all transactions must be
+// declared. The conflict records of edition 1 are derived from declarations.
+func (x *Executor) plainDeclarer() execution.PlainDeclarer {
+	if x.declaresAll || !editions.Of(x.edition).CellMerge || x.hasDisputes() {
+		return nil
+	}
+	plain, _ := x.declarer.(execution.PlainDeclarer)
+	return plain
+}
+
+// splitTree splits a published tree into two trees that run in series, such that the first has the fewest
+// transactions but no fewer than least. If the tree cannot be split, the second is empty. A tree with cuts is
+// never split, since their claims refer to declarations.
+func splitTree(t dtt.Tree, least int) (first, second dtt.Tree) {
+	if t.Cuts() > 0 {
+		return t, dtt.Tree{}
+	}
+	if least == 0 {
+		return dtt.Tree{}, t
+	}
+
+	var before, after []dtt.Tree
+	for _, child := range seriesOf(t) {
+		if child.First() < least {
+			before = append(before, child.Tree())
+		} else {
+			after = append(after, child.Tree())
+		}
+	}
+	return dtt.Seq(before...), dtt.Seq(after...)
+}
+
+// isTailSeparable reports whether the tail should run apart from the stage's declared transactions. A short
+// tail is not worth a second update of the state. A row that both parts touch would make the check of a
+// published tree differ, because mayOverflow adds up a row's growth over the whole stage.
+func (s *stage) isTailSeparable() bool {
+	isDeclared := func(row plainRow) bool {
+		_, ok := s.table.find(row.key)
+		return ok
+	}
+	return len(s.txs) == 0 || len(s.tail.txs) >= minParallelTransactions && !slices.ContainsFunc(s.tail.rows, isDeclared)
+}
+
+// runTail runs the tail as a stage of its own, and writes its changes. given is its published tree, or nil to
+// plan a tree.
+func (x *Executor) runTail(ctx context.Context, spans []Span, given *dtt.Tree) error {
+	s := x.stage
+	s.reset()
+	s.txs, s.tail.txs = s.tail.txs, s.txs
+	defer func() { s.txs, s.tail.txs = s.tail.txs, s.txs }()
+
+	s.starts = append(s.starts, make([]uint32, len(s.txs))...) // no transaction has accesses
+	s.results = slices.Grow(s.results, len(s.txs))[:len(s.txs)]
+	lists, err := s.accessLists(false)
+	if err != nil {
+		return err
+	}
+	var tree dtt.Tree
+	if given == nil {
+		tree = x.planner.Build(lists, nil, x.options)
+	} else {
+		tree = *given
+		if err := x.checkTree(spans, lists, tree, 0); err != nil {
+			return err
+		}
+	}
+
+	if err := s.tail.load(ctx, x.tree, x.pool.Workers()); err != nil {
+		return err
+	}
+	for i := range s.workers {
+		s.workers[i].rows.reset()
+	}
+	err = x.pool.Run(ctx, tree, func(ctx context.Context, worker, first, count int) error {
+		return s.runPlainLeaf(ctx, spans, &s.workers[worker], first, count)
+	})
+	if err != nil {
+		return err
+	}
+	return x.finishStage(ctx, spans, tree, s.tail.changes())
+}
+
+// runPlainLeaf runs the transactions [first, first+count) of the tail.
+func (s *stage) runPlainLeaf(ctx context.Context, spans []Span, h *workerState, first, count int) error {
+	h.plain = plainView{runtime: s.runtime, txContext: txContext{directory: s.directory, block: s.block}}
+	for i := first; i < first+count; i++ {
+		if i&0x3ff == 0 && ctx.Err() != nil {
+			return ctx.Err()
+		}
+		if err := s.runPlain(&spans[s.txs[i].span], i, h); err != nil {
+			return s.wrapError(spans, i, err)
+		}
+	}
+	return nil
+}
+
+// runPlain is runOne for transaction i of the tail.
+func (s *stage) runPlain(span *Span, i int, h *workerState) error {
+	it, row := &s.txs[i], &s.tail.rows[i]
+	h.plain.row = row
+	h.plain.author = authorOf(&span.Batch)
+	h.out.Reset()
+	h.out.HasDeltas = false
+	if err := s.runtime.Run(it.tx, it.dict, &h.plain, span.mergeContext(it.index, &h.mergeContext), &h.out); err != nil {
+		return err
+	}
+
+	if len(h.out.Effects) > 0 {
+		if err := s.applyPlain(row, h); err != nil {
+			return err
+		}
+	}
+	s.setResult(span, i, &h.out)
+	return nil
+}
+
+// applyPlain applies the effect in h.out to row. If it does not fit, the transaction is excluded.
+func (s *stage) applyPlain(row *plainRow, h *workerState) error {
+	for i := range h.out.Effects {
+		if k := h.out.Effects[i].Key; i > 0 || !bytes.Equal(k, row.key) {
+			return undeclared(k, "row")
+		}
+	}
+
+	e := &h.out.Effects[0]
+	after, exists, err := applyEffect(s.runtime, h.buffer[:0], row.data, row.exists, e)
+	if errors.Is(err, execution.ErrEffect) {
+		h.out.Exclude(tooLarge(e))
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	h.buffer = after
+	row.isChanged = exists != row.exists || !bytes.Equal(after, row.data)
+	row.data, row.exists = h.rows.clone(after), exists
+	return nil
+}
+
+// plainView is the execution.View that confines a plain transaction to its row and its table's schema.
+type plainView struct {
+	runtime Runtime
+	row     *plainRow
+	txContext
+}
+
+// Row implements execution.View.
+func (v *plainView) Row(k []byte) ([]byte, bool, error) {
+	switch row := v.row; {
+	case bytes.Equal(k, row.key):
+		return row.data, row.exists, nil
+	case bytes.Equal(k, row.schema.key):
+		return row.schema.data, row.schema.exists, nil
+	}
+	return nil, false, undeclared(k, "row")
+}
+
+// Exists implements execution.View.
+func (v *plainView) Exists(k []byte) (bool, error) {
+	_, exists, err := v.Row(k)
+	return exists, err
+}
+
+// Field implements execution.View.
+func (v *plainView) Field(k []byte, name string) ([]byte, bool, error) {
+	row, exists, err := v.Row(k)
+	if !exists {
+		return nil, false, err
+	}
+	return v.runtime.Lookup(row, name)
+}
+
+// Rows implements execution.View.
+func (*plainView) Rows(prefix []byte, _ func(k, row []byte) (bool, error)) error {
+	return undeclared(prefix, "all rows below it,")
+}
+
+// arena holds copies of many small slices in few allocations. The zero value is ready to use.
+type arena struct{ block []byte }
+
+// clone returns a copy of b that is valid until reset.
+func (a *arena) clone(b []byte) []byte {
+	if cap(a.block)-len(a.block) < len(b) {
+		a.block = make([]byte, 0, 2*cap(a.block)+len(b))
+	}
+	from := len(a.block)
+	a.block = append(a.block, b...)
+	return a.block[from:len(a.block):len(a.block)]
+}
+
+// reset frees all copies, and keeps the largest allocation for reuse.
+func (a *arena) reset() { a.block = a.block[:0] }

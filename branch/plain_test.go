@@ -1,0 +1,423 @@
+package branch
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"strings"
+	"sync/atomic"
+	"testing"
+
+	"aergo/contract/lang"
+	"aergo/contract/rule"
+	"aergo/contract/vm"
+	"aergo/dtt"
+	"aergo/internal/test/must"
+	"aergo/internal/test/random"
+	"aergo/internal/test/tier"
+	"aergo/repo/editions"
+	"aergo/repo/object"
+	rowkey "aergo/repo/state/key"
+	"aergo/repo/store"
+	"aergo/table"
+	"aergo/table/execution"
+	"aergo/table/value"
+)
+
+// pathCounter is a runtime that counts the transactions that take the short path.
+type pathCounter struct {
+	Runtime
+	short atomic.Int64
+}
+
+func (c *pathCounter) Run(tx *object.Transaction, dict any, v execution.View, m *execution.MergeContext, out *execution.Outcome) error {
+	if _, ok := v.(*plainView); ok {
+		c.short.Add(1)
+	}
+	return c.Runtime.Run(tx, dict, v, m, out)
+}
+
+// twoPaths runs blocks with and without the short path. Its tables "typed" and "free" are plain, with and
+// without a schema. Table "child" has a unique column, and refers to table "parent".
+type twoPaths struct {
+	*testLedger
+	counter *pathCounter
+	head    Block
+	stage   int
+}
+
+func newTwoPaths(t *testing.T, edition uint64) *twoPaths {
+	w := &twoPaths{testLedger: newTestLedger(t, 2), counter: &pathCounter{Runtime: vm.Of(edition)}, stage: StageTransactions}
+	w.Edition = edition
+	w.Runtime = w.counter
+	w.head = w.root
+
+	index := table.Index{Name: "by_a", Columns: []string{"a"}}
+	w.advance(w.batchOf([][]table.Spec{
+		defineTable("typed", index.Field()),
+		defineTable("parent", ruleField(rule.Rule{ID: "referenced", Kind: rule.Referenced})),
+		defineTable("child",
+			ruleField(rule.Rule{ID: "one", Kind: lang.RuleUnique, Columns: []string{"a"}}),
+			ruleField(rule.Rule{ID: "up", Kind: lang.RuleReferences, Columns: []string{"b"}, Table: "parent"})),
+	}))
+	return w
+}
+
+func defineTable(name string, more ...value.Field) []table.Spec {
+	schema := table.Schema{Key: []string{"id"}, Columns: []table.Column{
+		{Name: "id", Type: value.TypeInteger},
+		{Name: "a", Type: value.TypeInteger, Position: 1},
+		{Name: "b", Type: value.TypeInteger, Position: 2, Found: true},
+		{Name: "n", Type: value.TypeInteger, Position: 3, Counter: true},
+		{Name: "tags", Type: value.TypeList, Position: 4},
+	}}
+	return []table.Spec{{Code: table.Define, Table: name, Fields: append(schema.Fields(), more...)}}
+}
+
+func ruleField(r rule.Rule) value.Field {
+	return value.Field{Name: table.RuleField(r.ID), Enc: r.Field().Enc}
+}
+
+func rowOp(code table.Code, name string, id int, fields ...value.Field) table.Spec {
+	return table.Spec{Code: code, Table: name, Key: []rowkey.Component{rowkey.Int(int64(id))}, Fields: fields}
+}
+
+func insertRows(name string, from, to int) (txs [][]table.Spec) {
+	for id := from; id < to; id++ {
+		txs = append(txs, []table.Spec{rowOp(table.Insert, name, id, num("a", uint64(id)))})
+	}
+	return txs
+}
+
+// batchOf signs transactions that are authored on the head, without trying them.
+func (w *twoPaths) batchOf(txs [][]table.Spec) []Span {
+	return w.batchFrom(txs, func() Block { return w.head }, func(payload []byte) []byte { return payload })
+}
+
+// batchFrom is like batchOf, but authors each transaction on the block that seen returns, and passes its
+// payload through spoil. It leaves out transactions that cannot be authored there.
+func (w *twoPaths) batchFrom(txs [][]table.Spec, seen func() Block, spoil func([]byte) []byte) []Span {
+	p, views := NewPendingBatch(w.head), map[object.Hash]*Overlay{}
+	author := table.NewAuthor(p.Open).Follow(w.Edition)
+	w.write(func(to store.Writer) {
+		for _, specs := range txs {
+			at := seen()
+			if views[at.ID] == nil {
+				views[at.ID] = NewOverlay(w.t.Context(), w.Runtime, w.State(at))
+			}
+			if payload, err := author.AppendUntried(nil, views[at.ID], specs); err == nil {
+				p.Open.Add(&object.Transaction{Payload: spoil(payload)})
+			}
+			if p.Open.Count() == portionTransactions/4 {
+				must.Do(w.t, p.CloseChunk(to, true))
+			}
+		}
+	})
+	batch := w.sign(w.ada, w.head, p, nil)
+	return []Span{{Batch: batch, Count: batch.Count}}
+}
+
+func (w *twoPaths) advance(spans []Span) { w.head = w.make(plan{parent: new(w.head), spans: spans}) }
+
+func (w *twoPaths) newExecutor(declaresAll bool) *Executor {
+	l := *w.Ledger
+	l.DeclaresAll = declaresAll
+	x := l.NewExecutor(w.scratch(), After(w.head, 0))
+	x.stageTransactions = w.stage
+	return x
+}
+
+// compare produces a block on both paths, and validates the resulting trees and the given trees on both. It
+// returns the number of transactions that the producer has run on the short path.
+func (w *twoPaths) compare(spans []Span, trees ...dtt.Tree) int {
+	w.t.Helper()
+	general, short := w.newExecutor(true), w.newExecutor(false)
+	w.counter.short.Store(0)
+	must.Do(w.t, general.Propose(w.t.Context(), spans))
+	if w.counter.short.Load() > 0 {
+		w.t.Fatal("DeclaresAll has left the short path on")
+	}
+	must.Do(w.t, short.Propose(w.t.Context(), spans))
+	taken := int(w.counter.short.Load())
+	isSame := func(x *Executor) bool { return resultOf(x).equal(resultOf(general)) && x.isOpaque == general.isOpaque }
+	if !isSame(short) {
+		w.t.Fatalf("the paths give different blocks; %d of %d transactions took the short one", taken, short.Count())
+	}
+	if taken == short.Count() && !bytes.Equal(short.Tree().Append(nil), general.Tree().Append(nil)) {
+		w.t.Fatalf("the short path plans %v, and the general path %v", short.Tree(), general.Tree())
+	}
+
+	for i, tree := range append([]dtt.Tree{short.Tree(), general.Tree()}, trees...) {
+		a, b := w.newExecutor(true), w.newExecutor(false)
+		want, got := a.Follow(w.t.Context(), spans, tree), b.Follow(w.t.Context(), spans, tree)
+		switch {
+		case fmt.Sprint(got) != fmt.Sprint(want), i < 2 && want != nil:
+			w.t.Fatalf("tree %d: the short path returns %v, and the general path %v", i, got, want)
+		case want == nil && (!isSame(a) || !isSame(b)):
+			w.t.Fatalf("tree %d gives another block", i)
+		}
+	}
+	return taken
+}
+
+// randomOp returns an operation on a row, which need not fit the table.
+func randomOp(rng *rand.Rand, name string, id int) table.Spec {
+	fields := []value.Field{num("a", rng.Uint64N(3)), num("b", rng.Uint64N(3))}[:1+rng.IntN(2)]
+	switch rng.IntN(30) {
+	case 0:
+		fields[len(fields)-1].Enc = value.AppendText(nil, "word")
+	case 1:
+		fields[0].Name = "added"
+	}
+
+	s := rowOp(table.Put, name, id, fields...)
+	switch rng.IntN(12) {
+	case 0, 1:
+		s.Code = table.Insert
+	case 2:
+		s.Code = table.Replace
+	case 3:
+		s.Code, s.Fields = table.Del, nil
+	case 4, 5:
+		s.Code, s.Fields = table.Incr, []value.Field{num("n", rng.Uint64N(3))}
+	case 6:
+		s.Code, s.Fields = []table.Code{table.Append, table.Remove}[rng.IntN(2)], []value.Field{text("tags", "x")}
+	case 7:
+		s.Flags = []table.Flags{table.Force, table.Exact}[rng.IntN(2)]
+	case 8:
+		s.Unset = []string{"n"}
+	}
+	return s
+}
+
+// randomIntruder returns a transaction that is not plain, or is on a row that other transactions may have.
+func randomIntruder(rng *rand.Rand, rows int) []table.Spec {
+	id := rng.IntN(rows)
+	switch rng.IntN(8) {
+	case 0:
+		column := table.Column{Name: "added", Type: []value.Type{value.TypeInteger, value.TypeList}[rng.IntN(2)], Position: 5}
+		return []table.Spec{{Code: table.Define, Table: "typed", Fields: []value.Field{column.Cell()}}}
+	case 1:
+		return defineTable("free", ruleField(rule.Rule{ID: "needed", Kind: lang.RuleRequired, Columns: []string{"a"}}))
+	case 2:
+		return []table.Spec{randomOp(rng, "typed", id), randomOp(rng, "free", id)}
+	case 3:
+		return []table.Spec{randomOp(rng, vm.ContractTable, id)}
+	case 4, 5:
+		return []table.Spec{randomOp(rng, []string{"parent", "child"}[rng.IntN(2)], rng.IntN(3))}
+	}
+	return []table.Spec{randomOp(rng, "typed", id)}
+}
+
+// randomTransactions returns operations on distinct rows of the plain tables, often with a few intruders.
+func randomTransactions(rng *rand.Rand) (txs [][]table.Spec) {
+	const rows = 1000
+	ids, isSorted := rng.Perm(rows), rng.IntN(2) == 0
+	names := []string{"typed", "free"}[:1+rng.IntN(2)]
+	for i := range 700 + rng.IntN(rows-700) {
+		if !isSorted {
+			i = ids[i]
+		}
+		txs = append(txs, []table.Spec{randomOp(rng, names[rng.IntN(len(names))], i)})
+	}
+	within := []int{20, 20, len(txs)}[rng.IntN(3)]
+	for range rng.IntN(3) * (1 + rng.IntN(2)) {
+		txs[rng.IntN(within)] = randomIntruder(rng, rows)
+	}
+	return txs
+}
+
+// withRulings makes the span part of a merge that prescribes the effects of some transactions.
+func (w *twoPaths) withRulings(rng *rand.Rand, span *Span) {
+	span.Merged, span.Mode = true, []object.Mode{object.ModeOurs, object.ModeTheirs}[rng.IntN(2)]
+	span.Reconciled = &Reconciliation{Rulings: map[TxID]*execution.Ruling{}}
+	err := EachMerged(w.t.Context(), w.Chain, w.Runtime, []Span{*span}, func(_ *Span, index uint64, tx *object.Transaction, dict any) {
+		w.Runtime.Operations(tx, dict, func(ops []table.Op) {
+			if len(ops) != 1 || ops[0].Table != "typed" || ops[0].Code == table.Define || rng.IntN(4) > 0 {
+				return
+			}
+			k, ruling := bytes.Clone(ops[0].Key), &execution.Ruling{Wide: true}
+			if rng.IntN(2) == 0 {
+				set := execution.FieldEffect{Name: "b", Value: value.AppendUint(nil, 7)}
+				ruling.Effects = []execution.Effect{{Key: k, Ensure: true, Fields: []execution.FieldEffect{set}}}
+			}
+			if rng.IntN(2) == 0 {
+				ruling.Exclusion = &object.Exclusion{Reason: object.ReasonFieldChanged, Key: k, Field: "a"}
+			}
+			span.Reconciled.Rulings[TxID{Batch: span.Batch.ID, Index: index}] = ruling
+		})
+	})
+	must.Do(w.t, err)
+}
+
+// arbitraryTree returns a series of parallel leaves for n transactions, which may hide conflicts.
+func arbitraryTree(rng *rand.Rand, n, stage int) dtt.Tree {
+	var parts []dtt.Tree
+	for at := 0; at < n; {
+		count := 1 + rng.IntN(min(n-at, stage-at%stage))
+		left := rng.IntN(count)
+		parts = append(parts, dtt.Par(dtt.Serial(left), dtt.Serial(count-left)))
+		at += count
+	}
+	return dtt.Seq(parts...)
+}
+
+// The authors of the transactions have seen any earlier block, so preconditions fail, and later blocks edit
+// the rows for which excluded transactions wait.
+func TestShortPathEqualsTheGeneralPath(t *testing.T) {
+	rng := random.New(t)
+	var whole, partial, none int
+	for round := range max(2, tier.Rounds(t, 21)) {
+		w := newTwoPaths(t, editions.Edition2+uint64(round)%(editions.Latest-1))
+		history := []Block{w.head}
+		seen := func() Block { return history[max(0, len(history)-1-rng.IntN(3)*rng.IntN(2))] }
+		spoil := func(payload []byte) []byte {
+			if rng.IntN(100) == 0 {
+				return payload[:len(payload)-1]
+			}
+			return payload
+		}
+
+		for range 5 {
+			spans := w.batchFrom(randomTransactions(rng), seen, spoil)
+			if rng.IntN(3) == 0 {
+				w.withRulings(rng, &spans[0])
+			}
+			n := CountTransactions(spans)
+			w.stage = []int{StageTransactions, StageTransactions, 200 + rng.IntN(500)}[rng.IntN(3)]
+			switch w.compare(spans, arbitraryTree(rng, n, w.stage)) {
+			case n:
+				whole++
+			case 0:
+				none++
+			default:
+				partial++
+			}
+			w.advance(spans)
+			history = append(history, w.head)
+		}
+	}
+	t.Logf("the short path ran %d blocks wholly, %d in part, and %d not at all", whole, partial, none)
+}
+
+func TestWhichTransactionsTakeTheShortPath(t *testing.T) {
+	const n = portionTransactions + minParallelTransactions
+	rows := func(name string) [][]table.Spec { return insertRows(name, 0, n) }
+	then := func(first []table.Spec, rest [][]table.Spec) [][]table.Spec {
+		return append([][]table.Spec{first}, rest[1:]...)
+	}
+	putRow := func(id int) []table.Spec { return []table.Spec{rowOp(table.Put, "typed", id, num("b", 1))} }
+	required := ruleField(rule.Rule{ID: "needed", Kind: lang.RuleRequired, Columns: []string{"b"}})
+
+	w := newTwoPaths(t, editions.Latest)
+	for name, test := range map[string]struct {
+		txs  [][]table.Spec
+		want int
+	}{
+		"a single row":                    {insertRows("typed", 0, 1), 1},
+		"two tables":                      {append(rows("typed"), insertRows("free", 0, 9)...), n + 9},
+		"behind a new table":              {then(defineTable("new"), rows("new")), minParallelTransactions},
+		"too few behind a new table":      {then(defineTable("new"), rows("new")[:n-1]), 0},
+		"behind a new rule":               {then(defineTable("new", required), rows("new")), 0},
+		"before a new table":              {append(rows("typed"), defineTable("new")), 0},
+		"a table with rules":              {insertRows("child", 0, 9), 0},
+		"a table that another refers to":  {insertRows("parent", 0, 9), 0},
+		"contracts":                       {insertRows(vm.ContractTable, 0, 9), 0},
+		"the last row again":              {append(insertRows("typed", 0, 9), putRow(8)), 0},
+		"an earlier row again":            {append(rows("typed"), putRow(3)), 0},
+		"a row of a declared transaction": {then(append(putRow(n-1), putRow(n)...), rows("typed")), 0},
+	} {
+		spans := w.batchOf(test.txs)
+		count := CountTransactions(spans)
+		if got := w.compare(spans, dtt.Par(dtt.Serial(count/2), dtt.Serial(count-count/2)), dtt.Serial(count+1)); got != test.want {
+			t.Errorf("%s: %d transactions take the short path, want %d", name, got, test.want)
+		}
+	}
+
+	spans := w.batchOf(insertRows("typed", 0, 9))
+	spans[0].Decided, spans[0].Verdict = true, object.VerdictDropped
+	if got := w.compare(spans); got != 0 {
+		t.Errorf("%d transactions run although their verdict is decided", got)
+	}
+
+	w.Edition = editions.Edition1
+	if got := w.compare(w.batchOf(insertRows("free", 0, 9))); got != 0 {
+		t.Errorf("%d transactions take the short path in edition 1", got)
+	}
+}
+
+// A validator runs the rows of an import on the short path, although the first transaction defines the table.
+func TestValidatorSplitsThePublishedTree(t *testing.T) {
+	const n = 3 * portionTransactions
+	w := newTwoPaths(t, editions.Edition2)
+	spans := w.batchOf(append([][]table.Spec{defineTable("new")}, insertRows("new", 1, n)...))
+	pair := dtt.Par(dtt.Serial(300), dtt.Serial(300))
+
+	x := w.newExecutor(false)
+	w.counter.short.Store(0)
+	must.Do(t, x.Follow(t.Context(), spans, dtt.Seq(dtt.Serial(n-1200), pair, pair)))
+	if got := w.counter.short.Load(); got != 600 {
+		t.Errorf("%d transactions take the short path, want the 600 of the last child", got)
+	}
+}
+
+// A rule that pending transactions have added and removed again makes the validator run later rows alone.
+func TestShortPathSeesTheRulesOfAStoredResult(t *testing.T) {
+	w := newTwoPaths(t, editions.Edition2)
+	drop := table.Spec{Code: table.Define, Table: "parent", Unset: []string{table.RuleField("referenced")}}
+	spans := w.batchOf(append([][]table.Spec{{drop}}, insertRows("parent", 0, 2*minParallelTransactions)...))
+	first, rest := spans[0], spans[0]
+	first.Count = 1
+	rest.First, rest.Count = 1, rest.Count-1
+
+	x := w.newExecutor(false)
+	x.resume(PendingResult{}, first.Batch)
+	must.Do(t, x.Propose(t.Context(), []Span{first}))
+	resumed := w.NewExecutor(x.chain.Objects.(store.Writer), After(w.head, 0))
+	resumed.resume(x.pendingResult(), first.Batch)
+	must.Do(t, resumed.Propose(t.Context(), []Span{rest}))
+	must.Do(t, w.newExecutor(true).Follow(t.Context(), spans, resumed.Tree()))
+}
+
+func TestShortPathExcludesARowThatGrowsTooLarge(t *testing.T) {
+	w := newTwoPaths(t, editions.Latest)
+	half := strings.Repeat("x", table.MaxRowBytes/2)
+	w.advance(w.batchOf([][]table.Spec{{rowOp(table.Put, "free", 1, text("a", half))}}))
+	spans := w.batchOf([][]table.Spec{{rowOp(table.Put, "free", 1, text("b", half))}})
+	if w.compare(spans) != 1 {
+		t.Fatal("the transaction does not take the short path")
+	}
+
+	x := w.newExecutor(false)
+	must.Do(t, x.Propose(t.Context(), spans))
+	if got := x.Entries()[0].Excluded; len(got) != 1 || got[0].Reason != object.ReasonLimit {
+		t.Errorf("exclusions are %v, want one for the limit", got)
+	}
+}
+
+// strayRuntime is a faulty runtime that makes an access after each transaction.
+type strayRuntime struct {
+	Runtime
+	stray func(execution.View, *execution.Outcome) error
+}
+
+func (r strayRuntime) Run(tx *object.Transaction, dict any, v execution.View, m *execution.MergeContext, out *execution.Outcome) error {
+	return errors.Join(r.Runtime.Run(tx, dict, v, m, out), r.stray(v, out))
+}
+
+func TestShortPathConfinesTransactions(t *testing.T) {
+	w := newTwoPaths(t, editions.Latest)
+	spans, other := w.batchOf(insertRows("typed", 0, 1)), []byte("other")
+	for name, stray := range map[string]func(execution.View, *execution.Outcome) error{
+		"read":         func(v execution.View, _ *execution.Outcome) error { _, _, err := v.Field(other, "a"); return err },
+		"scan":         func(v execution.View, _ *execution.Outcome) error { return v.Rows(other, nil) },
+		"write":        func(_ execution.View, out *execution.Outcome) error { out.Effects[0].Key = other; return nil },
+		"second write": func(_ execution.View, out *execution.Outcome) error { out.Add(out.Effects[0].Key, 0); return nil },
+	} {
+		w.Runtime = strayRuntime{w.counter, stray}
+		if err := w.newExecutor(false).Propose(t.Context(), spans); !errors.Is(err, execution.ErrUndeclared) {
+			t.Errorf("%s: the error is %v", name, err)
+		}
+	}
+}

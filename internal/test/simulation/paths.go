@@ -1,0 +1,40 @@
+package simulation
+
+import (
+	"errors"
+	"fmt"
+
+	"aergo/net/rpc"
+	"aergo/ops/blobstore"
+	"aergo/ops/plumbing"
+)
+
+// comparePaths validates a site's head with and without the executor's short path for plain rows, which
+// commands take whenever they can. A head that a partial clone cannot execute must fail alike on both.
+func (w *world) comparePaths(s *site) (err error) {
+	r, err := plumbing.Open(rpc.Folder(w.repositoryPath(s)), plumbing.Options{Clock: w.now, Workers: 1, Objects: blobstore.OpenObjects})
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, r.Close()) }()
+
+	short, err := r.Ledger(w.ctx)
+	if err != nil {
+		return err
+	}
+	head, err := r.Resolve(w.ctx, "")
+	if err != nil {
+		return err
+	}
+
+	general := *short
+	general.DeclaresAll = true
+	want := general.Validate(w.ctx, head)
+	if want == nil { // verify has run the short path already
+		return nil
+	}
+	if got := short.Validate(w.ctx, head); got == nil || got.Error() != want.Error() {
+		return fmt.Errorf("the short path returns %v, but the general path: %w", got, want) //nolint:errorlint // got may be nil
+	}
+	return nil
+}
