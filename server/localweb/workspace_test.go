@@ -87,7 +87,7 @@ func (m *member) serve() {
 	own := filepath.Join(m.folder, ".aergo")
 	key, err := m.user.Key(m.t.Context())
 	must.Do(m.t, err)
-	m.server, err = Listen(Options{
+	m.listen(Options{
 		Name: "shop", Owner: object.Identity{Key: key.Public(), Name: m.user.Identity}, Edit: m.edit,
 		Guests: []string{"Gus"}, GuestsAt: "127.0.0.1",
 		Open: func(context.Context) (*repo.Repo, error) {
@@ -103,12 +103,16 @@ func (m *member) serve() {
 			}
 		},
 	})
+}
+
+func (m *member) listen(opts Options) {
+	server, err := Listen(opts)
 	must.Do(m.t, err)
-	m.host = m.server.host()
+	m.server, m.host = server, server.host()
 
 	ctx, stop := context.WithCancel(context.Background())
 	ended := make(chan error, 1)
-	go func() { ended <- m.server.Serve(ctx) }()
+	go func() { ended <- server.Serve(ctx) }()
 	m.t.Cleanup(func() {
 		stop()
 		<-ended

@@ -20,6 +20,7 @@ type bar struct {
 	Branch    ref.Name // that the page shows; empty at a tag or an old commit
 	Branches  []ref.Name
 	IsOwner   bool
+	IsNode    bool // of a network, which shares every commit
 	IsCurrent bool // the branch is checked out
 	MayChange bool // tables and columns, on this branch
 	MayBranch bool
@@ -33,7 +34,7 @@ type bar struct {
 const maxListedBranches = 12
 
 func (s *server) bar(v gateway.Visit, name ref.Name) any {
-	m := &bar{Branch: name, IsOwner: s.isOwner(v), IsCurrent: isCurrent(v, name)}
+	m := &bar{Branch: name, IsOwner: s.isOwner(v), IsCurrent: isCurrent(v, name), IsNode: v.Repository().Inside().Config().Network}
 	for _, b := range v.ListedBranches() {
 		if b.Name != name && len(m.Branches) < maxListedBranches {
 			m.Branches = append(m.Branches, b.Name)
