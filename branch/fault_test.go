@@ -6,15 +6,19 @@ import (
 	"go/ast"
 	"go/parser"
 	"go/token"
+	"maps"
 	"os"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
 
+	"aergo/internal/problem"
 	"aergo/internal/test/must"
 	"aergo/repo/key"
 	"aergo/repo/object"
+	"aergo/repo/store"
 )
 
 // faultWords returns the words of fault.go, by their names.
@@ -107,5 +111,24 @@ func TestFaultOf(t *testing.T) {
 		if got := SignatureFault(domain); got != want {
 			t.Errorf("%s: %s", domain, got)
 		}
+	}
+}
+
+// Package chain cannot name the faults that are declared here, so it spells them out.
+func TestExplainedFaultsExist(t *testing.T) {
+	source, err := os.ReadFile("chain/explain.go")
+	must.Do(t, err)
+	words := slices.Collect(maps.Values(faultWords(t)))
+	for _, line := range regexp.MustCompile(`(?m)^\tcase .*`).FindAllString(string(source), -1) {
+		for _, word := range regexp.MustCompile(`"(.*?)"`).FindAllStringSubmatch(line, -1) {
+			if !slices.Contains(words, word[1]) {
+				t.Errorf("there is no fault %s", word[1])
+			}
+		}
+	}
+
+	damaged := FaultHash.Of(store.ErrCorrupt)
+	if got := problem.Of(t.Context(), damaged).Message(damaged); got != "the remote sent damaged or incomplete data" {
+		t.Errorf("data with a wrong hash is reported as %q", got)
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"aergo/branch/founding"
+	"aergo/internal/hint"
 	"aergo/internal/problem"
 	"aergo/repo/editions"
 	"aergo/repo/object"
@@ -101,7 +102,8 @@ func (l *Ledger) KeepsMergeLogic(ctx context.Context, b ref.Branch, from, to Blo
 
 func (l *Ledger) compile(m *MergeLogic) (Logic, error) {
 	if l.Logics == nil {
-		return nil, fmt.Errorf("%w: this ledger cannot run merge logic", ErrNoLogic)
+		return nil, hint.With(fmt.Errorf("%w: this ledger cannot run merge logic", ErrNoLogic),
+			"open the repository with the aergo program, which can run merge logic")
 	}
 	return l.Logics(*m)
 }
@@ -120,7 +122,9 @@ func (l *Ledger) FoundBranch(
 	}
 
 	if edition, err := l.EditionFor(&parent, nil); err != nil || logic.Language != 0 && !editions.Of(edition).LogicLanguages {
-		return Block{}, errors.Join(err, fmt.Errorf("merge logic %q: %w: edition 0 does not support its language", logic.Name, ErrNoLogic))
+		return Block{}, errors.Join(err, hint.With(
+			fmt.Errorf("merge logic %q: %w: edition 0 does not support its language", logic.Name, ErrNoLogic),
+			"run aergo upgrade, and create the branch again"))
 	}
 	if _, err := founding.Decode(f.Encode()); err != nil {
 		return Block{}, fmt.Errorf("merge logic %q of %d bytes: %w", logic.Name, len(logic.Source), err)

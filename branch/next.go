@@ -61,7 +61,9 @@ func (n NextBlock) CheckClock() error {
 			continue
 		}
 		if err := CheckTime(*before, n.Now); err != nil {
-			return fmt.Errorf("calls cannot read the time yet: %w", err)
+			return problem.Explain(fmt.Errorf("calls cannot read the time yet: %w", err),
+				"a contract call needs the time, but the last commit is dated in the future",
+				"check your clock with date -u, wait until that time, and try again")
 		}
 	}
 	return nil

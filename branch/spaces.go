@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"aergo/dtt"
+	"aergo/internal/problem"
 	"aergo/table/execution"
 )
 
@@ -81,7 +82,8 @@ func (s *stage) nameOfUnit(u dtt.Unit, offset int) (dtt.Unit, error) {
 			return dtt.Unit((offset+tx)<<claimBits | i), nil
 		}
 	}
-	return 0, fmt.Errorf("transaction %d declares too many rows", tx)
+	return 0, problem.Explain(fmt.Errorf("transaction %d declares too many rows", tx),
+		"a transaction touches more rows than aergo allows", "split it into several transactions")
 }
 
 // unitOfName is the inverse of nameOfUnit for a whole stage. It fails if the unit may not be claimed.

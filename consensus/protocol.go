@@ -4,12 +4,14 @@ import (
 	"errors"
 	"slices"
 
+	"aergo/internal/problem"
 	"aergo/repo/key"
 	"aergo/repo/object"
 )
 
 // ErrInvalid is wrapped by errors about data that violates a consensus rule.
-var ErrInvalid = errors.New("invalid")
+var ErrInvalid = problem.Explain(errors.New("invalid"), "data from a node breaks the network's consensus rules, so it was rejected",
+	"aergo network status shows whether the network still works; if this repeats, compare aergo version on all delegates")
 
 // Protocol is the consensus protocol of one repository, with the parameters and first delegates recorded in
 // its Directory. It is immutable and safe for concurrent use.

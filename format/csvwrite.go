@@ -9,6 +9,7 @@ import (
 
 	"golang.org/x/text/transform"
 
+	"aergo/internal/hint"
 	"aergo/internal/inorder"
 	"aergo/repo/state/key"
 	"aergo/table"
@@ -187,7 +188,9 @@ func (s *ColumnScan) Observe(tuple, row []byte) error {
 		s.fields, s.keys = map[string]struct{}{}, len(comps)
 	}
 	if len(comps) != s.keys {
-		return fmt.Errorf("key %s has %d components, but other keys have %d", inputerr.Abbreviate(keytext.Format(comps)), len(comps), s.keys)
+		return hint.With(
+			fmt.Errorf("key %s has %d parts, but other keys have %d", inputerr.Abbreviate(keytext.Format(comps)), len(comps), s.keys),
+			"export the table with --format jsonl, which works for any keys")
 	}
 	for name := range table.Fields(row) {
 		if _, ok := s.fields[string(name)]; !ok {

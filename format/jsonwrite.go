@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"aergo/internal/hint"
 	"aergo/repo/state/key"
 	"aergo/table"
 	"aergo/table/inputerr"
@@ -59,7 +60,9 @@ func appendPlainRow(dst []byte, keyNames []string, tuple, row []byte) ([]byte, e
 	slices.SortFunc(fields, func(a, b value.Field) int { return strings.Compare(a.Name, b.Name) })
 	for i := 1; i < len(fields); i++ {
 		if fields[i-1].Name == fields[i].Name {
-			return dst, fmt.Errorf("key %s: field %q has the same name as a key column", inputerr.Abbreviate(keytext.Format(comps)), fields[i].Name)
+			return dst, hint.With(
+				fmt.Errorf("key %s: field %q has the same name as a key column", inputerr.Abbreviate(keytext.Format(comps)), fields[i].Name),
+				"rename the column with aergo schema TABLE --rename OLD=NEW, or export in another format")
 		}
 	}
 	return value.AppendJSONObject(dst, fields), nil

@@ -8,6 +8,7 @@ import (
 	"aergo/format/arena"
 	"aergo/format/infer"
 	"aergo/format/locale"
+	"aergo/internal/hint"
 	"aergo/repo/object"
 	"aergo/repo/state/key"
 	"aergo/table/inputerr"
@@ -161,7 +162,8 @@ func (t *Table) EachIn(from, to int, fn func(i int, tuple, row []byte) error) er
 // FieldNames, in place of the row: what table.Template takes.
 func (t *Table) EachValues(from, to int, fn func(i int, tuple, values []byte) error) error {
 	if t.bodied {
-		return errors.New("the rows of this table have different fields")
+		return hint.With(errors.New("the rows of this table have different fields"),
+			"choose a format that allows this, such as --format jsonl")
 	}
 	return t.each(from, to, rowEncoder{t: t, valuesOnly: true}, fn)
 }

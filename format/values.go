@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"aergo/format/locale"
+	"aergo/internal/hint"
 	"aergo/repo/state/key"
 	"aergo/table"
 	"aergo/table/inputerr"
@@ -43,7 +44,9 @@ func (v *Values) Of(tuple, row []byte) ([][]byte, error) {
 			continue
 		}
 		if next == len(comps) {
-			return nil, fmt.Errorf("key %s: %d components are too few for the key columns", inputerr.Abbreviate(keytext.Format(comps)), len(comps))
+			return nil, hint.With(
+				fmt.Errorf("key %s: %d components are too few for the key columns", inputerr.Abbreviate(keytext.Format(comps)), len(comps)),
+				"export the table with --format jsonl, which works for any keys")
 		}
 		if v.out[i], err = ValueOf(nil, comps[next]); err != nil {
 			return nil, err
@@ -51,7 +54,9 @@ func (v *Values) Of(tuple, row []byte) ([][]byte, error) {
 		next++
 	}
 	if next < len(comps) {
-		return nil, fmt.Errorf("key %s: %d components for %d key columns", inputerr.Abbreviate(keytext.Format(comps)), len(comps), next)
+		return nil, hint.With(
+			fmt.Errorf("key %s: %d components for %d key columns", inputerr.Abbreviate(keytext.Format(comps)), len(comps), next),
+			"export the table with --format jsonl, which works for any keys")
 	}
 	for name, enc := range table.Fields(row) {
 		i, ok := v.fieldIndex[string(name)]

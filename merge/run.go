@@ -6,6 +6,7 @@ import (
 	"fmt"
 
 	"aergo/branch"
+	"aergo/internal/hint"
 	"aergo/internal/problem"
 	"aergo/repo/editions"
 	"aergo/repo/object"
@@ -18,7 +19,8 @@ var (
 	ErrNothing = problem.New("merge.nothing", "nothing to do")
 	// ErrExcluded is wrapped when a pick names a transaction that the target has excluded. Only a replay can
 	// decide it again.
-	ErrExcluded = errors.New("already excluded on this branch")
+	ErrExcluded = hint.With(errors.New("already excluded on this branch"),
+		"aergo excluded lists these transactions, and aergo excluded replay TX applies one again")
 )
 
 // Request holds the parameters of an order: a merge, pick, replay or drop.

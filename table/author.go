@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"aergo/internal/hint"
 	"aergo/internal/problem"
 	"aergo/repo/state/key"
 	"aergo/table/execution"
@@ -83,7 +84,7 @@ func (s *Spec) toOp() (Op, error) {
 		return op, err
 	}
 	if len(s.Unset) > 0 && !s.Code.IsFieldwise() {
-		return op, errors.New("only put and define unset fields")
+		return op, hint.With(errors.New("only put and define unset fields"), "leave the fields to unset out of this operation")
 	}
 	op.Fields = make([]Arg, 0, len(s.Fields)+len(s.Unset))
 	for _, f := range s.Fields {

@@ -12,6 +12,7 @@ import (
 
 	"aergo/format"
 	"aergo/format/keyless"
+	"aergo/internal/hint"
 	"aergo/internal/problem"
 	"aergo/ops/importer"
 	"aergo/ops/importer/change"
@@ -160,7 +161,8 @@ func (t *Tree) claimFile(ctx context.Context, name string) error {
 	}
 	delete(t.record.Claims, name)
 	if w := t.record.Files[name]; w != nil && t.accumulates(ctx, w.Table) {
-		return fmt.Errorf("%w: cannot write the marker file that records which clone uses it: %w", ErrPath, err)
+		return hint.With(fmt.Errorf("%w: cannot write the marker file that records which clone uses it: %w", ErrPath, err),
+			"check that you may write to the file's folder")
 	}
 	return nil
 }

@@ -13,6 +13,7 @@ import (
 	"strings"
 
 	"aergo/format/formats"
+	"aergo/internal/hint"
 	"aergo/repo"
 )
 
@@ -113,7 +114,7 @@ func checkExternal(name string) error {
 		return fmt.Errorf("%s: %w", name, fs.ErrNotExist)
 	}
 	if err == nil && !info.Mode().IsRegular() {
-		return fmt.Errorf("%s: %w: it is not a regular file", name, ErrPath)
+		return hint.With(fmt.Errorf("%s: %w: it is not a regular file", name, ErrPath), "name a file, not a folder, link or device")
 	}
 	return err
 }
@@ -174,7 +175,8 @@ func (t *Tree) FilesIn(ctx context.Context, folder string) ([]string, error) {
 		}
 	}
 	if len(names) == 0 {
-		return nil, fmt.Errorf("%w: no CSV, TSV or XLSX file in %s is new or edited", repo.ErrNothing, folder)
+		return nil, hint.With(fmt.Errorf("%w: no CSV, TSV or XLSX file in %s is new or edited", repo.ErrNothing, folder),
+			"edit and save a file first, or name one: aergo add FILE")
 	}
 	return names, nil
 }

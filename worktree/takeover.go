@@ -10,6 +10,7 @@ import (
 	"aergo/format"
 	"aergo/format/formats"
 	"aergo/format/workbook"
+	"aergo/internal/hint"
 	"aergo/internal/problem"
 	"aergo/ops/importer"
 	"aergo/ops/importer/change"
@@ -44,7 +45,8 @@ func (t *Tree) admit(ctx context.Context, p *plan, req Request, earlier []string
 }
 
 func sameFileError(other string) error {
-	return fmt.Errorf("%w: it is the same file as %s, and its edits would count twice", ErrPath, other)
+	return hint.With(fmt.Errorf("%w: it is the same file as %s, and its edits would count twice", ErrPath, other),
+		"use only one of the two names")
 }
 
 // takeOver makes this clone the owner of a file. It rebuilds the last owner's base, so that exactly the edits

@@ -13,6 +13,7 @@ import (
 	"unicode"
 
 	"aergo/format"
+	"aergo/internal/hint"
 	"aergo/internal/problem"
 	"aergo/ops/importer"
 	"aergo/repo"
@@ -103,9 +104,12 @@ func PlanUpload(ctx context.Context, api repo.API, repository string, u Upload) 
 func checkUploadName(name string) error {
 	switch {
 	case formatOf(name) == "":
-		return fmt.Errorf("%q: %w: only CSV, TSV, JSON, JSON lines, YAML, TOML, XLSX and ODS files are", name, ErrPath)
+		return hint.With(
+			fmt.Errorf("%q: %w: only CSV, TSV, JSON, JSON lines, YAML, TOML, XLSX and ODS files can be tracked", name, ErrPath),
+			"save it in one of these formats")
 	case strings.ContainsAny(name, "/"+forbiddenInPaths), strings.HasPrefix(name, "."), strings.ContainsFunc(name, unicode.IsControl):
-		return fmt.Errorf("%q: %w: its name must not start with a dot, or contain a slash or a colon", name, ErrPath)
+		return hint.With(fmt.Errorf("%q: %w: its name must not start with a dot, or contain a slash or a colon", name, ErrPath),
+			"rename the file, and try again")
 	}
 	return nil
 }
@@ -132,7 +136,8 @@ func (p *UploadPlan) compareWithFolder(ctx context.Context, t *Tree) error {
 		}
 		p.IsInPlace = err == nil && bytes.Equal(data, p.Data) && (p.IsNew || t.record.Files[p.path] != nil)
 		if p.IsNew && err == nil && !p.IsInPlace {
-			return fmt.Errorf("%s: %w: the repository's folder has another file of that name", p.path, ErrPath)
+			return hint.With(fmt.Errorf("%s: %w: the repository's folder has another file of that name", p.path, ErrPath),
+				"rename the file, and try again")
 		}
 	}
 	if p.IsNew || p.IsInPlace {

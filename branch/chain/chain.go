@@ -290,7 +290,7 @@ func (c Chain) Seal(ctx context.Context, id object.Hash) (key.Signature, error) 
 // AtHeight walks from head towards the root and returns the block of that height.
 func (c Chain) AtHeight(ctx context.Context, head Block, height uint64) (Block, error) {
 	if height > head.Height {
-		return Block{}, fmt.Errorf("height %d: %w: the head is at %d", height, store.ErrNotFound, head.Height)
+		return Block{}, fmt.Errorf("height %d: %w: the head is at %d", height, errNoBlock, head.Height)
 	}
 	return c.Back(ctx, head, head.Height-height)
 }
@@ -299,7 +299,7 @@ func (c Chain) AtHeight(ctx context.Context, head Block, height uint64) (Block, 
 func (c Chain) Back(ctx context.Context, b Block, n uint64) (Block, error) {
 	for n > 0 {
 		if b.Parent.IsZero() {
-			return Block{}, fmt.Errorf("block %s: %w: it is the first block", b.ID.Short(), store.ErrNotFound)
+			return Block{}, fmt.Errorf("block %s: %w: it is the first block", b.ID.Short(), errNoBlock)
 		}
 		next, span := b.Parent, uint64(1)
 		for i, s := range b.shortcuts().Decode() {

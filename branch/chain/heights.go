@@ -4,9 +4,13 @@ import (
 	"context"
 	"fmt"
 
+	"aergo/internal/problem"
 	"aergo/repo/object"
 	"aergo/repo/store"
 )
+
+// errNoBlock is store.ErrNotFound for a block that has never existed, and so is no sign of damage.
+var errNoBlock = problem.Explain(store.ErrNotFound, "there is no such commit", "aergo log lists the commits")
 
 // HeightIndex finds the blocks on a head's parent chain by height. It walks back on demand, and reads each
 // block at most once. It is not safe for concurrent use.
@@ -25,7 +29,7 @@ func NewHeightIndex(c Chain, head Block) *HeightIndex {
 // At returns the ID of the block at the given height, or an error that wraps store.ErrNotFound.
 func (l *HeightIndex) At(ctx context.Context, height uint64) (object.Hash, error) {
 	if height > l.head {
-		return object.Hash{}, fmt.Errorf("height %d: %w: the head is at %d", height, store.ErrNotFound, l.head)
+		return object.Hash{}, fmt.Errorf("height %d: %w: the head is at %d", height, errNoBlock, l.head)
 	}
 	steps := l.head - height
 	for uint64(len(l.ids)) <= steps {

@@ -13,6 +13,7 @@ import (
 
 	"aergo/branch"
 	"aergo/branch/wal"
+	"aergo/internal/hint"
 	"aergo/repo/durable"
 	"aergo/repo/object"
 )
@@ -231,7 +232,8 @@ func (b *Inbox) Compact(c *Contents) error {
 func (b *Inbox) write(c *Contents, records [][]byte) error {
 	frame := appendRecords(nil, records...)
 	if len(frame) > wal.MaxBytes {
-		return fmt.Errorf("submissions: cannot store %d records of %d bytes at once", len(records), len(frame))
+		return hint.With(fmt.Errorf("submissions: cannot store %d records of %d bytes at once", len(records), len(frame)),
+			"make the change in several smaller steps")
 	}
 	if c.position.File == 0 {
 		return b.createFirstFile(c, frame)

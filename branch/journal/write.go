@@ -7,6 +7,7 @@ import (
 
 	"aergo/branch"
 	"aergo/branch/wal"
+	"aergo/internal/hint"
 	"aergo/repo/object"
 )
 
@@ -79,7 +80,9 @@ func (j *Journal) write(at wal.Position, fresh bool, records [][]byte) (wal.Posi
 		return j.write(at, fresh, records[:len(records)-1])
 	}
 	if sizeBytes+wal.HeadBytes > wal.MaxBytes || len(records) > maxRecords {
-		return wal.Position{}, fmt.Errorf("uncommitted changes: cannot store %d records of %d bytes at once", len(records), sizeBytes)
+		return wal.Position{}, hint.With(
+			fmt.Errorf("uncommitted changes: cannot store %d records of %d bytes at once", len(records), sizeBytes),
+			"make the change in several smaller steps")
 	}
 	payload := object.AppendArray(make([]byte, 0, sizeBytes+9), len(records))
 	for _, r := range records {

@@ -14,6 +14,7 @@ import (
 	"aergo/contract/link"
 	"aergo/contract/link/message"
 	"aergo/contract/link/witness"
+	"aergo/internal/hint"
 	"aergo/repo"
 )
 
@@ -104,7 +105,9 @@ func (d database) appendBodies(ctx context.Context, bodies [][]byte, name string
 	case err != nil || len(body) <= witness.MaxBodyBytes:
 		return append(bodies, body), err
 	case len(keys) == 1:
-		return nil, fmt.Errorf("row %s of %s: %w: it has more than %d bytes", link.KeyOf(keys[0]), name, ErrValue, witness.MaxBodyBytes)
+		return nil, hint.With(
+			fmt.Errorf("row %s of %s: %w: it has more than %d bytes", link.KeyOf(keys[0]), name, ErrValue, witness.MaxBodyBytes),
+			"choose a smaller row, or create a view with fewer columns in the database")
 	}
 
 	if bodies, err = d.appendBodies(ctx, bodies, name, keys[:len(keys)/2]); err != nil {

@@ -12,6 +12,7 @@ import (
 	"aergo/bridge/links"
 	"aergo/contract/lang"
 	"aergo/contract/link"
+	"aergo/internal/hint"
 	"aergo/internal/problem"
 	"aergo/repo"
 	"aergo/table/value"
@@ -47,7 +48,8 @@ func (d database) table(ctx context.Context, name string) (*lang.Table, error) {
 		return nil, err
 	}
 	if len(columns) == 0 {
-		return nil, fmt.Errorf("table %q of the database: %w", name, repo.ErrNoTable)
+		return nil, hint.With(fmt.Errorf("table %q of the database: %w", name, repo.ErrNoTable),
+			"check the table's name in the database itself")
 	}
 
 	t := &lang.Table{Name: name}
@@ -61,7 +63,9 @@ func (d database) table(ctx context.Context, name string) (*lang.Table, error) {
 		}
 		column := &t.Columns[t.ColumnIndex(c["name"].Text())]
 		if column.Type = keyType(c["type"].Text()); column.Type == "" {
-			return nil, fmt.Errorf("table %q of the database: %w: its key must consist of integer and text columns", name, ErrValue)
+			return nil, hint.With(
+				fmt.Errorf("table %q of the database: %w: its key must consist of integer and text columns", name, ErrValue),
+				"create a table or view with such a key in the database, and name that instead")
 		}
 		t.Key = append(t.Key, column.Name)
 	}

@@ -19,6 +19,7 @@ import (
 	"aergo/contract/link"
 	"aergo/contract/link/bitcoin"
 	"aergo/contract/link/witness"
+	"aergo/internal/hint"
 	"aergo/internal/problem"
 	"aergo/repo"
 	"aergo/repo/key"
@@ -119,7 +120,8 @@ func (r *round) load(ctx context.Context, name string) (err error) {
 		return fmt.Errorf("%s: %w: %s", name, links.ErrFrozen, r.link.Frozen)
 	}
 	if r.trust, err = witness.TrustOf(r.link); err != nil {
-		return fmt.Errorf("%s is %w of link %s, which has no witnesses", r.client.Options.Identity, ErrNoWitness, name)
+		return hint.With(fmt.Errorf("%s is %w of link %s, which has no witnesses", r.client.Options.Identity, ErrNoWitness, name),
+			"create the link with witnesses: aergo link add NAME ADDRESS --witness IDENTITY")
 	}
 
 	if r.trust.Registry != "" {

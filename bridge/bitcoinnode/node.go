@@ -19,6 +19,7 @@ import (
 	"aergo/bridge/links"
 	"aergo/contract/link/bitcoin"
 	"aergo/contract/link/bitcoin/block"
+	"aergo/internal/hint"
 	"aergo/internal/problem"
 )
 
@@ -92,7 +93,8 @@ func (n *Node) find(ctx context.Context, id block.Hash) (*transaction, error) {
 		return nil, err
 	}
 	if where.BlockHash == "" {
-		return nil, fmt.Errorf("transaction %s is not mined yet: %w", id, links.ErrTooEarly)
+		return nil, hint.With(fmt.Errorf("transaction %s is not mined yet: %w", id, links.ErrTooEarly),
+			"try again once Bitcoin has mined more blocks")
 	}
 	if err := n.call(ctx, &where, "getblockheader", where.BlockHash, true); err != nil {
 		return nil, err

@@ -12,6 +12,7 @@ import (
 	"aergo/contract/link/bitcoin"
 	"aergo/contract/link/bitcoin/block"
 	"aergo/contract/link/witness"
+	"aergo/internal/hint"
 	"aergo/internal/problem"
 )
 
@@ -56,7 +57,8 @@ func Dial(ctx context.Context, c *links.Client, l *link.Link) (*Source, error) {
 	}
 	genesis, err := node.Header(ctx, 0)
 	if err == nil && genesis.Hash().Reversed() != l.Lineage {
-		err = fmt.Errorf("the node follows a different chain than link %s: %w", l.Name, links.ErrUntrusted)
+		err = hint.With(fmt.Errorf("the node follows a different chain than link %s: %w", l.Name, links.ErrUntrusted),
+			"set AERGO_LINK_NAME to a Bitcoin node that has the whole chain of this link")
 	}
 	return &Source{Node: node, client: c, link: l, block: l.Block, found: map[string]*transaction{}}, err
 }
@@ -159,7 +161,9 @@ func (s *Source) lastKnown(ctx context.Context, best uint64) (uint64, error) {
 		}
 	}
 	if known == chain.Height {
-		return 0, fmt.Errorf("the node lacks block %d, at which link %s starts: %w", chain.Height, s.link.Name, links.ErrUntrusted)
+		return 0, hint.With(
+			fmt.Errorf("the node lacks block %d, at which link %s starts: %w", chain.Height, s.link.Name, links.ErrUntrusted),
+			"set AERGO_LINK_NAME to a Bitcoin node that has the whole chain of this link")
 	}
 	return known - 1, nil
 }
@@ -197,8 +201,8 @@ func (s *Source) Keys(ctx context.Context, table string, words ...string) (keys 
 
 	best, err := s.Height(ctx)
 	if err == nil && best < last.Height+s.link.Depth {
-		err = fmt.Errorf("the transaction is at height %d, and is not confirmed until height %d: %w",
-			last.Height, last.Height+s.link.Depth, links.ErrTooEarly)
+		err = hint.With(fmt.Errorf("the transaction is at height %d, and is not confirmed until height %d: %w",
+			last.Height, last.Height+s.link.Depth, links.ErrTooEarly), "try again once Bitcoin has mined more blocks")
 	}
 	s.block = last.Block()
 	return keys, err

@@ -7,6 +7,7 @@ import (
 
 	"aergo/consensus/lightclient"
 	"aergo/contract/link"
+	"aergo/internal/hint"
 	"aergo/repo/object"
 )
 
@@ -95,7 +96,8 @@ func (c *Client) linkProof(ctx context.Context, l *link.Link, s *Ledger) (_ []by
 	defer func() { err = errors.Join(err, source.Close()) }()
 	now, ok := source.(*Ledger)
 	if !ok {
-		return nil, fmt.Errorf("link %s: %w: it does not point to a repository", l.Name, errors.ErrUnsupported)
+		return nil, hint.With(fmt.Errorf("link %s: %w: it does not point to a repository", l.Name, errors.ErrUnsupported),
+			"aergo link lists the links; choose one that points to a repository")
 	}
 
 	if now.block.Height < s.block.Height {

@@ -10,6 +10,7 @@ import (
 	"aergo/contract/lang"
 	"aergo/contract/link"
 	"aergo/contract/relation"
+	"aergo/internal/hint"
 	"aergo/internal/problem"
 	"aergo/repo"
 	"aergo/table"
@@ -65,7 +66,9 @@ func (c *Client) Open(ctx context.Context, l *link.Link) (Source, error) {
 	}
 	open := c.Kinds[l.Kind]
 	if open == nil {
-		return nil, fmt.Errorf("link %s: %w: proofs of kind %s cannot be fetched, and must be supplied", l.Name, errors.ErrUnsupported, l.Kind)
+		return nil, hint.With(
+			fmt.Errorf("link %s: %w: proofs of kind %s cannot be fetched, and must be supplied", l.Name, errors.ErrUnsupported, l.Kind),
+			"get a proof from the other ledger, and run aergo quote LINK --proof FILE")
 	}
 	return open(ctx, c, l)
 }

@@ -11,6 +11,7 @@ import (
 	"aergo/contract/lang"
 	"aergo/contract/link"
 	"aergo/contract/relation"
+	"aergo/internal/hint"
 	"aergo/internal/problem"
 	"aergo/repo"
 	"aergo/repo/object"
@@ -51,7 +52,8 @@ func (s State) Table(ctx context.Context, name string) (*relation.Table, error) 
 	if stated {
 		schema, err = table.ParseSchema(row)
 	} else if n, failed := s.count(ctx, name); n == 0 {
-		err = cmp.Or(failed, fmt.Errorf("table %q of the other ledger: %w", name, repo.ErrNoTable))
+		err = cmp.Or(failed, hint.With(fmt.Errorf("table %q of the other ledger: %w", name, repo.ErrNoTable),
+			"run aergo ls in the other ledger to see its tables"))
 	}
 	if err != nil {
 		return nil, err
@@ -167,7 +169,8 @@ func (s State) Contents(ctx context.Context, name string, keys ...[]lang.Value) 
 		return p, err
 	}
 	if len(keys) > link.MaxRows || len(keys)*len(t.Columns) > link.MaxCells {
-		return p, fmt.Errorf("%w: a proof can cover at most %d rows and %d cells", ErrTooLarge, link.MaxRows, link.MaxCells)
+		return p, hint.With(fmt.Errorf("%w: a proof can cover at most %d rows and %d cells", ErrTooLarge, link.MaxRows, link.MaxCells),
+			"quote fewer rows at a time")
 	}
 
 	p.Keys, p.State, err = s.prove(ctx, name, keys)

@@ -10,6 +10,7 @@ import (
 	"aergo/contract/lang"
 	"aergo/contract/link"
 	"aergo/contract/link/via"
+	"aergo/internal/hint"
 	"aergo/repo"
 )
 
@@ -87,7 +88,8 @@ func (c *Client) walk(ctx context.Context, r via.Route) (*provenRoute, error) {
 func (w *provenRoute) addHop(ctx context.Context, from Source, name string) error {
 	s, ok := from.(*Ledger)
 	if !ok {
-		return fmt.Errorf("link %s: %w: it does not point to a repository", w.last().Name, errors.ErrUnsupported)
+		return hint.With(fmt.Errorf("link %s: %w: it does not point to a repository", w.last().Name, errors.ErrUnsupported),
+			"aergo link lists the links; choose one that points to a repository")
 	}
 
 	var next *link.Link

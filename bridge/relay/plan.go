@@ -11,13 +11,16 @@ import (
 	"aergo/contract/lang"
 	"aergo/contract/link"
 	"aergo/contract/link/message"
+	"aergo/internal/hint"
 	"aergo/repo"
 )
 
 // Why a message is stuck, besides the words of a refusal and what keeps a link from being opened.
 var (
-	ErrRests      = errors.New("the deadline has passed, but the target has no newer block to prove it")
-	ErrNoLinkBack = errors.New("the target does not accept messages from this ledger")
+	ErrRests = hint.With(errors.New("the deadline has passed, but the target has no newer block to prove it"),
+		"commit anything in the target ledger, then run aergo relay again")
+	ErrNoLinkBack = hint.With(errors.New("the target does not accept messages from this ledger"),
+		"ask the target's administrator to link back with aergo link add, or to run aergo link resume")
 )
 
 // plan is what one round does for a ledger.
@@ -92,7 +95,8 @@ func (p *plan) addLink(ctx context.Context, name string, onlyLooks bool) (err er
 
 	from, ok := source.(Reader)
 	if !ok {
-		return fmt.Errorf("link %s: %w: this kind of link cannot carry messages", name, errors.ErrUnsupported)
+		return hint.With(fmt.Errorf("link %s: %w: this kind of link cannot carry messages", name, errors.ErrUnsupported),
+			"aergo link lists the links; choose one that points to a repository")
 	}
 	if err := p.addOutgoing(ctx, l, from); err != nil {
 		return err

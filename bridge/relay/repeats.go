@@ -9,6 +9,7 @@ import (
 	"aergo/contract/lang"
 	"aergo/contract/link"
 	"aergo/contract/link/message"
+	"aergo/internal/hint"
 	"aergo/repo"
 )
 
@@ -24,7 +25,8 @@ import (
 
 // ErrFollowsDropped means that a timeout is not safe to report, because the target may have run an earlier
 // copy of the message.
-var ErrFollowsDropped = errors.New("the target follows a block that this ledger has dropped; run aergo link resume there")
+var ErrFollowsDropped = hint.With(errors.New("the target follows a block that this ledger has dropped"),
+	"ask the target's administrator to run aergo link resume NAME")
 
 // rowReader returns the rows of a ledger's table: all of them, or the row with a key.
 type rowReader func(ctx context.Context, table string, key ...lang.Value) ([]message.Row, error)

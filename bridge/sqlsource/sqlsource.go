@@ -21,6 +21,8 @@ import (
 	"github.com/lib/pq"
 	"github.com/ncruces/go-sqlite3"
 	"github.com/ncruces/go-sqlite3/driver"
+
+	"aergo/internal/hint"
 )
 
 // ErrTooLarge is wrapped when a result exceeds its limit.
@@ -115,7 +117,8 @@ func read(rows *sql.Rows, limitBytes int) (out Result, err error) {
 			left -= sizeOf(row[i])
 		}
 		if left < 0 {
-			return Result{}, fmt.Errorf("%w: it has more than %d bytes", ErrTooLarge, limitBytes)
+			return Result{}, hint.With(fmt.Errorf("%w: it has more than %d bytes", ErrTooLarge, limitBytes),
+				"ask for fewer rows or columns")
 		}
 		out.Rows = append(out.Rows, row)
 	}

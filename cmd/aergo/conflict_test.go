@@ -47,10 +47,10 @@ func TestMergeNamesCellsOnATerminal(t *testing.T) {
 			t.Errorf("line %d is %q, want %q", 2+i, got, want)
 		}
 	}
-	// What it says to type works, and scripts get the table as ever.
+	// What it says to type works, and scripts get each conflict once, too.
 	d.must("resolve", "t", "row00", "n", "--ours")
 	d = conflicting(t, newDesk(t), 22)
-	if out := d.must("merge", "feature"); !strings.Contains(out, "\nTX           REASON         TABLE  KEY    FIELD\n") {
+	if out := d.must("merge", "feature"); !strings.Contains(out, "\nConflict in t/row00 n:\n") || strings.Contains(out, "REASON") {
 		t.Errorf("for a script it prints\n%s", out)
 	}
 }
@@ -70,7 +70,7 @@ func TestMergeTellsOnATerminal(t *testing.T) {
 			t.Fatalf("%s: exit code %d: %s", trial, code, d.err.String())
 		}
 		out := d.out.String()
-		if !strings.HasPrefix(out, "Would merge 0 changes into master, 22 in conflict\n\nTX ") ||
+		if !strings.HasPrefix(out, "Would merge 0 changes into master, 22 in conflict\n\nCHANGE ") ||
 			!strings.HasSuffix(out, "\nand 2 more\n\nTo merge now and resolve the conflicts later, run aergo merge feature\n") {
 			t.Errorf("%s prints\n%s", trial, out)
 		}
@@ -80,7 +80,7 @@ func TestMergeTellsOnATerminal(t *testing.T) {
 	if len(lines) != 1+1+1+cli.ExclusionRowsMax+1+2 {
 		t.Fatalf("printed\n%s", out)
 	}
-	if got := strings.Join(strings.Fields(lines[2]), " "); got != "TX AUTHOR ROW FIELD REASON OURS BY" {
+	if got := strings.Join(strings.Fields(lines[2]), " "); got != "CHANGE AUTHOR ROW FIELD REASON OURS BY" {
 		t.Errorf("the header is %q", got)
 	}
 	tx, _, _ := strings.Cut(lines[3], " ")
@@ -100,7 +100,7 @@ func TestMergeTellsOnATerminal(t *testing.T) {
 	d.must(strings.Fields(strings.TrimPrefix(lines[len(lines)-1], "For details, run aergo "))...)
 	d.streams = ui.Streams{}
 	d.must("undo")
-	if out := d.must("merge", "feature"); !strings.Contains(out, "\nTX           REASON         TABLE  KEY    FIELD\n") {
+	if out := d.must("merge", "feature"); !strings.Contains(out, "\nCHANGE       REASON         TABLE  KEY    FIELD\n") {
 		t.Errorf("for a script it prints\n%s", out)
 	}
 }

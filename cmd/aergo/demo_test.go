@@ -249,7 +249,7 @@ func TestDemoShowsTheDesign(t *testing.T) {
 	}
 	for _, want := range []string{
 		`aergo add -q stock.csv`, `check \(left >= 0\) does not hold`, `Tagged \w+ as v1`, `ours +13 +ben.*\n +theirs +14 +ann`,
-		`\+ left: 85\n.*\n +\+ price: 14\n`, `tree +\d\d+ leaves`, `Verified \d+ commits`, `(?m)\A(.{0,80}\n)+\z`,
+		`\+ left: 85\n.*\n +\+ price: 14\n`, `tree +\d\d+ groups`, `Verified \d+ commits`, `(?m)\A(.{0,80}\n)+\z`,
 	} {
 		if !regexp.MustCompile(want).MatchString(out) {
 			t.Errorf("it does not show %s:\n%s", want, out)

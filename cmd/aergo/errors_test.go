@@ -17,9 +17,9 @@ import (
 // first kind that it matches.
 func TestErrorKindsArePinned(t *testing.T) {
 	const file = "../../testdata/errors.tsv"
-	got := []string{"id\tcode\texit\tstatus\thint"}
+	got := []string{"id\tcode\texit\tstatus\tsummary\thint"}
 	for _, k := range problem.Kinds() {
-		got = append(got, fmt.Sprintf("%s\t%s\t%d\t%d\t%s", k.ID, k.Code, k.Exit, k.HTTP(), k.Hint))
+		got = append(got, fmt.Sprintf("%s\t%s\t%d\t%d\t%s\t%s", k.ID, k.Code, k.Exit, k.HTTP(), k.Summary, k.Hint))
 	}
 	if *update {
 		must.Do(t, os.WriteFile(file, []byte(strings.Join(got, "\n")+"\n"), 0o666))

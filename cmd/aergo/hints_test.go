@@ -49,7 +49,7 @@ func TestTextsNameCommands(t *testing.T) {
 
 // verbs follow aergo where a sentence is about the program.
 func verbs() []string {
-	return []string{"is", "does", "asks", "cannot", "that", "on", "at", "reads", "never", "without", "creates", "detects"}
+	return []string{"is", "does", "asks", "cannot", "that", "on", "at", "reads", "never", "without", "creates", "detects", "failed"}
 }
 
 // commandIn returns the command that some words behind aergo name, and what is wrong with them.

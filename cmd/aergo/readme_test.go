@@ -253,7 +253,7 @@ func (r *tour) run(line string) string {
 // stands depends on when its delegates have said which edition of the rules they know.
 func normal(text string) string {
 	changing := regexp.MustCompile(`\b([0-9a-f]{8}|[0-9a-f]{64}|20\d\d-\d\d-\d\d[ T]\d\d:\d\d(:\d\dZ)?|12D3KooW\w+)\b` +
-		`|Directory commit \w+, height \d+` +
+		`|Directory commit \w+, #\d+` +
 		// the status of a network
 		`|at height \d+ on\b|At (rest|work): .*|Slot .*, term .*|Next slots: .*| +[\d,]+ +(under 1 ms|\d+ ms|there|this node)\b`)
 	waited := regexp.MustCompile(`(?m)^waiting for aergo daemon .*\n`) // which has held the lock for a moment

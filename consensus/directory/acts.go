@@ -5,10 +5,13 @@ import (
 	"fmt"
 	"slices"
 	"time"
+
+	"aergo/internal/hint"
 )
 
 // ErrMayNotAct says that an identity is unknown, is not valid now, or is a server, and so brings nothing in.
-var ErrMayNotAct = errors.New("this identity may not make changes")
+var ErrMayNotAct = hint.With(errors.New("this identity may not make changes"),
+	"aergo directory show lists the identities; choose another with AERGO_IDENTITY, or ask an administrator for access")
 
 // MayAct returns nil if the holder of a key may bring something in at all: transactions, branches or tags.
 // Its permissions say on which branches. As long as the Directory knows nobody, its owner decides alone, by

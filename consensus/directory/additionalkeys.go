@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"aergo/internal/hint"
 	rowkey "aergo/repo/state/key"
 	"aergo/table"
 	"aergo/table/value"
@@ -49,7 +50,8 @@ func (a *specBuilder) attach(k KeyOf) ([]table.Spec, error) {
 	case known.Key == Key{}:
 		return nil, fmt.Errorf("identity %s: %w: its key is revoked", k.Name, ErrBadChange)
 	case k.Key == Key{}:
-		return nil, fmt.Errorf("identity %s: %w: it needs a key", k.Name, ErrBadChange)
+		return nil, hint.With(fmt.Errorf("identity %s: %w: it needs a key", k.Name, ErrBadChange),
+			"give the key with --key KEY; aergo directory key prints the key of the person who runs it")
 	}
 
 	if err := a.checkKeyFree(k.Key, k.Name); err != nil {
@@ -70,7 +72,8 @@ func (a *specBuilder) detach(k KeyOf) ([]table.Spec, error) {
 	// The newest of the others becomes the first.
 	others := slices.DeleteFunc(a.currentKeys(k.Name), func(r KeyRecord) bool { return r.Key == k.Key })
 	if len(others) == 0 {
-		return nil, fmt.Errorf("key %x: %w: it is the only key of %s", k.Key[:4], ErrBadChange, k.Name)
+		return nil, hint.With(fmt.Errorf("key %x: %w: it is the only key of %s", k.Key[:4], ErrBadChange, k.Name),
+			"add another key first, or revoke the whole identity with aergo directory revoke NAME")
 	}
 	first := value.Field{Name: fieldKey, Enc: value.AppendBytes(nil, others[len(others)-1].Key[:])}
 	row := []rowkey.Component{rowkey.Text(k.Name)}

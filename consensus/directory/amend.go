@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"aergo/internal/hint"
 	rowkey "aergo/repo/state/key"
 	"aergo/table"
 	"aergo/table/value"
@@ -27,7 +28,9 @@ func (a *specBuilder) propose(p Amendment) ([]table.Spec, error) {
 	p.Number, p.Voters = uint64(len(a.amendments))+1, a.Voters()
 	switch {
 	case !a.mayPropose(p.By):
-		return nil, fmt.Errorf("%w: only delegates and administrators can propose new settings, and %s is neither", ErrBadChange, p.By)
+		return nil, hint.With(
+			fmt.Errorf("%w: only delegates and administrators can propose new settings, and %s is neither", ErrBadChange, p.By),
+			"ask a delegate to run the command; aergo network status lists them")
 	case p.Number > maxAmendments:
 		return nil, fmt.Errorf("%w: a network can have at most %d changes of its settings", ErrBadChange, maxAmendments)
 	}
@@ -63,7 +66,8 @@ func (a *specBuilder) castBallot(b Ballot) ([]table.Spec, error) {
 
 	switch {
 	case !slices.Contains(m.Voters, b.Name):
-		return nil, fmt.Errorf("change %d: %w: %s was not a delegate when it was proposed", b.Number, ErrBadChange, b.Name)
+		return nil, hint.With(fmt.Errorf("change %d: %w: %s was not a delegate when it was proposed", b.Number, ErrBadChange, b.Name),
+			"only those delegates can vote on it; aergo network changes shows their votes")
 	case m.Enacted != 0:
 		return nil, hintedError{fmt.Errorf("change %d: %w: it is already in effect", b.Number, ErrBadChange), listAmendments}
 	case b.Yes && m.ballotOf(b.Name) == "no":

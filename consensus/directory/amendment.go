@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"aergo/consensus"
+	"aergo/internal/hint"
 	"aergo/repo/editions"
 	rowkey "aergo/repo/state/key"
 	"aergo/table/value"
@@ -131,7 +132,8 @@ func (rows *amendmentRows) add(table string, comps []rowkey.Component, r row) er
 
 func parseSettings(texts []string) ([]Setting, error) {
 	if len(texts) == 0 || len(texts) > maxSettings {
-		return nil, fmt.Errorf("%w: it has %d settings, want 1 to %d", ErrBadChange, len(texts), maxSettings)
+		return nil, hint.With(fmt.Errorf("%w: it has %d settings, want 1 to %d", ErrBadChange, len(texts), maxSettings),
+			"aergo network settings shows the settings and their values")
 	}
 
 	var all []Setting
@@ -141,7 +143,8 @@ func parseSettings(texts []string) ([]Setting, error) {
 			return nil, err
 		}
 		if slices.ContainsFunc(all, func(other Setting) bool { return other.Name == s.Name }) {
-			return nil, fmt.Errorf("%w: it has the setting %s twice", ErrBadChange, s.Name)
+			return nil, hint.With(fmt.Errorf("%w: it has the setting %s twice", ErrBadChange, s.Name),
+				"aergo network settings shows the settings and their values")
 		}
 		all = append(all, s)
 	}

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"aergo/internal/hint"
 	"aergo/internal/problem"
 	rowkey "aergo/repo/state/key"
 	"aergo/table"
@@ -147,7 +148,8 @@ func (a *specBuilder) add(i Identity) ([]table.Spec, error) {
 		i.Key = known.Key
 	}
 	if i.Key == (Key{}) {
-		return nil, fmt.Errorf("identity %s: %w: it needs a key", i.Name, ErrBadChange)
+		return nil, hint.With(fmt.Errorf("identity %s: %w: it needs a key", i.Name, ErrBadChange),
+			"give the key with --key KEY; aergo directory key prints the key of the person who runs it")
 	}
 	if err := a.checkAddressesFree(i); err != nil {
 		return nil, err
@@ -213,7 +215,8 @@ func (a *specBuilder) rotate(r Rotation) ([]table.Spec, error) {
 	case known == nil:
 		return nil, fmt.Errorf("%q: %w", r.Name, ErrUnknown)
 	case r.Key == (Key{}):
-		return nil, fmt.Errorf("identity %s: %w: it needs a key", r.Name, ErrBadChange)
+		return nil, hint.With(fmt.Errorf("identity %s: %w: it needs a key", r.Name, ErrBadChange),
+			"give the key with --key KEY; aergo directory key prints the key of the person who runs it")
 	case known.Key == r.Key:
 		return nil, fmt.Errorf("key %x: %w: it is the current key of %s", r.Key[:4], ErrKeyTaken, r.Name)
 	}
@@ -256,7 +259,8 @@ func (a *specBuilder) revoke(name string) ([]table.Spec, error) {
 	known := a.identities[name]
 	switch {
 	case known == nil && name == a.Founder.Name, known != nil && known.Key == a.Owner.Key:
-		return nil, fmt.Errorf("%w: the owner's key cannot be revoked, only rotated", ErrBadChange)
+		return nil, hint.With(fmt.Errorf("%w: the owner's key cannot be revoked, only rotated", ErrBadChange),
+			"to replace the key, run aergo directory rotate NAME")
 	case known == nil:
 		return nil, fmt.Errorf("%q: %w", name, ErrUnknown)
 	case known.Key == (Key{}):

@@ -3,6 +3,7 @@ package directory
 import (
 	"fmt"
 
+	"aergo/internal/hint"
 	"aergo/repo/object"
 	rowkey "aergo/repo/state/key"
 	"aergo/table"
@@ -28,7 +29,8 @@ func (a *specBuilder) foundNetwork(f NetworkSpec) ([]table.Spec, error) {
 	rule := f.brokenRule()
 	switch {
 	case a.network != nil || a.founded:
-		return nil, fmt.Errorf("%w: this repository is already run by a network", ErrBadChange)
+		return nil, hint.With(fmt.Errorf("%w: this repository is already run by a network", ErrBadChange),
+			"run aergo network status to see it, or aergo network change to change its settings")
 	case rule != "":
 		return nil, fmt.Errorf("network: %w: %s", ErrBadChange, rule)
 	case f.Governor != "":
@@ -37,7 +39,8 @@ func (a *specBuilder) foundNetwork(f NetworkSpec) ([]table.Spec, error) {
 			"create the network first, then run aergo network change --governor " + f.Governor,
 		}
 	case f.Anchor.IsZero() || f.Stake == 0 || f.Stake > f.Tokens || f.Tokens > maxTokens:
-		return nil, fmt.Errorf("network: %w: its founder needs an anchor, tokens and a stake", ErrBadChange)
+		return nil, hint.With(fmt.Errorf("network: %w: its founder needs an anchor, tokens and a stake", ErrBadChange),
+			"run aergo network ticket on the delegate's machine, and use the new ticket")
 	}
 	specs := f.specsFrom(&Network{})
 	owner := a.Owner.Name
@@ -70,7 +73,7 @@ func (a *specBuilder) allot(t Allotment) ([]table.Spec, error) {
 		return nil, err
 	}
 	if t.Amount > maxTokens {
-		return nil, fmt.Errorf("tokens of %s: %w: %d is too large", t.Name, ErrBadChange, t.Amount)
+		return nil, hint.With(fmt.Errorf("tokens of %s: %w: %d is too large", t.Name, ErrBadChange, t.Amount), "choose a smaller number")
 	}
 	a.allotted[t.Name] = t.Amount
 	specs := []table.Spec{tokensSpec(t)}
@@ -85,16 +88,19 @@ func (a *specBuilder) setCandidate(c Candidate) ([]table.Spec, error) {
 		return nil, err
 	}
 	if i := a.identities[c.Name]; i != nil && i.Kind != Server && !a.added[c.Name] {
-		return nil, fmt.Errorf("candidate %s: %w: it is a client, and only servers can produce blocks", c.Name, ErrBadChange)
+		return nil, hint.With(fmt.Errorf("candidate %s: %w: it is a client, and only servers can produce blocks", c.Name, ErrBadChange),
+			"run aergo network ticket to create a server identity, and use that")
 	}
 	known := a.candidates[c.Name]
 	switch {
 	case c.Anchor.IsZero() && known != nil:
 		c.Anchor = known.Anchor
 	case c.Anchor.IsZero() && c.Resigned:
-		return nil, fmt.Errorf("%s: %w: it is not a candidate", c.Name, ErrBadChange)
+		return nil, hint.With(fmt.Errorf("%s: %w: it is not a candidate", c.Name, ErrBadChange),
+			"aergo network status lists the candidates")
 	case c.Anchor.IsZero():
-		return nil, fmt.Errorf("candidate %s: %w: it needs an anchor", c.Name, ErrBadChange)
+		return nil, hint.With(fmt.Errorf("candidate %s: %w: it needs an anchor", c.Name, ErrBadChange),
+			"run aergo network ticket on the delegate's machine, and use the new ticket")
 	}
 	a.standing[c.Name] = true
 	return []table.Spec{candidateSpec(c)}, nil
@@ -110,7 +116,8 @@ func (a *specBuilder) vote(v Vote) ([]table.Spec, error) {
 	}
 	switch {
 	case v.Stake > has:
-		return nil, fmt.Errorf("stake of %s: %w: it has only %d tokens, and cannot stake %d", v.Name, ErrBadChange, has, v.Stake)
+		return nil, hint.With(fmt.Errorf("stake of %s: %w: it has only %d tokens, and cannot stake %d", v.Name, ErrBadChange, has, v.Stake),
+			"stake fewer tokens; aergo directory show lists the tokens")
 	case v.For != "" && a.candidates[v.For] == nil && !a.standing[v.For]:
 		return nil, fmt.Errorf("candidate %q: %w", v.For, ErrUnknown)
 	}

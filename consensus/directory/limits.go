@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 
+	"aergo/internal/hint"
 	rowkey "aergo/repo/state/key"
 	"aergo/table"
 	"aergo/table/value"
@@ -67,7 +68,7 @@ func (a *specBuilder) setLimit(l Limit) ([]table.Spec, error) {
 	case now == nil:
 		return nil, fmt.Errorf("%w: unknown limit %q", ErrBadChange, l.Name)
 	case l.Steps > maxSteps:
-		return nil, fmt.Errorf("%w: a limit cannot exceed %d steps", ErrBadChange, uint64(maxSteps))
+		return nil, hint.With(fmt.Errorf("%w: a limit cannot exceed %d steps", ErrBadChange, uint64(maxSteps)), "choose a smaller number")
 	case l.Steps == *now:
 		return nil, nil
 	case l.Steps == 0:

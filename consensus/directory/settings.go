@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"strings"
 
+	"aergo/internal/hint"
 	"aergo/internal/problem"
 	rowkey "aergo/repo/state/key"
 	"aergo/table"
@@ -44,7 +45,9 @@ func (s Setting) String() string { return s.Name + "=" + s.Value }
 func ParseSetting(text string) (Setting, error) {
 	name, value, found := strings.Cut(text, "=")
 	if !found || name == "" || len(name) > maxSettingBytes || len(value) > maxSettingBytes || !isPrintable(text) {
-		return Setting{}, fmt.Errorf("%w: %.200q is not of the form NAME=VALUE, with up to %d bytes each", ErrBadChange, text, maxSettingBytes)
+		return Setting{}, hint.With(
+			fmt.Errorf("%w: %.200q is not of the form NAME=VALUE, with up to %d bytes each", ErrBadChange, text, maxSettingBytes),
+			"aergo network settings shows the settings and their values")
 	}
 	return Setting{name, value}, nil
 }
@@ -109,10 +112,12 @@ func (n *Network) set(s Setting) error {
 
 	number, err := strconv.ParseUint(s.Value, 10, 31)
 	if err != nil {
-		return fmt.Errorf("setting %s: %w: %q is not a number, or is too large", s.Name, ErrBadChange, s.Value)
+		return hint.With(fmt.Errorf("setting %s: %w: %q is not a number, or is too large", s.Name, ErrBadChange, s.Value),
+			"aergo network settings shows the settings and their values")
 	}
 	if (s.Name == SettingTerm || s.Name == SettingWindow) && number > maxRounds {
-		return fmt.Errorf("setting %s: %w: %d rounds exceed the limit of %d", s.Name, ErrBadChange, number, maxRounds)
+		return hint.With(fmt.Errorf("setting %s: %w: %d rounds exceed the limit of %d", s.Name, ErrBadChange, number, maxRounds),
+			"aergo network settings shows the settings and their values")
 	}
 
 	switch s.Name {

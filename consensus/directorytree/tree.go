@@ -7,12 +7,14 @@ import (
 	"iter"
 	"slices"
 
+	"aergo/internal/problem"
 	"aergo/repo/object"
 	"aergo/repo/ref"
 )
 
 // ErrInvalid is wrapped by errors about changes that do not apply to a tree.
-var ErrInvalid = errors.New("invalid directory tree")
+var ErrInvalid = problem.Explain(errors.New("invalid directory tree"), "the network's rules forbid this change to its branches or tags",
+	"nothing was changed; if another delegate proposed it, tell its operator, whom aergo network status names")
 
 // Bounds of a tree.
 const (

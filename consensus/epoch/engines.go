@@ -9,6 +9,7 @@ import (
 	"aergo/consensus/instant"
 	"aergo/consensus/raft"
 	"aergo/consensus/solo"
+	"aergo/internal/hint"
 	"aergo/repo/key"
 )
 
@@ -27,7 +28,9 @@ func FoundingProtocol(founded *directory.Directory, timeMillis uint64) (consensu
 		return nil, directory.ErrNoNetwork
 	}
 	if n.Founded != founded.Height {
-		return nil, fmt.Errorf("%w: the network was founded at height %d of the Directory, not %d", directory.ErrNoNetwork, n.Founded, founded.Height)
+		return nil, hint.With(
+			fmt.Errorf("%w: the network was founded at height %d of the Directory, not %d", directory.ErrNoNetwork, n.Founded, founded.Height),
+			"clone the repository again from one of its delegates")
 	}
 	g := consensus.Genesis{Lineage: founded.Lineage, ID: founded.ID, TimeMillis: timeMillis}
 	return NewProtocol(*n, g, founded.Electorate(), founded.Owner.Key)

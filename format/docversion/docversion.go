@@ -12,6 +12,7 @@ import (
 
 	"aergo/format/xmledit"
 	"aergo/format/zipedit"
+	"aergo/internal/hint"
 )
 
 // Property is the name under which a spreadsheet lists the version among a document's properties.
@@ -30,7 +31,8 @@ const (
 	odsSpace    = "urn:oasis:names:tc:opendocument:xmlns:"
 )
 
-var errIncomplete = errors.New("the workbook's file list or properties are missing")
+var errIncomplete = hint.With(errors.New("the workbook's file list or properties are missing"),
+	"open the workbook in a spreadsheet, save it, and try again")
 
 func open(file []byte) (*zipedit.Archive, error) {
 	z, err := zip.NewReader(bytes.NewReader(file), int64(len(file)))

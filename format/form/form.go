@@ -15,6 +15,7 @@ import (
 	"aergo/format/formats"
 	"aergo/format/keyless"
 	"aergo/format/workbook"
+	"aergo/internal/hint"
 	"aergo/table"
 	"aergo/table/value"
 )
@@ -167,7 +168,8 @@ func FromRow(row []byte, whole func(enc []byte) ([]byte, error)) (f Form, err er
 		case name == TemplateField && isBytes:
 			f.Template = append([]byte{}, book...) // which may be empty
 		case name != LayoutField || !isText || json.Unmarshal(text, &f.Layout) != nil:
-			return f, fmt.Errorf("its field %s is not a valid layout", name)
+			return f, hint.With(fmt.Errorf("its field %s is not a valid layout", name),
+				"the rows are not affected; aergo export TABLE writes them without the stored layout")
 		}
 	}
 	if f.Workbook != nil {

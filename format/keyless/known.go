@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"aergo/format"
+	"aergo/internal/hint"
 	"aergo/repo/state/key"
 	"aergo/table"
 	"aergo/table/value"
@@ -162,7 +163,8 @@ func (k *Snapshot) Bytes() (out []byte) {
 	return out
 }
 
-var errDamaged = errors.New("the list of a file's rows is damaged")
+var errDamaged = hint.With(errors.New("the list of a file's rows is damaged"),
+	"the rows are not affected; aergo export TABLE writes them without the stored layout")
 
 // Parse reads the result of Bytes.
 func Parse(data []byte) (*Snapshot, error) {

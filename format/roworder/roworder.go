@@ -11,6 +11,7 @@ import (
 	"encoding/binary"
 	"errors"
 
+	"aergo/internal/hint"
 	"aergo/repo/state/key"
 	"aergo/table/normalize"
 )
@@ -70,7 +71,8 @@ func (p Patch) Encode() []byte {
 }
 
 // ErrDamaged is returned for bytes that are no patch.
-var ErrDamaged = errors.New("the stored row order is damaged")
+var ErrDamaged = hint.With(errors.New("the stored row order is damaged"),
+	"the rows are not affected; aergo export TABLE writes them without the stored layout")
 
 // Decode is the inverse of Encode.
 func Decode(data []byte) (Patch, error) {

@@ -20,6 +20,7 @@ import (
 	"slices"
 
 	"aergo/format/roworder"
+	"aergo/internal/hint"
 )
 
 // Spelling holds the notes on one file, and which of them have changed since they were loaded.
@@ -170,7 +171,8 @@ func (s *Spelling) Change() (out []byte) {
 }
 
 // ErrDamaged is returned for bytes that are no change.
-var ErrDamaged = errors.New("the stored text formatting is damaged")
+var ErrDamaged = hint.With(errors.New("the stored text formatting is damaged"),
+	"the rows are not affected; aergo export TABLE writes them without the stored layout")
 
 // Apply loads a result of Change.
 func (s *Spelling) Apply(change []byte) error {

@@ -13,6 +13,7 @@ import (
 
 	"aergo/format"
 	"aergo/format/locale"
+	"aergo/internal/hint"
 )
 
 // Form is a workbook without the values of its tables, from which a colleague's file is made.
@@ -95,7 +96,8 @@ func (e *Edits) gap(sheet string, rows *format.Table) (*Gap, error) {
 }
 
 // ErrForm is returned for a form that does not say where its table stands.
-var ErrForm = errors.New("the workbook's stored layout is damaged")
+var ErrForm = hint.With(errors.New("the workbook's stored layout is damaged"),
+	"the rows are not affected; aergo export TABLE writes them without the stored layout")
 
 // check reports whether the gap can be one, and returns its sheet.
 func (g *Gap) check(all []Sheet) (chosen int, err error) {

@@ -9,5 +9,6 @@
 // Each package declares its sentinels with New, under the ID of a kind. So this package imports none of
 // them, and every layer can use it.
 //
-// The package does not write error messages: the code where an error happens does.
+// The code where an error happens writes its text. Kind.Message puts a summary in the user's words before
+// texts that are only technical, such as those of damaged data and of invalid commits.
 package problem

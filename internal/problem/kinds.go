@@ -74,10 +74,13 @@ func partialKinds() []Kind {
 
 // usageKinds are mistakes in a command line or in an input file.
 func usageKinds() []Kind {
-	const input = "correct the input and try again; nothing was changed"
+	const (
+		input   = "correct the input and try again; nothing was changed"
+		smaller = "make it smaller or split it, and try again; nothing was changed"
+	)
 	return []Kind{
 		{ID: "usage", Exit: ExitUsage, Code: "usage"},
-		{ID: "query.statement", Exit: ExitUsage, Code: "syntax", Hint: "SELECT * FROM aergo_columns lists the tables and columns"},
+		{ID: "query.statement", Exit: ExitUsage, Code: "syntax", Hint: "correct the statement; SELECT * FROM aergo_columns lists the tables and columns"},
 		{ID: "query.limit", Exit: ExitUsage, Code: "too-large", Hint: "ask for fewer columns, or for fewer rows with WHERE or LIMIT"},
 		{ID: "repo.not-behind", Exit: ExitUsage, Code: "usage", Hint: "aergo log lists the branch's commits; to start a branch elsewhere, run aergo checkout -b NAME REV"},
 		{ID: "repo.no-such-change", Exit: ExitUsage, Code: "usage", Hint: "aergo excluded show TX shows which fields the transaction changes"},
@@ -88,32 +91,32 @@ func usageKinds() []Kind {
 		{ID: "repo.erase-reason", Exit: ExitUsage, Code: "usage", Hint: "give a reason, as in aergo erase TABLE KEY FIELD --reason 'a password was pasted'"},
 		{ID: "repo.bad-ticket", Exit: ExitUsage, Code: "bad-ticket", Hint: "copy the whole output of aergo network ticket"},
 		{ID: "ref.bad-name", Exit: ExitUsage, Code: "bad-name", Hint: "use only letters, digits and - _ . +; names of branches and tags may also contain /"},
-		{ID: "key.bad-name", Exit: ExitUsage, Code: "bad-name", Hint: "set AERGO_IDENTITY to a name of letters, digits and . _ - @ +"},
+		{ID: "key.bad-name", Exit: ExitUsage, Code: "bad-name", Hint: "choose a name of letters, digits and . _ - @ +; AERGO_IDENTITY sets your own"},
 		{ID: "rowkey.bad-name", Exit: ExitUsage, Code: "bad-name", Hint: "use only letters, digits and - _ . in table names"},
-		{ID: "rowkey.too-long", Exit: ExitUsage, Code: "too-large", Hint: input},
+		{ID: "rowkey.too-long", Exit: ExitUsage, Code: "too-large", Hint: "use a shorter key or name; nothing was changed"},
 		{ID: "repo.columns", Exit: ExitUsage, Code: "columns", Hint: "aergo schema TABLE shows the columns; aergo import --add-columns adds new ones"},
 		{ID: "repo.comma", Exit: ExitUsage, Code: "refused", Hint: "use a decimal point and no thousands separator, as in 8.70 or 1234.50"},
 		{ID: "repo.date-layout", Exit: ExitUsage, Code: "refused", Hint: "write the year first: 2026-01-31, or 2026-01-31T14:30"},
-		{ID: "repo.rule", Exit: ExitUsage, Code: "rule", Hint: "aergo schema TABLE shows the columns and the rules"},
+		{ID: "repo.rule", Exit: ExitUsage, Code: "rule", Hint: "correct the rule; aergo schema TABLE shows the columns and the rules"},
 		{ID: "repo.arguments", Exit: ExitUsage, Code: "usage", Hint: "write the arguments one after another, as in aergo call bank.transfer a c 50"},
 		{ID: "program.other-version", Exit: ExitNo, Code: "other-version", Hint: "generate the client again: aergo contract client NAME --lang go"},
 		{ID: "repo.place", Exit: ExitUsage, Code: "place", Hint: "aergo events --json shows the position of each event"},
 		{ID: "branch.caller", Exit: ExitNo, Code: "caller", Hint: "commit the calls as the identity that made them: aergo commit --as NAME"},
-		{ID: "repo.too-large", Exit: ExitUsage, Code: "too-large", Hint: input},
-		{ID: "state.too-large", Exit: ExitUsage, Code: "too-large", Hint: input},
+		{ID: "repo.too-large", Exit: ExitUsage, Code: "too-large", Hint: smaller},
+		{ID: "state.too-large", Exit: ExitUsage, Code: "too-large", Hint: smaller},
 		{ID: "oplog.bad-entry", Exit: ExitUsage, Code: "too-large", Hint: "shorten the command line, or put the data in a file and run aergo apply FILE"},
 		{ID: "prompt.interrupted", Exit: ExitInterrupted, Code: "interrupted", Hint: "aergo conflicts lists the remaining conflicts"},
 		{ID: "resolve.several", Exit: ExitUsage, Code: "ambiguous", Hint: "name the author or the transaction: aergo resolve TABLE KEY FIELD --of NAME"},
 		{ID: "repo.ambiguous", Exit: ExitUsage, Code: "ambiguous", Hint: "give more digits of the hash; aergo log --json shows full hashes"},
-		{ID: "format.duplicate", Exit: ExitUsage, Code: "duplicate-key", Hint: input},
-		{ID: "format.limit", Exit: ExitUsage, Code: "too-large", Hint: input},
+		{ID: "format.duplicate", Exit: ExitUsage, Code: "duplicate-key", Hint: "remove the duplicate rows, or choose other key columns with --key; nothing was changed"},
+		{ID: "format.limit", Exit: ExitUsage, Code: "too-large", Hint: smaller},
 		{ID: "format.type", Exit: ExitUsage, Code: "type", Hint: "aergo schema TABLE shows the columns' types"},
 		{ID: "format.encoding", Exit: ExitUsage, Code: "syntax", Hint: "name the encoding of the file, as in --encoding windows-1252, or save it as UTF-8"},
 		{ID: "format.header", Exit: ExitUsage, Code: "syntax", Hint: "use --key to name a column of the file, --header-row N for the line with the column names, or --delimiter for the separator"},
 		{ID: "format.layout", Exit: ExitUsage, Code: "syntax", Hint: "correct the line; if the table ends above it, give the table's last line with --last-row N"},
 		{ID: "sheets.no-result", Exit: ExitUsage, Code: "syntax", Hint: "open the workbook in a spreadsheet and save it, or recalculate a copy: soffice --convert-to xlsx --outdir calculated FILE"},
 		{ID: "format.foreign", Exit: ExitUsage, Code: "syntax", Hint: "unpack it, or save it as XLSX, ODS or CSV in the program that made it: soffice --convert-to xlsx FILE"},
-		{ID: "format.format", Exit: ExitUsage, Code: "syntax", Hint: "choose the format with --format; aergo import --help lists the formats"},
+		{ID: "format.format", Exit: ExitUsage, Code: "syntax", Hint: "choose the format with --format (aergo import --help lists them); if it is the right one, save the file again in its program"},
 		{ID: "format.refused", Exit: ExitUsage, Code: "type", Hint: "export in another format; --format jsonl works for every table"},
 		{ID: "sqlite.locked", Exit: ExitBusy, Code: "busy", Hint: "try again once that program has ended its transaction or closed the file; fuser FILE shows which program it is"},
 		{ID: "format.sheet", Exit: ExitUsage, Code: "syntax", Hint: "choose the sheet or table with --sheet NAME"},
@@ -121,7 +124,7 @@ func usageKinds() []Kind {
 		{ID: "format.marks", Exit: ExitUsage, Code: "syntax", Hint: "use one decimal separator throughout; or pass --decimal , to read both as numbers, or --decimal . to keep cells with a comma as text"},
 		{ID: "format.dates", Exit: ExitUsage, Code: "syntax", Hint: "use --dates dmy if the day comes first, or --dates mdy if the month does"},
 		{ID: "format.syntax", Exit: ExitUsage, Code: "syntax", Hint: input},
-		{ID: "value.limit", Exit: ExitUsage, Code: "too-large", Hint: input},
+		{ID: "value.limit", Exit: ExitUsage, Code: "too-large", Hint: smaller},
 		{ID: "value.range", Exit: ExitUsage, Code: "too-large", Hint: input},
 		{ID: "value.type", Exit: ExitUsage, Code: "type", Hint: input},
 		{ID: "value.syntax", Exit: ExitUsage, Code: "syntax", Hint: input},
@@ -152,8 +155,8 @@ func answerKinds() []Kind {
 		{ID: "sharing.unfit", Exit: ExitNo, Code: "unfit", Hint: "aergo help share explains which repositories can be shared"},
 		{ID: "resolve.changed", Exit: ExitNo, Code: "changed", Hint: "aergo conflicts shows its present values"},
 		{ID: "repo.conflict", Exit: ExitNo, Code: "conflict", Hint: "merge without --strict and resolve the conflicts afterwards, or choose a side with --ours or --theirs"},
-		{ID: "repo.nothing", Exit: ExitNo, Code: "nothing", Hint: "aergo status shows the current branch and its uncommitted changes"},
-		{ID: "merge.nothing", Exit: ExitNo, Code: "nothing", Hint: "aergo log shows the commits that the branch already has"},
+		{ID: "repo.nothing", Exit: ExitNo, Code: "nothing", Hint: "no action is needed; aergo status shows the current branch and its uncommitted changes"},
+		{ID: "merge.nothing", Exit: ExitNo, Code: "nothing", Hint: "no action is needed; aergo log shows the commits that the branch already has"},
 		{ID: "repo.unchanged", Exit: ExitNo, Code: "unchanged", Hint: "to treat this as success, run the command without --if-changed"},
 		{ID: "repo.erased-since", Exit: ExitNo, Code: "erased", Hint: "run aergo pull to apply the erasure here, then push again"},
 		{ID: "repo.not-erased-there", Exit: ExitNo, Code: "erased", Hint: "run aergo fetch in the other repository, then try again"},
@@ -208,8 +211,9 @@ func permissionKinds() []Kind {
 		{ID: "key.missing", Exit: ExitNotPermitted, Code: "no-key", Hint: "restore the key to the keys folder, or set AERGO_IDENTITY to an identity whose key you have; if the owner's key is lost, continue in a clone: aergo clone REPOSITORY"},
 		{ID: "key.permissions", Exit: ExitNotPermitted, Code: "key-open", Hint: "run chmod 600 on the key file, and replace the key if others may have read it"},
 		{ID: "repo.not-yours", Exit: ExitNotPermitted, Code: "not-permitted", Hint: "ask an administrator of the original repository to run aergo erase there, then pull"},
-		{ID: "repo.not-permitted", Exit: ExitNotPermitted, Code: "not-permitted", Hint: "to work on your own copy, run aergo clone REPOSITORY"},
-		{ID: "branch.foreign", Exit: ExitNotPermitted, Code: "foreign", Hint: "only clones of the same repository can be merged; copy the rows with aergo export and aergo import instead"},
+		{ID: "repo.not-permitted", Exit: ExitNotPermitted, Code: "not-permitted", Hint: "ask an administrator for access (aergo directory show lists them); to work on your own copy, run aergo clone REPOSITORY"},
+		{ID: "branch.foreign", Exit: ExitNotPermitted, Code: "foreign", Summary: "the two repositories are not clones of each other",
+			Hint: "only clones of the same repository can be merged; copy the rows with aergo export and aergo import instead"},
 		{ID: "store.read-only", Exit: ExitNotPermitted, Code: "not-permitted", Hint: "check the permissions of the repository's folder; backups and bundles are read-only, but aergo bundle create writes a new one"},
 		{ID: "file.permission", Sentinel: fs.ErrPermission, Exit: ExitNotPermitted, Code: "not-permitted", Hint: "check the permissions of the file and its folder with ls -l"},
 	}
@@ -243,7 +247,8 @@ func networkKinds() []Kind {
 		{ID: "transfer.too-large", Exit: ExitUsage, Code: "too-large", Hint: "push fewer commits at a time, or ask the host's operator for a higher limit",
 			Status: statusRequestEntityTooLarge},
 		{ID: "transfer.version", Exit: ExitNetwork, Code: "version", Hint: versions},
-		{ID: "transfer.protocol", Exit: ExitNetwork, Code: "protocol", Hint: versions},
+		{ID: "transfer.protocol", Exit: ExitNetwork, Code: "protocol", Summary: "the other side sent something that aergo does not accept",
+			Hint: "compare aergo version on both sides and upgrade the older one; if they are the same, try again, and tell the other side's operator"},
 		{ID: "transfer.cut", Exit: ExitNetwork, Code: "cut", Hint: "run the command again; it resumes where it stopped"},
 	}
 }
@@ -260,7 +265,8 @@ func objectStoreKinds() []Kind {
 		{ID: "bucket.unclear", Exit: ExitNetwork, Code: "cut", Hint: "once the object store is reachable, check with aergo op log whether the command completed"},
 		{ID: "bucket.busy", Exit: ExitBusy, Code: "busy", Hint: "run it again; aergo store check tests whether the server accepts writes"},
 		{ID: "bucket.refused", Exit: ExitNotPermitted, Code: "denied", Hint: "check your access keys, which need permission to get and put objects; see aergo help object-stores"},
-		{ID: "bucket.damaged", Exit: ExitIntegrity, Code: "damaged", Hint: "another program may have written there; restore from a backup or a clone, as aergo help object-stores explains"},
+		{ID: "bucket.damaged", Exit: ExitIntegrity, Code: "damaged", Summary: "the repository's data in the object store is damaged",
+			Hint: "another program may have written there; restore from a backup or a clone, as aergo help object-stores explains"},
 		{ID: "bucket.absent", Exit: ExitIntegrity, Code: "damaged", Hint: "objects may have been deleted there; restore from a backup or a clone, as aergo help object-stores explains"},
 		{ID: "bucket.silent", Exit: ExitNetwork, Code: "unreachable", Hint: "check that the server is running at the address in AWS_ENDPOINT_URL, or in ?endpoint=URL"},
 	}
@@ -268,37 +274,50 @@ func objectStoreKinds() []Kind {
 
 // integrityKinds are damaged or invalid data.
 func integrityKinds() []Kind {
-	const fsck = "run aergo fsck to list the damage, and aergo fsck --repair to repair it"
+	const (
+		damaged = "the repository's data is damaged"
+		lost    = "part of the repository's data is missing"
+		fsck    = "run aergo fsck to list the damage, and aergo fsck --repair to repair it"
+		verify  = "run aergo verify to check this repository; if it passes, the fault is on the other side, so ask its owner to run it there"
+	)
 	return []Kind{
 		{ID: "repo.newest", Exit: ExitIntegrity, Code: "damaged", Hint: "the repository may have been copied while in use; run aergo fsck --repair to return to the last complete commit, and make copies with aergo backup"},
-		{ID: "repo.vanished", Exit: ExitIntegrity, Code: "damaged", Hint: "run aergo fsck --repair, which repairs what it can and lists any losses"},
+		{ID: "repo.vanished", Exit: ExitIntegrity, Code: "damaged", Summary: damaged,
+			Hint: "run aergo fsck --repair, which repairs what it can and lists any losses"},
 		{ID: "repo.format", Exit: ExitIntegrity, Code: "format", Hint: "install the version of aergo that wrote it, or a newer one"},
 		{ID: "key.later", Exit: ExitIntegrity, Code: "format", Hint: "install the version of aergo that wrote it, or a newer one"},
 		{ID: "object.later", Exit: ExitIntegrity, Code: "format", Hint: "install the version of aergo that wrote it, or a newer one"},
 		{ID: "repo.replaced", Exit: ExitIntegrity, Code: "format", Hint: "restart aergo daemon, since its folder now holds a different repository"},
-		{ID: "witness.split", Exit: ExitIntegrity, Code: "split", Hint: "different people are being shown different histories; compare with other users, and keep any files in the repository's evidence folder"},
-		{ID: "witness.rolled-back", Exit: ExitIntegrity, Code: "rolled-back", Hint: "that node has lost final blocks; tell its operator, and fetch from another node"},
-		{ID: "witness.founders", Exit: ExitIntegrity, Code: "unproven", Hint: "ask someone you trust for the hash of the founding delegates, which aergo verify-proof prints for their own proofs, and pass it as --delegates HASH"},
-		{ID: "witness.unproven", Exit: ExitIntegrity, Code: "unproven", Hint: "check the lineage or key that you trust with its owner, and ask for the file again"},
+		{ID: "witness.split", Exit: ExitIntegrity, Code: "split", Summary: "two copies of the repository disagree on commits that are final",
+			Hint: "do not rely on this remote until you have compared aergo log with other users; keep any files in the repository's evidence folder"},
+		{ID: "witness.rolled-back", Exit: ExitIntegrity, Code: "rolled-back", Summary: "commits that were final have disappeared",
+			Hint: "the node that sent this has lost data; tell its operator, and fetch from another node of the network"},
+		{ID: "witness.founders", Exit: ExitIntegrity, Code: "unproven", Summary: "the proof cannot be checked without knowing whom to trust",
+			Hint: "ask someone you trust for the hash of the founding delegates, which aergo verify-proof prints for their own proofs, and pass it as --delegates HASH"},
+		{ID: "witness.unproven", Exit: ExitIntegrity, Code: "unproven", Summary: "the proof is invalid, so do not rely on what it claims",
+			Hint: "ask its sender for a new proof, and confirm with the repository's owner that you trust the right key or repository ID (lineage)"},
 		{ID: "key.bad-key-file", Exit: ExitIntegrity, Code: "damaged", Hint: "restore the key file from a backup"},
 		{ID: "repo.unexecuted", Exit: ExitIntegrity, Code: "invalid", Hint: "clone again from a valid repository; aergo diff origin/master master shows your own changes, so that you can redo them there"},
-		{ID: "key.bad-signature", Exit: ExitIntegrity, Code: "invalid", Hint: "run aergo verify to find the invalid block"},
-		{ID: "key.bad-public", Exit: ExitIntegrity, Code: "invalid", Hint: "run aergo verify to find the invalid block"},
-		{ID: "directory.invalid", Exit: ExitIntegrity, Code: "invalid", Hint: fsck},
-		{ID: "branch.invalid", Exit: ExitIntegrity, Code: "invalid", Hint: "run aergo verify to find the invalid block"},
-		{ID: "ref.damaged", Exit: ExitIntegrity, Code: "damaged", Hint: fsck},
-		{ID: "oplog.damaged", Exit: ExitIntegrity, Code: "damaged", Hint: fsck},
-		{ID: "branch.damaged", Exit: ExitIntegrity, Code: "damaged", Hint: fsck},
-		{ID: "store.corrupt", Exit: ExitIntegrity, Code: "damaged", Hint: fsck},
-		{ID: "state.corrupt", Exit: ExitIntegrity, Code: "damaged", Hint: fsck},
+		{ID: "key.bad-signature", Exit: ExitIntegrity, Code: "invalid", Summary: "a signature is forged or damaged", Hint: verify},
+		{ID: "key.bad-public", Exit: ExitIntegrity, Code: "invalid", Hint: "a public key has 64 hex digits, as aergo directory key prints it; if you gave no key, run aergo verify to check the repository"},
+		{ID: "directory.invalid", Exit: ExitIntegrity, Code: "invalid", Summary: "the repository's list of users and permissions (its Directory) is invalid",
+			Hint: verify},
+		{ID: "branch.invalid", Exit: ExitIntegrity, Code: "invalid", Summary: "a commit is invalid, so aergo does not accept it",
+			Hint: verify},
+		{ID: "ref.damaged", Exit: ExitIntegrity, Code: "damaged", Summary: damaged, Hint: fsck},
+		{ID: "oplog.damaged", Exit: ExitIntegrity, Code: "damaged", Summary: damaged, Hint: fsck},
+		{ID: "branch.damaged", Exit: ExitIntegrity, Code: "damaged", Summary: damaged, Hint: fsck},
+		{ID: "store.corrupt", Exit: ExitIntegrity, Code: "damaged", Summary: damaged, Hint: fsck},
+		{ID: "state.corrupt", Exit: ExitIntegrity, Code: "damaged", Summary: damaged, Hint: fsck},
 		{ID: "state.no-node", Exit: ExitIntegrity, Code: "damaged", Hint: fsck},
-		{ID: "object.malformed", Exit: ExitIntegrity, Code: "damaged", Hint: fsck},
-		{ID: "rowkey.malformed", Exit: ExitIntegrity, Code: "damaged", Hint: fsck},
+		{ID: "object.malformed", Exit: ExitIntegrity, Code: "damaged", Summary: damaged, Hint: fsck},
+		{ID: "rowkey.malformed", Exit: ExitIntegrity, Code: "damaged", Summary: damaged, Hint: fsck},
 		{ID: "archive.incomplete", Exit: ExitIntegrity, Code: "damaged", Hint: "give a file written by aergo backup or aergo bundle, or a folder of backups"},
 		{ID: "archive.taken", Exit: ExitNo, Code: "exists", Hint: "choose a new file name, or the name of an earlier backup or bundle to replace"},
-		{ID: "archive.damaged", Exit: ExitIntegrity, Code: "damaged", Hint: "use another backup; aergo fsck --repair --from FILE recovers the undamaged parts of this one"},
-		{ID: "store.refused", Exit: ExitIntegrity, Code: "invalid", Hint: fsck},
-		{ID: "store.not-found", Exit: ExitIntegrity, Code: "damaged", Hint: fsck},
+		{ID: "archive.damaged", Exit: ExitIntegrity, Code: "damaged", Summary: "the backup or bundle is damaged",
+			Hint: "use another backup; aergo fsck --repair --from FILE recovers the undamaged parts of this one"},
+		{ID: "store.refused", Exit: ExitIntegrity, Code: "invalid", Summary: "invalid data cannot be stored", Hint: fsck},
+		{ID: "store.not-found", Exit: ExitIntegrity, Code: "damaged", Summary: lost, Hint: fsck},
 	}
 }
 
@@ -361,7 +380,8 @@ func interruptedKind() Kind {
 
 // unforeseenKind is what nobody foresaw.
 func unforeseenKind() Kind {
-	return Kind{ID: "bug", Exit: ExitBug, Code: "bug", Hint: "please report this, with the command that you ran"}
+	return Kind{ID: "bug", Exit: ExitBug, Code: "bug", Summary: Unexpected,
+		Hint: "run aergo doctor to check the repository; if it finds nothing, report this as a bug, with your command and the output of aergo version"}
 }
 
 // machineKinds are failures to run Ethereum's machine. They say nothing about the block that has needed it,
@@ -391,9 +411,11 @@ func linkKinds() []Kind {
 		{ID: "links.no-link", Exit: ExitNotFound, Code: "no-link", Hint: "aergo link lists the links; aergo link add NAME ADDRESS adds one"},
 		{ID: "links.frozen", Exit: ExitIntegrity, Code: "frozen", Hint: "ask an administrator to run aergo link resume NAME"},
 		{ID: "links.contradicted", Exit: ExitIntegrity, Code: "contradicted", Hint: "an administrator can freeze the link with aergo link follow, or resume it with aergo link resume"},
-		{ID: "links.untrusted", Exit: ExitIntegrity, Code: "untrusted", Hint: "ask the other ledger's operator; to trust different signers, run aergo link resume with --key or --delegates"},
+		{ID: "links.untrusted", Exit: ExitIntegrity, Code: "untrusted", Summary: "the data does not come from the ledger that the link trusts",
+			Hint: "ask the other ledger's operator; to trust different signers, run aergo link resume with --key or --delegates"},
 		{ID: "links.dropped", Exit: ExitNo, Code: "dropped", Hint: "give a lower height: aergo link resume NAME --height HEIGHT"},
-		{ID: "links.too-early", Exit: ExitBusy, Code: "too-early", Hint: "try again later; aergo link shows what the link is waiting for"},
+		{ID: "links.too-early", Exit: ExitBusy, Code: "too-early", Summary: "the linked ledger cannot prove this yet",
+			Hint: "try again later; aergo link shows what the link is waiting for"},
 		{ID: "links.too-large", Exit: ExitNo, Code: "too-large", Hint: "a proof also contains the neighbouring rows; ask the other ledger's owner to store large values as files"},
 		{ID: "split.refused", Exit: ExitNo, Code: "refused", Hint: "aergo split --help lists the requirements"},
 		{ID: "links.no-key", Exit: ExitNo, Code: "unkeyed", Hint: "the table needs a key in the other ledger; create it there with aergo import FILE --key COLUMN, or with CREATE TABLE in aergo sql"},

@@ -36,6 +36,9 @@ type Kind struct {
 	Exit Exit
 	// Code is a word that scripts branch on; several kinds may share one.
 	Code string
+	// Summary says in the user's words what happened, if errors of the kind have only technical details to
+	// tell. See Message.
+	Summary string
 	// Hint says what to try; it may be empty.
 	Hint string
 	// Status is the status of an answer over HTTP, 0 for the usual one of Exit.
@@ -59,7 +62,13 @@ var (
 // the kind whose ID is "bug". err is not nil.
 func Of(ctx context.Context, err error) Kind {
 	k := recognise(ctx, err)
-	if hint := HintOf(err); hint != "" {
+	hint := HintOf(err)
+	if hint != "" && k.Exit == ExitBug {
+		k.Summary = "" // an error with advice of its own was foreseen
+	}
+
+	k = explain(k, err)
+	if hint != "" {
 		k.Hint = hint
 	}
 	return k

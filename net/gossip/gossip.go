@@ -13,22 +13,24 @@ import (
 	"sync/atomic"
 	"time"
 
+	"aergo/internal/hint"
 	"aergo/net/peer"
 )
 
 var (
 	// ErrNotMember says that a peer does not belong to the network.
-	ErrNotMember = errors.New("not a member of the network")
+	ErrNotMember = hint.With(errors.New("not a member of the network"),
+		"aergo network status lists the members; an administrator can add a node with its ticket")
 	// ErrNotConnected says that a member is not connected.
-	ErrNotConnected = errors.New("the member is not connected")
+	ErrNotConnected = hint.With(errors.New("the member is not connected"), "run aergo network status to see which nodes are online")
 	// ErrTooLarge says that a message, request or answer exceeds its limit.
-	ErrTooLarge = errors.New("message too large")
+	ErrTooLarge = hint.With(errors.New("message too large"), "compare aergo version on both nodes, and upgrade the older one")
 	// ErrBusy says that there are too many concurrent requests.
-	ErrBusy = errors.New("too many requests at once")
+	ErrBusy = hint.With(errors.New("too many requests at once"), "try again in a moment")
 	// ErrRefused says that a member has answered a request with an error. Its text follows.
-	ErrRefused = errors.New("the member refused the request")
+	ErrRefused = hint.With(errors.New("the member refused the request"), "ask that node's operator to check its log")
 	// ErrClosed says that the Net is closed.
-	ErrClosed = errors.New("this node has left the network")
+	ErrClosed = hint.With(errors.New("this node has left the network"), "start aergo daemon again to rejoin the network")
 )
 
 // Verdict is the receiver's assessment of a message.

@@ -15,6 +15,7 @@ import (
 	"github.com/libp2p/go-libp2p/core/sec"
 	"github.com/multiformats/go-multiaddr"
 
+	"aergo/internal/hint"
 	"aergo/internal/problem"
 )
 
@@ -158,7 +159,7 @@ func (h *Host) connectTo(ctx context.Context, id ID, places ...string) error {
 		return err
 	}
 	if id == h.ID() {
-		return fmt.Errorf("%s: %w: it is this host's own ID", id, ErrUnreachable)
+		return hint.With(fmt.Errorf("%s: %w: it is this host's own ID", id, ErrUnreachable), "give the address of another daemon")
 	}
 	if len(places) == 0 {
 		if h.net.Connectedness(p) == network.Connected {

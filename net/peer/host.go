@@ -20,6 +20,7 @@ import (
 	"github.com/multiformats/go-multiaddr"
 	manet "github.com/multiformats/go-multiaddr/net"
 
+	"aergo/internal/hint"
 	"aergo/internal/problem"
 )
 
@@ -122,7 +123,8 @@ func checkListen(opts Options) error {
 	for _, hostPort := range opts.Listen {
 		at, err := netip.ParseAddrPort(hostPort)
 		if err != nil {
-			return fmt.Errorf("listen at %q: %w: expected IP:PORT", hostPort, ErrBadAddress)
+			return hint.With(fmt.Errorf("listen at %q: %w: expected IP:PORT", hostPort, ErrBadAddress),
+				"for example: aergo daemon --listen 127.0.0.1:7846")
 		}
 		if !at.Addr().Unmap().IsLoopback() && !opts.Public {
 			return fmt.Errorf("listen at %s: %w", hostPort, ErrNotLoopback)

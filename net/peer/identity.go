@@ -17,6 +17,7 @@ import (
 	libp2p "github.com/libp2p/go-libp2p/core/peer"
 
 	"aergo/internal/atomicfile"
+	"aergo/internal/hint"
 	"aergo/internal/problem"
 	"aergo/repo/durable"
 )
@@ -193,7 +194,8 @@ func WriteIdentity(fs billy.Filesystem, name string, i Identity) error {
 	temp := name + ".new"
 	f, err := fs.OpenFile(temp, os.O_WRONLY|os.O_CREATE|os.O_EXCL, identityMode)
 	if errors.Is(err, os.ErrExist) {
-		return fmt.Errorf("%s: %w: another process is creating it, or was interrupted", temp, ErrIdentityExists)
+		return hint.With(fmt.Errorf("%s: %w: another process is creating it, or was interrupted", temp, ErrIdentityExists),
+			"wait for that process; if none is running, remove the file")
 	}
 	if err != nil {
 		return fmt.Errorf("create identity file: %w", err)

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"aergo/consensus"
+	"aergo/internal/hint"
 	"aergo/net/peer"
 	"aergo/repo/object"
 )
@@ -17,7 +18,8 @@ const farBehind = 500
 
 // errLaterRules is returned when a final tree has blocks or settings that need a later version of this
 // program.
-var errLaterRules = errors.New("the network uses rules that this version of aergo does not support")
+var errLaterRules = hint.With(errors.New("the network uses rules that this version of aergo does not support"),
+	"install a newer version of aergo, and start the daemon again")
 
 // catchUpIfBehind starts to catch up from a peer's snapshot if the peer is far ahead.
 func (n *Node) catchUpIfBehind(from peer.ID, s consensus.PeerStatus) {
@@ -49,7 +51,7 @@ func (n *Node) catchUp(from peer.ID, theirs uint64) {
 			if errors.Is(err, errLaterRules) {
 				n.failure = err
 			} else if err != nil {
-				n.log.Warn("cannot catch up from this peer", "peer", string(from), "error", err.Error())
+				n.log.Warn("cannot catch up from this peer", "peer", string(from), "error", err)
 			}
 		}
 	})

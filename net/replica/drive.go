@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"aergo/consensus"
+	"aergo/internal/hint"
 	"aergo/net/peer"
 	"aergo/repo/object"
 )
@@ -113,7 +114,8 @@ func (n *Node) tick() {
 func (n *Node) handleFinalised(out consensus.FinalityEvent) {
 	final := n.states[out.ID]
 	if final == nil {
-		n.failure = fmt.Errorf("block %s is final, but this node does not have it", out.ID.Short())
+		n.failure = hint.With(fmt.Errorf("block %s is final, but this node does not have it", out.ID.Short()),
+			"the node keeps trying to fetch it; aergo network status shows which nodes are online")
 		return
 	}
 	line := n.finalize(final)
@@ -147,7 +149,7 @@ func (n *Node) storeEvidence(e consensus.Evidence) {
 	n.log.Warn("a delegate signed conflicting messages", "key", h.Producer.Short(), "slot", h.Slot)
 	n.worker.enqueue(func(ctx context.Context) func() {
 		if err := n.opts.Repo.StoreEvidence(ctx, h.Producer, e); err != nil {
-			n.log.Error("cannot save the evidence against a delegate", "error", err.Error())
+			n.log.Error("cannot save the evidence against a delegate", "error", err)
 		}
 		return nil
 	})

@@ -10,6 +10,7 @@ import (
 	"aergo/consensus/directorytree"
 	"aergo/consensus/epoch"
 	"aergo/consensus/lightclient"
+	"aergo/internal/hint"
 	"aergo/net/peer"
 	"aergo/ops/governance"
 	"aergo/repo/key"
@@ -78,7 +79,8 @@ func (s *blockState) checkDueAmendment() error {
 	if !s.hasDueAmendment() || s.charter.Unknown == nil {
 		return nil
 	}
-	return fmt.Errorf("%w; this node stops at height %d until you install a newer version of aergo", s.charter.Unknown, s.height)
+	return hint.With(fmt.Errorf("%w; this node stops at height %d until you install a newer version of aergo", s.charter.Unknown, s.height),
+		"install it, and start aergo daemon again")
 }
 
 // electorateChange returns how the candidates and stakes differ between two trees. It also returns the
@@ -250,7 +252,7 @@ func (n *Node) openIfCertified() {
 			if err == nil && n.transition == c {
 				n.restart(ctx, &startingPoint{snapshot: s})
 			} else if n.transition == c {
-				n.log.Warn("cannot switch to the network's new settings yet", "error", err.Error())
+				n.log.Warn("cannot switch to the network's new settings yet", "error", err)
 			}
 		}
 	})

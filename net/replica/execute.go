@@ -13,12 +13,14 @@ import (
 	"aergo/consensus/directorytree"
 	"aergo/contract/evm/ipc"
 	"aergo/internal/backoff"
+	"aergo/internal/hint"
 	"aergo/net/peer"
 	"aergo/repo"
 	"aergo/repo/object"
 )
 
-var errNoContent = errors.New("this node does not have it")
+var errNoContent = hint.With(errors.New("this node does not have it"),
+	"the node keeps trying to fetch it; aergo network status shows which nodes are online")
 
 // blockSources maps recent blocks to the peers that sent them, and that therefore have their objects.
 type blockSources struct {
@@ -171,7 +173,8 @@ func (n *Node) followErasures(ctx context.Context, from []peer.ID) {
 	}
 }
 
-var errNoPeers = errors.New("no other node is available to fetch it from")
+var errNoPeers = hint.With(errors.New("no other node is available to fetch it from"),
+	"the node keeps trying to fetch it; aergo network status shows which nodes are online")
 
 // executeFromAny tries the peers in order until a peer yields a result. If a peer makes no progress, the next
 // peer is tried in parallel, because the first may be disconnected while others have all the objects.

@@ -10,6 +10,7 @@ import (
 	"aergo/consensus"
 	"aergo/consensus/directorytree"
 	"aergo/internal/backoff"
+	"aergo/internal/hint"
 	"aergo/net/peer"
 	"aergo/net/statemachine"
 	"aergo/repo"
@@ -141,7 +142,7 @@ func (n *Node) checkWithFiles(
 		return check((*statemachine.Sandbox).ProcessFinal)
 	}
 	if absent == nil {
-		n.log.Warn("a block is dated in the future; waiting for its time", "block", b.ID.Short(), "error", err.Error())
+		n.log.Warn("a block is dated in the future; waiting for its time", "block", b.ID.Short(), "error", err)
 		return err
 	}
 	if err := n.fetchFiles(ctx, from, absent.Files, wait); err != nil {
@@ -172,14 +173,14 @@ const (
 // backfillFiles periodically fetches the files that accepted blocks name but this node lacks, until ctx ends.
 func (n *Node) backfillFiles(ctx context.Context) {
 	if err := n.opts.Repo.FindLackingFiles(ctx); err != nil && ctx.Err() == nil {
-		n.log.Error("cannot check for missing files", "error", err.Error())
+		n.log.Error("cannot check for missing files", "error", err)
 	}
 	failures := 0
 	for {
 		if !n.opts.Repo.LacksFiles() {
 			failures = 0
 		} else if err := n.backfillFromPeers(ctx); err != nil && ctx.Err() == nil {
-			n.log.Info("files are still missing", "error", err.Error())
+			n.log.Info("files are still missing", "error", err)
 			failures++
 		}
 
@@ -209,7 +210,8 @@ func (n *Node) backfillFromPeers(ctx context.Context) error {
 		}
 		failed = err
 		if err == nil {
-			failed = fmt.Errorf("%d files are also missing at %s", missing, id)
+			failed = hint.With(fmt.Errorf("%d files are also missing at %s", missing, id),
+				"run aergo file get on a node that can reach the files, or store them again with aergo file put")
 		}
 	}
 	return failed

@@ -72,7 +72,7 @@ func (n *Node) join(ctx context.Context) (*startingPoint, error) {
 			}
 			if lastError[id] != err.Error() { // log each error once
 				lastError[id] = err.Error()
-				n.log.Info("cannot fetch a snapshot", "peer", string(id), "error", err.Error())
+				n.log.Info("cannot fetch a snapshot", "peer", string(id), "error", err)
 			}
 		}
 		if err := backOff(ctx, attempt); err != nil {

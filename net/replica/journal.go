@@ -13,12 +13,14 @@ import (
 	"aergo/consensus"
 	"aergo/consensus/directorytree"
 	"aergo/consensus/epoch"
+	"aergo/internal/problem"
 	"aergo/repo/durable"
 	"aergo/repo/object"
 )
 
 // ErrDamaged is returned when a node's journal is corrupt.
-var ErrDamaged = errors.New("damaged journal")
+var ErrDamaged = problem.Explain(errors.New("damaged journal"), "this node's record of the network's blocks is damaged",
+	"stop the daemon, and join again in a new folder: aergo network join ADDRESS")
 
 const (
 	journalFile      = "journal"

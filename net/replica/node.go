@@ -325,7 +325,7 @@ func (n *Node) start(ctx context.Context) error {
 
 	earlier, err := n.loadSnapshot()
 	if errors.Is(err, ErrDamaged) { // the next final block replaces it
-		n.log.Warn("cannot load the snapshot for joining nodes", "error", err.Error())
+		n.log.Warn("cannot load the snapshot for joining nodes", "error", err)
 	} else if err != nil {
 		return err
 	}
@@ -417,7 +417,7 @@ func (n *Node) repeatSubmissions(ctx context.Context) {
 
 		switch open, err := n.openSubmissions(ctx); {
 		case err != nil && ctx.Err() == nil:
-			n.log.Error("cannot resubmit accepted submissions", "error", err.Error())
+			n.log.Error("cannot resubmit accepted submissions", "error", err)
 		case err != nil || len(open) == 0:
 		case !n.Seated():
 			n.broadcastSubmissions(open)

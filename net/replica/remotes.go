@@ -6,6 +6,7 @@ import (
 	"sync"
 	"time"
 
+	"aergo/internal/hint"
 	"aergo/net/peer"
 	"aergo/repo"
 	"aergo/repo/object"
@@ -76,7 +77,7 @@ type timeLimitedSource struct {
 	left time.Duration
 }
 
-var errSlow = errors.New("the transfer timed out")
+var errSlow = hint.With(errors.New("the transfer timed out"), "check the connection to the other nodes with aergo network status")
 
 // Get implements repo.Source.
 func (s *timeLimitedSource) Get(ctx context.Context, id object.Hash) ([]byte, error) {

@@ -12,6 +12,7 @@ import (
 	"aergo/consensus"
 	"aergo/consensus/directorytree"
 	"aergo/consensus/lightclient"
+	"aergo/internal/hint"
 	"aergo/net/peer"
 	"aergo/net/statemachine"
 	"aergo/repo/durable"
@@ -115,14 +116,14 @@ func (n *Node) moveRefs(ctx context.Context, accepted, final *directorytree.Tree
 		if !errors.Is(err, statemachine.ErrAbsent) {
 			return err
 		}
-		n.log.Warn("blocks are missing", "error", err.Error())
+		n.log.Warn("blocks are missing", "error", err)
 		if err = n.fetchMissing(ctx, final); err == nil {
 			err = n.fetchMissing(ctx, accepted)
 		}
 		if err == nil {
 			continue
 		}
-		n.log.Warn("blocks are still missing", "error", err.Error())
+		n.log.Warn("blocks are still missing", "error", err)
 		if err := backOff(ctx, attempt); err != nil {
 			return err
 		}
@@ -182,7 +183,7 @@ func (n *Node) saveFinalityTask(ctx context.Context) func() {
 
 	began := time.Now()
 	if err := n.saveFinality(ctx, s, blocks); err != nil && ctx.Err() == nil {
-		n.log.Error("cannot save the certificate of a final block", "error", err.Error())
+		n.log.Error("cannot save the certificate of a final block", "error", err)
 		return nil
 	}
 	next := time.Now().Add(min(savePauseFactor*time.Since(began), n.slotDuration()))
@@ -270,4 +271,4 @@ func (n *Node) Answer(ctx context.Context, _ peer.ID, data []byte) ([]byte, erro
 	return answer, nil
 }
 
-var errNotReady = errors.New("this node is still starting")
+var errNotReady = hint.With(errors.New("this node is still starting"), "try again in a moment")

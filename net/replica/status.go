@@ -139,7 +139,7 @@ func (n *Node) renewHashChain(anchor object.Hash) {
 	n.renewedAt = now
 	n.inBackground(func(ctx context.Context) func() {
 		if err := n.opts.Renew(ctx, anchor); err != nil && ctx.Err() == nil {
-			n.log.Error("cannot register a new hash chain", "error", err.Error())
+			n.log.Error("cannot register a new hash chain", "error", err)
 		}
 		return nil
 	})

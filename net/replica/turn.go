@@ -64,7 +64,7 @@ func (n *Node) produce(p consensus.Produce) {
 	n.worker.enqueue(func(ctx context.Context) func() {
 		result, err := n.runTurn(ctx, parent, deadline)
 		if err != nil {
-			n.log.Error("cannot produce a block", "slot", p.Header.Slot, "error", err.Error())
+			n.log.Error("cannot produce a block", "slot", p.Header.Slot, "error", err)
 			result = &turnResult{tree: parent.tree}
 		}
 		return func() {
@@ -234,7 +234,7 @@ func (n *Node) finishExecution(b *consensus.Block, parent *blockState, v executi
 		invalid = n.checkBody(b, parent, v, state)
 	}
 	if invalid != nil {
-		n.log.Warn("block refused", "block", b.ID.Short(), "height", b.Height, "producer", b.Producer.Short(), "reason", invalid.Error())
+		n.log.Warn("block refused", "block", b.ID.Short(), "height", b.Height, "producer", b.Producer.Short(), "reason", invalid)
 		n.step(consensus.ExecuteResult{ID: b.ID})
 		return
 	}

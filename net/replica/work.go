@@ -75,7 +75,7 @@ func (n *Node) sweepTask(ctx context.Context) func() {
 		_, err = n.openSubmissions(ctx)
 	}
 	if err != nil && ctx.Err() == nil {
-		n.log.Error("cannot remove finished submissions", "error", err.Error())
+		n.log.Error("cannot remove finished submissions", "error", err)
 	}
 	n.changes.add(n.filterApplicable(ctx, n.changes.take()))
 

@@ -8,6 +8,7 @@ import (
 	"reflect"
 	"time"
 
+	"aergo/internal/hint"
 	"aergo/internal/problem"
 	"aergo/repo"
 )
@@ -54,7 +55,8 @@ func dispatch(ctx context.Context, api repo.API, c call, x *exchange) (values []
 				return nil, failed
 			}
 			if len(data) > x.valueBytes {
-				return nil, fmt.Errorf("%w: the response has %d bytes", repo.ErrTooLarge, len(data))
+				return nil, hint.With(fmt.Errorf("%w: the response has %d bytes", repo.ErrTooLarge, len(data)),
+					"ask for fewer rows at a time")
 			}
 			values = append(values, data)
 		}

@@ -22,7 +22,8 @@ import (
 type fault struct {
 	Code    string `json:"code,omitempty"` // a word as with --json; of the outermost only
 	Message string `json:"message"`
-	Hint    string `json:"hint,omitempty"` // of a cause, only one that it gives itself
+	Summary string `json:"summary,omitempty"` // problem.Kind.Summary; of the outermost only
+	Hint    string `json:"hint,omitempty"`    // of a cause, only one that it gives itself
 	// Kinds are the identifiers of all kinds whose sentinel the error wraps, and "canceled".
 	Kinds []string `json:"kinds,omitempty"`
 	// Fault is the rule that a block breaks (branch.FaultOf), if the error is about that.
@@ -46,7 +47,7 @@ const maxCauseDepth = 16
 func faultOf(ctx context.Context, err error) *fault {
 	k := problem.Of(ctx, err)
 	f := encodeFault(err, 0)
-	f.Code, f.Hint = k.Code, k.Hint
+	f.Code, f.Summary, f.Hint = k.Code, k.Summary, k.Hint
 	return &f
 }
 
@@ -158,6 +159,9 @@ func (f *fault) err() error {
 		return nil
 	}
 	err := decodeFault(f, 0)
+	if f.Summary != "" && problem.Of(context.Background(), err).Summary != f.Summary {
+		err = problem.Explain(err, f.Summary, f.Hint)
+	}
 	if f.Hint != "" && problem.Of(context.Background(), err).Hint != f.Hint {
 		return problem.WithHint(f.Hint, err)
 	}

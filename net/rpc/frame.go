@@ -5,10 +5,13 @@ import (
 	"errors"
 	"fmt"
 	"io"
+
+	"aergo/internal/hint"
 )
 
 // ErrProtocol means that the other side of a socket sent a malformed or unexpected message.
-var ErrProtocol = errors.New("protocol error between this command and the daemon")
+var ErrProtocol = hint.With(errors.New("protocol error between this command and the daemon"),
+	"restart aergo daemon, so that it runs the same version as this command")
 
 // kind is what a message is.
 type kind uint8

@@ -9,6 +9,8 @@ import (
 	"os"
 	"path/filepath"
 	"time"
+
+	"aergo/internal/hint"
 )
 
 // SocketFile is the name of the socket in the folder of a served repository. On Windows, and where the path
@@ -19,10 +21,10 @@ const SocketFile = "daemon.sock"
 const maxSocketPathBytes = 96
 
 // ErrServed says that another process serves the repository already.
-var ErrServed = errors.New("another process already serves the repository")
+var ErrServed = hint.With(errors.New("another process already serves the repository"), "use the running daemon, or stop it first")
 
 // ErrNoServer says that no process serves the repository that would answer this user.
-var ErrNoServer = errors.New("no daemon serves the repository")
+var ErrNoServer = hint.With(errors.New("no daemon serves the repository"), "start one with aergo daemon")
 
 // Listen makes the socket of a repository, whose folder is at an absolute path, so that only
 // this user can connect. A socket that nobody listens on is replaced; if somebody does, the
@@ -69,7 +71,8 @@ func removeSocket(path string) error {
 		return err
 	}
 	if !isSocketOrLink(info) {
-		return fmt.Errorf("%s: %w and is not a socket", path, fs.ErrExist)
+		return hint.With(fmt.Errorf("%s: %w and is not a socket", path, fs.ErrExist),
+			"remove or rename that file, and start aergo daemon again")
 	}
 	return os.Remove(path)
 }

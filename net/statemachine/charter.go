@@ -10,6 +10,7 @@ import (
 	"aergo/branch"
 	"aergo/consensus/directory"
 	"aergo/consensus/directorytree"
+	"aergo/internal/hint"
 	"aergo/ops/admin"
 	"aergo/ops/governance"
 	"aergo/ops/mempool"
@@ -20,7 +21,9 @@ import (
 )
 
 // errEnacts says that somebody else than the delegate who has the turn wants to enact an amendment.
-var errEnacts = fmt.Errorf("directory: %w: a change of the settings takes effect automatically when it is due", plumbing.ErrNotPermitted)
+var errEnacts = hint.With(
+	fmt.Errorf("directory: %w: a change of the settings takes effect automatically when it is due", plumbing.ErrNotPermitted),
+	"no action is needed; aergo network changes shows when it is due")
 
 // CharterOf returns what governs the block after the one that has led to a tree.
 func (m Machine) CharterOf(ctx context.Context, t *directorytree.Tree) (*governance.Charter, error) {

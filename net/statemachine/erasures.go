@@ -8,6 +8,7 @@ import (
 
 	"aergo/branch/erasure"
 	"aergo/consensus/directorytree"
+	"aergo/internal/hint"
 	redact "aergo/ops/erase"
 	"aergo/ops/plumbing"
 	"aergo/ops/remote"
@@ -25,7 +26,8 @@ import (
 //   - and a node looks at a later block only after it has erased the values.
 
 // ErrUnsettled says that the values of an erasure on which the delegates have agreed are still here.
-var ErrUnsettled = errors.New("an erasure is not yet final on this node")
+var ErrUnsettled = hint.With(errors.New("an erasure is not yet final on this node"),
+	"no action is needed: the node continues once it is final, which aergo network status shows")
 
 // erasuresIn returns the erasures among some tags, whose records are here.
 func erasuresIn(ctx context.Context, objects object.Getter, tags []ref.Tag) ([]erasure.SignedRecord, error) {

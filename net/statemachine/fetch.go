@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"aergo/consensus/directorytree"
+	"aergo/internal/hint"
 	"aergo/ops/exchange"
 	"aergo/ops/mempool"
 	"aergo/ops/pipeline"
@@ -17,7 +18,8 @@ import (
 )
 
 // ErrAbsent says that a tree names blocks that are not in the repository. FetchTree gets them.
-var ErrAbsent = errors.New("this node does not have the blocks")
+var ErrAbsent = hint.With(errors.New("this node does not have the blocks"),
+	"the node keeps trying to fetch it; aergo network status shows which nodes are online")
 
 // FetchTree fetches the blocks that a tree names, with all their ancestors, and verifies them. The refs stay
 // as they are.

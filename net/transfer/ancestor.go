@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"math"
 
+	"aergo/internal/hint"
 	"aergo/repo"
 	"aergo/repo/object"
 )
@@ -44,7 +45,8 @@ func (c *Client) Ancestor(ctx context.Context, block object.Hash, height uint64)
 		return nil
 	})
 	if err == nil && !isKnown {
-		err = fmt.Errorf("the remote cannot look up ancestors: %w", errors.ErrUnsupported)
+		err = hint.With(fmt.Errorf("the remote cannot look up ancestors: %w", errors.ErrUnsupported),
+			"ask the remote's operator to install a newer version of aergo")
 	}
 	return at.Block, err
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/go-git/go-billy/v5"
 
 	"aergo/internal/backoff"
+	"aergo/internal/hint"
 	"aergo/repo"
 	"aergo/repo/object"
 )
@@ -122,7 +123,8 @@ func (c *Client) connect(ctx context.Context) error {
 	}
 	if !c.home.Lineage.IsZero() && home.Lineage != c.home.Lineage {
 		w.abort()
-		return fmt.Errorf("%w: the name %q now belongs to another repository", ErrProtocol, c.repository)
+		return hint.With(fmt.Errorf("%w: the name %q now belongs to another repository", ErrProtocol, c.repository),
+			"check the remote's address with aergo remote; if it is right, ask the host's operator what became of the repository")
 	}
 	w.version = home.Version
 	c.w, c.home = w, *home
@@ -152,7 +154,8 @@ func (c *Client) greet(ctx context.Context, w *wire) (*welcome, error) {
 	case home.Version < 1 || home.Version > Version:
 		return nil, fmt.Errorf("%w: the remote chose version %d", ErrVersion, home.Version)
 	case home.Lineage.IsZero() || !want.IsZero() && home.Lineage != want:
-		return nil, fmt.Errorf("%w: the remote is an unrelated repository, with lineage %s", ErrProtocol, home.Lineage.Short())
+		return nil, hint.With(fmt.Errorf("%w: the remote is an unrelated repository, with lineage %s", ErrProtocol, home.Lineage.Short()),
+			"check the remote's address with aergo remote; only clones of the same repository can exchange commits")
 	}
 	return home, nil
 }
@@ -325,7 +328,10 @@ func (c *Client) Close() error {
 	if c.w != nil {
 		c.w.stream.Close()
 	}
-	c.dial = func(context.Context) (Stream, error) { return nil, errors.New("transfer: the connection is closed") }
+	c.dial = func(context.Context) (Stream, error) {
+		return nil, hint.With(errors.New("transfer: the connection is closed"),
+			"check your connection, and run the command again")
+	}
 	return c.spool.close(c.keep)
 }
 

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"aergo/internal/hint"
 	"aergo/repo"
 	"aergo/repo/object"
 	"aergo/repo/store"
@@ -103,7 +104,7 @@ const (
 )
 
 // errSlow says that a connection is slow.
-var errSlow = errors.New("the connection is slow")
+var errSlow = hint.With(errors.New("the connection is slow"), "check your connection, and run the command again")
 
 // Frames implements repo.FrameSource. Over a slow connection, and from a server of an earlier version,
 // nothing comes.

@@ -85,6 +85,9 @@ var (
 // HintQuota says what helps when a quota is used up.
 const HintQuota = problem.HintQuota
 
+// hintDamaged is for damage that the remote reports. It may be in the data of either side.
+const hintDamaged = "run aergo fsck here; if it finds nothing, ask the remote's owner to run it there"
+
 // codeMapping is what a code stands for on both sides.
 type codeMapping struct {
 	code Code
@@ -109,7 +112,7 @@ func codeMappings() []codeMapping {
 		},
 		{CodeVersion, ErrVersion, "use the same version of aergo on both sides"},
 		{CodeVersion, object.ErrLater, "install the version that wrote this data, or a newer one"},
-		{CodeProtocol, ErrProtocol, "use the same version of aergo on both sides"},
+		{CodeProtocol, ErrProtocol, ""},
 		{CodeBusy, ErrBusy, "try again later"},
 		{CodeBusy, mempool.ErrBusy, ""},
 		{CodeTooLarge, ErrTooLarge, "push fewer commits at a time, or ask the host's operator for a higher limit"},
@@ -130,8 +133,8 @@ func codeMappings() []codeMapping {
 		{CodeUnmergeable, merges.ErrSchemaConflict, "run aergo pull to merge here first, then push again"},
 		{CodeUnmergeable, execution.ErrResolver, "run aergo pull to merge here first, then push again"},
 		{CodeForeign, branch.ErrForeign, "only clones of the same repository can exchange commits"},
-		{CodeSignature, key.ErrBadSignature, "run aergo verify to find the invalid commit"},
-		{CodeInvalid, branch.ErrInvalid, "run aergo verify to find the invalid commit"},
+		{CodeSignature, key.ErrBadSignature, ""},
+		{CodeInvalid, branch.ErrInvalid, ""},
 		{
 			CodeNoRepository, repo.ErrNoRepository,
 			"check the name; if the repository is private, send the output of aergo directory key to its administrator",
@@ -150,9 +153,9 @@ func codeMappings() []codeMapping {
 		{CodeReadOnly, syscall.EROFS, "ask the remote's operator to check its disk; nothing was changed"},
 		{CodeStale, branch.ErrStale, "the remote has uncommitted changes that conflict; ask its owner to commit or stash them"},
 		{CodeBusy, lock.ErrBusy, "try again later"},
-		{CodeDamaged, store.ErrCorrupt, "run aergo fsck to find the damage"},
-		{CodeMalformed, object.ErrMalformed, "run aergo fsck to find the damage"},
-		{CodeDamaged, state.ErrCorrupt, "run aergo fsck to find the damage"},
+		{CodeDamaged, store.ErrCorrupt, hintDamaged},
+		{CodeMalformed, object.ErrMalformed, hintDamaged},
+		{CodeDamaged, state.ErrCorrupt, hintDamaged},
 	}
 }
 
@@ -205,6 +208,9 @@ func (e *RemoteError) As(target any) bool {
 // noSeat ends what a node of a network answers to a push that only a delegate can take. Its code has always
 // been CodeDenied.
 const noSeat = "has no seat among the delegates"
+
+// Explain returns the explanation of the fault, if the other side named one.
+func (e *RemoteError) Explain() (summary, hint string) { return e.Fault.Explain() }
 
 // Hint returns what may help, or nothing.
 func (e *RemoteError) Hint() string {

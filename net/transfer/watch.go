@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"time"
 
+	"aergo/internal/hint"
 	"aergo/ops/exchange"
 	"aergo/repo/object"
 )
@@ -37,7 +38,8 @@ func (c *Client) Watch(ctx context.Context, known uint64) (changes uint64, err e
 		return err
 	})
 	if err == nil && changes == 0 {
-		err = fmt.Errorf("the remote cannot watch for changes: %w", errors.ErrUnsupported)
+		err = hint.With(fmt.Errorf("the remote cannot watch for changes: %w", errors.ErrUnsupported),
+			"ask the remote's operator to install a newer version of aergo")
 	}
 	return changes, err
 }

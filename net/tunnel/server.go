@@ -13,6 +13,8 @@ import (
 	"sync"
 	"time"
 
+	"aergo/internal/hint"
+	"aergo/internal/problem"
 	"aergo/repo/key"
 	"aergo/repo/object"
 )
@@ -39,9 +41,11 @@ const (
 )
 
 var (
-	errAbandoned = errors.New("the client stopped sending requests")
-	errDisplaced = errors.New("the client did not authenticate, and other clients are waiting")
-	errStopping  = errors.New("the server is stopping")
+	errAbandoned = problem.Explain(errors.New("the client stopped sending requests"),
+		"the daemon closed a client's connection", "the client can run its command again")
+	errDisplaced = problem.Explain(errors.New("the client did not authenticate, and other clients are waiting"),
+		"the daemon closed a client's connection", "the client can run its command again")
+	errStopping = hint.With(errors.New("the server is stopping"), "try again once the daemon is running")
 )
 
 // Server is the other end of clients' streams. It is safe for concurrent use.

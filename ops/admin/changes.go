@@ -8,6 +8,7 @@ import (
 
 	"aergo/branch"
 	"aergo/consensus/directory"
+	"aergo/internal/hint"
 	"aergo/ops/governance"
 	"aergo/ops/mempool"
 	"aergo/ops/plumbing"
@@ -30,8 +31,8 @@ type Governor interface {
 // next block. It changes nothing here. The errors are those of ChangeDirectory.
 func SignDirectory(ctx context.Context, r *plumbing.Repository, req DirectoryChange) (mempool.Submission, error) {
 	if len(req.Message) > object.MaxMessageBytes {
-		return mempool.Submission{}, fmt.Errorf("message of %d bytes: %w: the limit is %d",
-			len(req.Message), plumbing.ErrTooLarge, object.MaxMessageBytes)
+		return mempool.Submission{}, hint.With(fmt.Errorf("commit message of %d bytes: %w: the limit is %d",
+			len(req.Message), plumbing.ErrTooLarge, object.MaxMessageBytes), "shorten the message given with -m")
 	}
 	l, head, err := directoryHead(ctx, r)
 	if err != nil {
@@ -234,8 +235,8 @@ func Govern(ctx context.Context, r *plumbing.Repository, s mempool.Submission) (
 		before := c.Ledger.Directory
 		after, err := r.Directories.At(ctx, c.Writer, c.Config.Head)
 		if err == nil && (after.Owner.Key != before.Owner.Key || after.Network() != nil) {
-			err = fmt.Errorf("directory: %w: the owner's key and the network can only be changed in the repository's own folder",
-				plumbing.ErrNotPermitted)
+			err = hint.With(fmt.Errorf("directory: %w: the owner's key and the network can only be changed in the repository's own folder",
+				plumbing.ErrNotPermitted), "run the command on the machine that has the repository, in its folder")
 		}
 		if err != nil {
 			return err

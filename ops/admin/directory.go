@@ -8,6 +8,7 @@ import (
 
 	"aergo/branch"
 	"aergo/consensus/directory"
+	"aergo/internal/hint"
 	"aergo/ops/edit"
 	"aergo/ops/exchange"
 	"aergo/ops/plumbing"
@@ -161,7 +162,9 @@ func directoryHead(ctx context.Context, r *plumbing.Repository) (*branch.Ledger,
 func ChangeDirectory(ctx context.Context, r *plumbing.Repository, req DirectoryChange) (DirectoryChangeResult, error) {
 	var out DirectoryChangeResult
 	if len(req.Message) > object.MaxMessageBytes {
-		return out, fmt.Errorf("message of %d bytes: %w: the limit is %d", len(req.Message), plumbing.ErrTooLarge, object.MaxMessageBytes)
+		return out, hint.With(
+			fmt.Errorf("commit message of %d bytes: %w: the limit is %d", len(req.Message), plumbing.ErrTooLarge, object.MaxMessageBytes),
+			"shorten the message given with -m")
 	}
 	err := r.Update(ctx, "directory", func(c *plumbing.Change) error {
 		l, w, err := c.Begin(ctx)
@@ -282,13 +285,19 @@ func CheckCanPush(ctx context.Context, r *plumbing.Repository, k directory.Key, 
 	who := d.Holder(k, now)
 	switch {
 	case d.KeyState(k) == directory.Rotated:
-		return fmt.Errorf("branch %s: %w: key %x has been replaced by another key", branchName, plumbing.ErrNotPermitted, k[:4])
+		return hint.With(fmt.Errorf("branch %s: %w: key %x has been replaced by another key", branchName, plumbing.ErrNotPermitted, k[:4]),
+			"set AERGO_IDENTITY to the identity that has the new key")
 	case who == nil:
-		return fmt.Errorf("branch %s: %w: key %x has no write access", branchName, plumbing.ErrNotPermitted, k[:4])
+		return hint.With(fmt.Errorf("branch %s: %w: key %x has no write access", branchName, plumbing.ErrNotPermitted, k[:4]),
+			"ask an administrator to run aergo directory grant NAME write")
 	}
 	has := d.Permission(k, branchName, now)
 	if has == directory.Propose {
-		return fmt.Errorf("branch %s: %w: %s needs write access; the propose permission covers only branch %s and branches that begin with %s+", branchName, plumbing.ErrNotPermitted, who.Name, who.Name, who.Name)
+		return hint.With(
+			fmt.Errorf("branch %s: %w: %s needs write access; the propose permission covers only branch %s and branches that begin with %s+", branchName, plumbing.ErrNotPermitted, who.Name, who.Name, who.Name),
+			"commit on such a branch, and run aergo propose")
 	}
-	return fmt.Errorf("branch %s: %w: %s has %s access, but needs write access", branchName, plumbing.ErrNotPermitted, who.Name, has)
+	return hint.With(
+		fmt.Errorf("branch %s: %w: %s has %s access, but needs write access", branchName, plumbing.ErrNotPermitted, who.Name, has),
+		"ask an administrator to run aergo directory grant NAME write")
 }

@@ -8,6 +8,7 @@ import (
 
 	"aergo/branch"
 	"aergo/consensus/directory"
+	"aergo/internal/hint"
 	"aergo/ops/plumbing"
 	"aergo/repo/key"
 )
@@ -41,14 +42,16 @@ func editionChange(r *plumbing.Repository, name string, edition uint64) Director
 func localCandidate(ctx context.Context, r *plumbing.Repository, d *directory.Directory) (string, error) {
 	s, err := r.Signer(ctx, r.Config().Owner)
 	if errors.Is(err, key.ErrNoKey) {
-		return "", fmt.Errorf("%w: this needs the key of %s, who owns this node", plumbing.ErrNotPermitted, r.Config().Owner)
+		return "", hint.With(fmt.Errorf("%w: this needs the key of %s, who owns this node", plumbing.ErrNotPermitted, r.Config().Owner),
+			"run the command as that user, or set AERGO_IDENTITY to that name")
 	}
 	if err != nil {
 		return "", err
 	}
 	who := d.Holder(s.Identity.Key, r.Now())
 	if who == nil || !slices.ContainsFunc(d.Candidates(), func(c directory.Candidate) bool { return c.Name == who.Name && !c.Resigned }) {
-		return "", fmt.Errorf("%w: %s is not a candidate in the network", plumbing.ErrNotPermitted, s.Identity.Name)
+		return "", hint.With(fmt.Errorf("%w: %s is not a candidate in the network", plumbing.ErrNotPermitted, s.Identity.Name),
+			"run the command on a delegate's node; aergo network status lists them")
 	}
 	return who.Name, nil
 }

@@ -11,6 +11,8 @@ import (
 	"time"
 
 	"github.com/go-git/go-billy/v5"
+
+	"aergo/internal/hint"
 )
 
 // Folder is the folder that an archive holds, as a file system that can only be read.
@@ -71,7 +73,8 @@ func (f *file) Lock() error               { return nil }
 func (f *file) Unlock() error             { return nil }
 
 func readOnlyError(op, name string) error {
-	return &fs.PathError{Op: op, Path: name, Err: fmt.Errorf("backups and bundles are read-only: %w", fs.ErrPermission)}
+	return &fs.PathError{Op: op, Path: name, Err: hint.With(fmt.Errorf("backups and bundles are read-only: %w", fs.ErrPermission),
+		"to make changes, clone it first: aergo clone FILE DIR")}
 }
 
 // Stat implements billy.Filesystem.

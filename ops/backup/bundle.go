@@ -9,6 +9,7 @@ import (
 	"github.com/go-git/go-billy/v5"
 	"github.com/go-git/go-billy/v5/util"
 
+	"aergo/internal/hint"
 	"aergo/ops/archive"
 	"aergo/ops/plumbing"
 	"aergo/ops/walk"
@@ -145,7 +146,8 @@ func (b *bundleJob) selectBranches(ctx context.Context, names []ref.Name) ([]ref
 	if len(names) == 0 {
 		all, err := b.repo.Refs.Branches(ctx)
 		if err == nil && len(all) == 0 {
-			err = fmt.Errorf("bundle: %w: the repository has no branches", plumbing.ErrNothing)
+			err = hint.With(fmt.Errorf("bundle: %w: the repository has no branches", plumbing.ErrNothing),
+				"commit something first, with aergo commit")
 		}
 		return all, err
 	}

@@ -10,6 +10,7 @@ import (
 	"github.com/go-git/go-billy/v5"
 
 	"aergo/branch"
+	"aergo/internal/hint"
 	"aergo/ops/archive"
 	"aergo/ops/plumbing"
 	"aergo/repo/durable"
@@ -72,7 +73,8 @@ func withBlockEdition(ctx context.Context, fs billy.Filesystem, c plumbing.Confi
 	if err == nil {
 		var has bool
 		if has, err = objects.Has(ctx, c.Directory); err == nil && !has {
-			err = fmt.Errorf("%w: it belongs to another repository", plumbing.ErrReplaced)
+			err = hint.With(fmt.Errorf("%w: it belongs to another repository", plumbing.ErrReplaced),
+				"use a backup of this repository; to restore the other one, give it a new folder")
 		}
 	}
 	if err == nil {

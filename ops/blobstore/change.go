@@ -71,7 +71,7 @@ func List(ctx context.Context, r *plumbing.Repository) ([]Volume, error) {
 // commands can run meanwhile.
 func Add(ctx context.Context, r *plumbing.Repository, location string) error {
 	if location != OwnLocation && !backend.IsStore(location) && !filepath.IsAbs(location) {
-		return fmt.Errorf("%w: %q is not an absolute path", ErrVolume, location)
+		return hint.With(fmt.Errorf("%w: %q is not an absolute path", ErrVolume, location), "write the whole path, starting with /")
 	}
 	if slices.Contains(volumeLocations(r), location) {
 		return fmt.Errorf("%w: %s is already a volume", ErrVolume, location)
@@ -115,7 +115,8 @@ func (v *volume) create(ctx context.Context, owner *fileIdentity) error {
 // It fails if no other volume has everything.
 func Remove(ctx context.Context, r *plumbing.Repository, location string) error {
 	if !slices.Contains(volumeLocations(r), location) {
-		return fmt.Errorf("%w: %s is not among the volumes (%s)", ErrVolume, location, strings.Join(volumeLocations(r), ", "))
+		return hint.With(fmt.Errorf("%w: %s is not among the volumes (%s)", ErrVolume, location, strings.Join(volumeLocations(r), ", ")),
+			"name one of these; aergo store volumes lists them")
 	}
 	if _, err := fillAll(ctx, r); err != nil {
 		return err
@@ -150,7 +151,9 @@ func setVolumeLocations(ctx context.Context, r *plumbing.Repository, change func
 func Repair(ctx context.Context, r *plumbing.Repository, location string) (uint64, error) {
 	if location != "" {
 		if !slices.Contains(volumeLocations(r), location) {
-			return 0, fmt.Errorf("%w: %s is not among the volumes (%s)", ErrVolume, location, strings.Join(volumeLocations(r), ", "))
+			return 0, hint.With(
+				fmt.Errorf("%w: %s is not among the volumes (%s)", ErrVolume, location, strings.Join(volumeLocations(r), ", ")),
+				"name one of these; aergo store volumes lists them")
 		}
 		if err := claimFolder(ctx, r, location); err != nil {
 			return 0, err

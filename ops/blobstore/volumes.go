@@ -15,6 +15,7 @@ import (
 
 	"github.com/go-git/go-billy/v5"
 
+	"aergo/internal/hint"
 	"aergo/internal/problem"
 	"aergo/ops/plumbing"
 	"aergo/repo/durable"
@@ -104,7 +105,8 @@ func Open(r *plumbing.Repository) (*Volumes, error) {
 			return out, nil
 		}
 	}
-	return nil, fmt.Errorf("%w: all volumes are offline (%s)", ErrVolume, strings.Join(volumeLocations(r), ", "))
+	return nil, hint.With(fmt.Errorf("%w: all volumes are offline (%s)", ErrVolume, strings.Join(volumeLocations(r), ", ")),
+		"mount the disk of one of them, and check with aergo store volumes")
 }
 
 // bucketFolder is a folder in an object store.

@@ -8,6 +8,7 @@ import (
 	"aergo/contract/lang"
 	"aergo/contract/languages"
 	"aergo/contract/vm"
+	"aergo/internal/hint"
 	"aergo/internal/problem"
 	"aergo/ops/edit"
 	"aergo/ops/plumbing"
@@ -128,7 +129,8 @@ func parseArguments(ctx context.Context, r *plumbing.Repository, c *vm.Contract,
 		var err error
 		args[i], err = value.ParseArgument(f.Parameters[i].Type, word)
 		if err != nil && f.Parameters[i].Type == value.TypeFile.String() {
-			return nil, fmt.Errorf("%w: %s must be a file, written as @PATH or HASH/SIZE", ErrArguments, f.Parameters[i].Name)
+			return nil, hint.With(fmt.Errorf("%w: %s must be a file, written as @PATH or HASH/SIZE", ErrArguments, f.Parameters[i].Name),
+				"write @ and the file's path as that argument, as in @invoice.pdf")
 		}
 		if err != nil {
 			return nil, fmt.Errorf("%s: %w", f.Parameters[i].Name, err)

@@ -12,6 +12,7 @@ import (
 	"aergo/contract/languages"
 	"aergo/contract/resolver"
 	"aergo/contract/vm"
+	"aergo/internal/hint"
 	"aergo/internal/problem"
 	"aergo/ops/edit"
 	"aergo/ops/plumbing"
@@ -114,7 +115,8 @@ func (v Service) SetContract(ctx context.Context, name string, source []byte) (e
 // nothing takes it.
 func (v Service) SetContractWith(ctx context.Context, name string, source []byte, message string) (edit.PendingSummary, error) {
 	if _, builtin := resolver.BuiltinSource(name); builtin {
-		return edit.PendingSummary{}, fmt.Errorf("contract %q: %w: a built-in contract has this name", name, ref.ErrBadName)
+		return edit.PendingSummary{}, hint.With(fmt.Errorf("contract %q: %w: a built-in contract has this name", name, ref.ErrBadName),
+			"choose another name for the contract")
 	}
 	if name == "" || len(name) > branch.MaxLogicNameBytes || value.CheckName(name) != nil {
 		return edit.PendingSummary{}, fmt.Errorf("contract %q: %w", name, ref.ErrBadName)
@@ -125,8 +127,10 @@ func (v Service) SetContractWith(ctx context.Context, name string, source []byte
 	}
 	language, isProgram := detectLanguage(source, l.Edition)
 	if isProgram && strings.Contains(name, ".") {
-		return edit.PendingSummary{}, fmt.Errorf("contract %q: %w: it cannot contain a dot, since functions are called as CONTRACT.FUNCTION",
-			name, ref.ErrBadName)
+		return edit.PendingSummary{}, hint.With(
+			fmt.Errorf("contract %q: %w: it cannot contain a dot, since functions are called as CONTRACT.FUNCTION",
+				name, ref.ErrBadName),
+			"choose another name for the contract")
 	}
 
 	tested, err := testAtEdition(ctx, repoSurroundings{v}, TestRequest{Name: name, Source: source}, l.Edition)

@@ -12,7 +12,7 @@ import (
 // merge with the default message they are those of the merged commits, unless showsMerged is set.
 func Summarize(b query.Block, showsMerged bool) (author, message string) {
 	if len(b.Parents) == 0 {
-		return b.Producer.Name, "root"
+		return b.Producer.Name, "Create the repository"
 	}
 	if b.Upgrade > 0 {
 		return b.Producer.Name, "Upgrade to edition " + words.Number(int64(b.Upgrade))

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"aergo/internal/hint"
 	"aergo/repo/object"
 )
 
@@ -38,7 +39,8 @@ func (f Folder) Erase(ctx context.Context, u ErasedValues) (whose []string, err 
 			continue
 		}
 		if err := f.eraseIn(ctx, name, u); err != nil {
-			return whose, fmt.Errorf("cannot erase the value from the draft of %s: %w", d.Who.Name, err)
+			return whose, hint.With(fmt.Errorf("cannot erase the value from the draft of %s: %w", d.Who.Name, err),
+				"fix the cause, then run aergo gc to finish the erasure")
 		}
 		whose = append(whose, d.Who.Name)
 	}

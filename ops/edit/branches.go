@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 
+	"aergo/internal/hint"
 	"aergo/internal/problem"
 	"aergo/ops/plumbing"
 	"aergo/ops/walk"
@@ -148,7 +149,8 @@ func DeleteBranch(ctx context.Context, r *plumbing.Repository, name ref.Name, fo
 		}
 		if !force {
 			if p := plumbing.PendingIn(contents); p != nil {
-				return fmt.Errorf("branch %s: %w: it has uncommitted changes (%d)", name, ErrUnmerged, p.Count())
+				return hint.With(fmt.Errorf("branch %s: %w: it has uncommitted changes (%d)", name, ErrUnmerged, p.Count()),
+					"commit or discard them first, or delete it anyway: aergo branch -D NAME")
 			}
 			inbox, err := r.Inbox(name).Load()
 			if err != nil {

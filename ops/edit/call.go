@@ -173,8 +173,8 @@ func (w *CallWriter) try(c *table.Call, names table.Namer) (object.Transaction, 
 	var out CallResult
 	runtime, ok := w.Ledger.Runtime.(*vm.Runtime)
 	if !ok {
-		return object.Transaction{}, out, fmt.Errorf("%w: a delegate runs a version of aergo that does not support contracts",
-			ErrRefused)
+		return object.Transaction{}, out, hint.With(fmt.Errorf("%w: a delegate runs a version of aergo that does not support contracts",
+			ErrRefused), "try again once all delegates run a newer version of aergo; aergo network status lists them")
 	}
 	caller, err := w.caller()
 	if err != nil {

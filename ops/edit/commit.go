@@ -9,6 +9,7 @@ import (
 	"aergo/branch"
 	"aergo/branch/journal"
 	"aergo/consensus/directory"
+	"aergo/internal/hint"
 	"aergo/ops/exchange"
 	"aergo/ops/plumbing"
 	"aergo/repo/object"
@@ -53,7 +54,9 @@ func CommittedAs(name ref.Name, block branch.Block, batch branch.Batch) CommitRe
 // value.ErrSyntax if the message is not UTF-8.
 func CheckMessage(message string) error {
 	if len(message) > object.MaxMessageBytes {
-		return fmt.Errorf("message of %d bytes: %w: the limit is %d", len(message), plumbing.ErrTooLarge, object.MaxMessageBytes)
+		return hint.With(
+			fmt.Errorf("commit message of %d bytes: %w: the limit is %d", len(message), plumbing.ErrTooLarge, object.MaxMessageBytes),
+			"shorten the message given with -m")
 	}
 	return branch.CheckText("message", message, object.MaxMessageBytes)
 }
@@ -164,7 +167,8 @@ func loadAuthor(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, n
 	}
 
 	if l.Directory.KeyState(author.Identity.Key) == directory.Revoked {
-		err = fmt.Errorf("key of %s: %w: it has been revoked", name, plumbing.ErrNotPermitted)
+		err = hint.With(fmt.Errorf("key of %s: %w: it has been revoked", name, plumbing.ErrNotPermitted),
+			"ask an administrator to register a new key for you, or choose another identity with AERGO_IDENTITY")
 	} else if bad := l.Directory.MayAct(author.Identity.Key, name, r.Now); bad != nil {
 		err = fmt.Errorf("%w: %w", plumbing.ErrNotPermitted, bad)
 	}

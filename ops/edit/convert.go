@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"aergo/internal/hint"
 	"aergo/ops/plumbing"
 	"aergo/repo/editions"
 	rowkey "aergo/repo/state/key"
@@ -102,7 +103,9 @@ func (ch *schemaChanger) convertValues() ([][]table.Spec, error) {
 	for _, name := range ch.retyped {
 		if m := bad[name]; m != nil {
 			c, _ := ch.next.Column(name)
-			return nil, fmt.Errorf("table %s: %w: some values of %s are not of type %s: %s", ch.req.Table, ErrColumns, name, c.Type, m)
+			return nil, hint.With(
+				fmt.Errorf("table %s: %w: some values of %s are not of type %s: %s", ch.req.Table, ErrColumns, name, c.Type, m),
+				"correct these values with aergo put, or choose another type")
 		}
 	}
 	if ch.before.IsOpen() && editions.Of(ch.edition).ColumnMetadata {

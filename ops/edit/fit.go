@@ -159,7 +159,9 @@ func (s *Normalizer) fitKey(spec *table.Spec, schema *table.Schema) error {
 			spec.Key[i] = rowkey.Text(string(text))
 		case spec.Code == table.Del: // a merge may have added such a row
 		case !column.Found:
-			return fmt.Errorf("table %s: %w: the key %.40q is not a valid %v", spec.Table, ErrColumns, spec.Key[i].String(), column.Type)
+			return hint.With(
+				fmt.Errorf("table %s: %w: the key %.40q is not a valid %v", spec.Table, ErrColumns, spec.Key[i].String(), column.Type),
+				"give a key of that type; aergo schema TABLE shows the types")
 		default:
 			if err := s.widen(spec.Table, column, value.TypeText); err != nil {
 				return err

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"aergo/branch"
+	"aergo/internal/hint"
 	"aergo/repo/editions"
 	"aergo/table"
 )
@@ -24,7 +25,8 @@ func (ch *schemaChanger) changeIndexes() error {
 	for _, name := range ch.req.DropIndexes {
 		at := slices.IndexFunc(ch.next.Indexes, func(x table.Index) bool { return x.Name == name })
 		if at < 0 {
-			return fmt.Errorf("table %s: %w: it has no index %q", ch.req.Table, ErrColumns, name)
+			return hint.With(fmt.Errorf("table %s: %w: it has no index %q", ch.req.Table, ErrColumns, name),
+				"aergo schema TABLE shows the indexes")
 		}
 		ch.next.Indexes = slices.Delete(ch.next.Indexes, at, at+1)
 	}

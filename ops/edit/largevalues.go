@@ -7,6 +7,7 @@ import (
 
 	"aergo/branch"
 	"aergo/contract/vm"
+	"aergo/internal/hint"
 	"aergo/ops/blobstore"
 	"aergo/ops/plumbing"
 	"aergo/repo/editions"
@@ -127,8 +128,9 @@ func (s *LargeValueWriter) checkRowSize(sizeBytes int) error {
 	if editions.Of(s.edition).LongValues || sizeBytes <= table.ShortRowBytes {
 		return nil
 	}
-	return fmt.Errorf("row of %d bytes: %w: the limit is %d until all delegates support long values",
-		sizeBytes, table.ErrRowTooLarge, table.ShortRowBytes)
+	return hint.With(fmt.Errorf("row of %d bytes: %w: the limit is %d until all delegates support long values",
+		sizeBytes, table.ErrRowTooLarge, table.ShortRowBytes),
+		"try again once all delegates run a newer version of aergo; aergo network status lists them")
 }
 
 // Shorten replaces the long values that spec sets with references. row is the current row, or nil.

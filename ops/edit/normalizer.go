@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"aergo/branch"
+	"aergo/internal/hint"
 	"aergo/ops/query"
 	"aergo/repo/editions"
 	"aergo/repo/object"
@@ -244,7 +245,8 @@ func (s *Normalizer) columnOf(tableName, name string) (table.Column, bool, error
 	case !ok || column.Name == name && !column.Dropped:
 		return column, ok, nil
 	case !column.Dropped:
-		return column, false, fmt.Errorf("table %s: %w: column %s was renamed to %s", tableName, ErrColumns, name, column.Name)
+		return column, false, hint.With(fmt.Errorf("table %s: %w: column %s was renamed to %s", tableName, ErrColumns, name, column.Name),
+			"use the new name; aergo schema TABLE shows the columns")
 	case !schema.IsOpen():
 		return column, false, nil // refused when the transaction runs
 	}

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"aergo/format"
+	"aergo/internal/hint"
 	"aergo/repo/editions"
 	rowkey "aergo/repo/state/key"
 	"aergo/table"
@@ -115,8 +116,9 @@ func (ch *schemaChanger) moveRows(old []string) ([][]table.Spec, error) {
 		}
 		canonical := normalize.CanonicalKey(key)
 		if other, twice := taken[canonical]; twice {
-			return fmt.Errorf("table %s: %w: rows %s and %s would have the same key, %s",
-				ch.req.Table, ErrColumns, keytext.Format(other), keytext.Format(comps), keytext.Format(key))
+			return hint.With(fmt.Errorf("table %s: %w: rows %s and %s would have the same key, %s",
+				ch.req.Table, ErrColumns, keytext.Format(other), keytext.Format(comps), keytext.Format(key)),
+				"correct these rows with aergo put, or choose other columns with aergo schema TABLE --key COLUMN")
 		}
 		taken[canonical] = comps
 		if slices.Equal(old, ch.req.Key) && bytes.Equal(tuple, rowkey.Append(nil, key...)) {
@@ -131,8 +133,9 @@ func (ch *schemaChanger) moveRows(old []string) ([][]table.Spec, error) {
 		return nil, err
 	}
 	if bad.count > 0 {
-		return nil, fmt.Errorf("table %s: %w: %s cannot be the key, since some rows have no value for it: %s",
-			ch.req.Table, ErrColumns, strings.Join(ch.req.Key, ", "), &bad)
+		return nil, hint.With(fmt.Errorf("table %s: %w: %s cannot be the key, since some rows have no value for it: %s",
+			ch.req.Table, ErrColumns, strings.Join(ch.req.Key, ", "), &bad),
+			"correct these rows with aergo put, or choose other columns with aergo schema TABLE --key COLUMN")
 	}
 
 	ch.moving = oldKeys

@@ -31,7 +31,9 @@ func (ch *schemaChanger) renameTable() error {
 		return err
 	}
 	if strings.HasPrefix(id, systemPrefix) || strings.HasPrefix(name, systemPrefix) {
-		return fmt.Errorf("table %s: %w: names that begin with %s are reserved", ch.schemas.TableName(id), ErrRefused, systemPrefix)
+		return hint.With(
+			fmt.Errorf("table %s: %w: names that begin with %s are reserved", ch.schemas.TableName(id), ErrRefused, systemPrefix),
+			"choose another name")
 	}
 	if err := query.CheckTable(ch.ctx, ch.tree, id); err != nil {
 		return err

@@ -13,6 +13,7 @@ import (
 	"aergo/contract/relation"
 	"aergo/contract/rule"
 	"aergo/contract/vm"
+	"aergo/internal/hint"
 	"aergo/internal/problem"
 	"aergo/repo/object"
 	rowkey "aergo/repo/state/key"
@@ -70,7 +71,8 @@ func (ch *schemaChanger) changeRules() error {
 func (ch *schemaChanger) addRule(want Rule) error {
 	t := relation.Of(ch.req.Table, ch.next)
 	if t == nil {
-		return fmt.Errorf("table %s: %w: the table has no declared key", ch.req.Table, ErrRule)
+		return hint.With(fmt.Errorf("table %s: %w: the table has no declared key", ch.req.Table, ErrRule),
+			"declare one first: aergo schema TABLE --key COLUMN")
 	}
 	if want.Kind == string(rule.Closed) {
 		ch.setRule(&rule.Rule{ID: string(rule.Closed), Kind: rule.Closed, By: want.Table})

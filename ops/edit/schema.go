@@ -244,8 +244,8 @@ func (ch *schemaChanger) requireEdition1(what string) error {
 	if editions.Of(ch.edition).ColumnMetadata {
 		return nil
 	}
-	return fmt.Errorf("table %s: %w: a delegate runs a version of aergo that does not support %s",
-		ch.req.Table, ErrColumns, what)
+	return hint.With(fmt.Errorf("table %s: %w: a delegate runs a version of aergo that does not support %s",
+		ch.req.Table, ErrColumns, what), "try again once all delegates run a newer version of aergo; aergo network status lists them")
 }
 
 // requireTypes refuses dates and counters if the edition lacks them.
@@ -277,7 +277,8 @@ func (ch *schemaChanger) renameColumns() error {
 			return err
 		}
 		if _, taken := ch.next.Column(to.To); taken || slices.Contains(ch.next.Key, to.To) {
-			return fmt.Errorf("table %s: %w: it already has a column %q", ch.req.Table, ErrColumns, to.To)
+			return hint.With(fmt.Errorf("table %s: %w: it already has a column %q", ch.req.Table, ErrColumns, to.To),
+				"choose another name; aergo schema TABLE shows the columns")
 		}
 		if err := ch.requireEdition1("renaming columns"); err != nil {
 			return err
@@ -305,7 +306,8 @@ func (ch *schemaChanger) dropColumns() error {
 			return err
 		}
 		if slices.Contains(ch.next.Key, name) && len(ch.req.Key) == 0 {
-			return fmt.Errorf("table %s: %w: column %q is part of its key", ch.req.Table, ErrColumns, name)
+			return hint.With(fmt.Errorf("table %s: %w: column %q is part of its key", ch.req.Table, ErrColumns, name),
+				"choose another key first: aergo schema TABLE --key COLUMN")
 		}
 		c, err := ch.findColumn(name)
 		if err != nil {
@@ -380,15 +382,21 @@ func (ch *schemaChanger) setCounters() error {
 			key = ch.req.Key
 		}
 		if counts && slices.Contains(key, name) {
-			return fmt.Errorf("table %s: %w: column %q is part of the key, so it cannot be a counter", ch.req.Table, ErrColumns, name)
+			return hint.With(
+				fmt.Errorf("table %s: %w: column %q is part of the key, so it cannot be a counter", ch.req.Table, ErrColumns, name),
+				"leave that column out; aergo schema TABLE shows the key and the counters")
 		}
 		c, err := ch.findColumn(name)
 		switch {
 		case err != nil:
 		case counts && slices.Contains(ch.req.NoCounters, name):
-			err = fmt.Errorf("table %s: %w: column %q cannot both become a counter and stop being one", ch.req.Table, ErrColumns, name)
+			err = hint.With(
+				fmt.Errorf("table %s: %w: column %q cannot both become a counter and stop being one", ch.req.Table, ErrColumns, name),
+				"leave that column out; aergo schema TABLE shows the key and the counters")
 		case counts && !c.CanCount():
-			err = fmt.Errorf("table %s: %w: column %q has type %s, but a counter must be numeric", ch.req.Table, ErrColumns, name, c.Type)
+			err = hint.With(
+				fmt.Errorf("table %s: %w: column %q has type %s, but a counter must be numeric", ch.req.Table, ErrColumns, name, c.Type),
+				"change its type first: aergo schema TABLE COLUMN=decimal")
 		case counts:
 			err = ch.requireTypes("counters")
 		}

@@ -292,7 +292,8 @@ func CheckNonePending(r *plumbing.Repository) error {
 	}
 	return eachInbox(r, func(box *inbox.Inbox, contents *inbox.Contents, name string) error {
 		if len(contents.Open) > 0 {
-			return fmt.Errorf("erase: %w: submissions to %s are waiting to be committed", ErrWaiting, name)
+			return hint.With(fmt.Errorf("erase: %w: submissions to %s are waiting to be committed", ErrWaiting, name),
+				"wait until aergo daemon has committed them, and try again")
 		}
 		return nil
 	})

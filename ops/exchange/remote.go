@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 
+	"aergo/internal/hint"
 	"aergo/repo/object"
 	"aergo/repo/ref"
 	"aergo/repo/state"
@@ -28,7 +29,8 @@ type Remote interface {
 }
 
 // ErrTakesNoFiles says that a FileTaker is of an earlier version, which cannot receive files in advance.
-var ErrTakesNoFiles = errors.New("the remote does not accept files in advance")
+var ErrTakesNoFiles = hint.With(errors.New("the remote does not accept files in advance"),
+	"ask the remote's operator to install a newer version of aergo")
 
 // FileTaker is a Remote that accepts the contents of files before the transactions that name them.
 type FileTaker interface {

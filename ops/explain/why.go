@@ -11,6 +11,7 @@ import (
 
 	"aergo/branch"
 	"aergo/branch/runset"
+	"aergo/internal/hint"
 	"aergo/ops/exchange"
 	"aergo/ops/plumbing"
 	"aergo/ops/query"
@@ -69,7 +70,9 @@ func Select(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, name 
 			return nil, err
 		}
 		if n >= batch.Count {
-			return nil, fmt.Errorf("%q: %w: the batch has only %d transactions, numbered from 0", name, plumbing.ErrNoRevision, batch.Count)
+			return nil, hint.With(
+				fmt.Errorf("%q: %w: the batch has only %d transactions, numbered from 0", name, plumbing.ErrNoRevision, batch.Count),
+				"aergo show COMMIT lists a commit's transactions with their IDs")
 		}
 		return []object.Selection{{Batch: batch.ID, First: n, Count: 1}}, nil
 	}
@@ -130,7 +133,9 @@ func selectRange(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, 
 	var blocks [][]object.Selection
 	for b.ID != base.ID {
 		if b.Height <= base.Height {
-			return nil, fmt.Errorf("%s..%s: %w: the second commit does not descend from the first", from, to, plumbing.ErrNoRevision)
+			return nil, hint.With(
+				fmt.Errorf("%s..%s: %w: the second commit does not descend from the first", from, to, plumbing.ErrNoRevision),
+				"write the older commit first, as in master~3..master")
 		}
 		applied, err := selectApplied(ctx, l, b)
 		if err != nil {
@@ -316,7 +321,9 @@ func FindTransaction(ctx context.Context, r *plumbing.Repository, name string) (
 		return Story{}, branch.Batch{}, err
 	}
 	if len(items) != 1 || items[0].Count != 1 {
-		return Story{}, branch.Batch{}, fmt.Errorf("%q: %w: name one transaction, as in 3f2a9c1e.17", name, plumbing.ErrNoRevision)
+		return Story{}, branch.Batch{}, hint.With(
+			fmt.Errorf("%q: %w: name one transaction, as in 3f2a9c1e.17", name, plumbing.ErrNoRevision),
+			"aergo show COMMIT lists a commit's transactions with their IDs")
 	}
 	batch, err := l.Batch(ctx, items[0].Batch)
 	if err != nil {

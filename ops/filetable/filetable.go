@@ -17,6 +17,7 @@ import (
 	"strings"
 	"unicode"
 
+	"aergo/internal/hint"
 	"aergo/internal/problem"
 	"aergo/ops/blobstore"
 	"aergo/ops/edit"
@@ -99,7 +100,9 @@ func findColumns(name string, s *table.Schema) (fileColumns, error) {
 		isText = false
 	}
 	if out.content == "" || !isText {
-		return out, fmt.Errorf("table %s: %w: to store files, it needs a single text key and a column of type file", name, edit.ErrColumns)
+		return out, hint.With(
+			fmt.Errorf("table %s: %w: to store files, it needs a single text key and a column of type file", name, edit.ErrColumns),
+			"choose another table, or a new name, with --table")
 	}
 	return out, nil
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/go-git/go-billy/v5"
 
 	"aergo/consensus/lightclient"
+	"aergo/internal/hint"
 	"aergo/internal/problem"
 	"aergo/ops/plumbing"
 	"aergo/repo/durable"
@@ -61,7 +62,8 @@ func Set(ctx context.Context, r *plumbing.Repository, f *lightclient.Finality, n
 	}
 	n := uint64(len(newBlocks))
 	if n == 0 || n > f.Height() || newBlocks[n-1] != f.ID() {
-		return fmt.Errorf("the certificate for height %d does not match the last of the %d new blocks", f.Height(), n)
+		return hint.With(fmt.Errorf("the certificate for height %d does not match the last of the %d new blocks", f.Height(), n),
+			"run aergo verify; if it passes, fetch from another node of the network")
 	}
 	if err := r.FS.MkdirAll(plumbing.NetworkFolder, 0o777); err != nil {
 		return err

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"aergo/format"
+	"aergo/internal/hint"
 	"aergo/ops/edit"
 	"aergo/ops/importer/change"
 	"aergo/ops/query"
@@ -39,7 +40,8 @@ func ConvertDates(ctx context.Context, api API, req Request, out *Result) error 
 	if !req.DryRun {
 		done, err := api.ChangeSchema(ctx, edit.SchemaChange{Table: req.Table, Columns: columns, DateOrder: req.Dates})
 		if err != nil {
-			return fmt.Errorf("imported the file's rows, but could not convert its dates from text: %w", err)
+			return hint.With(fmt.Errorf("imported the file's rows, but could not convert its dates from text: %w", err),
+				"convert them yourself: aergo schema TABLE COLUMN=date")
 		}
 		changed = max(out.Changed, min(rows, done.Transactions-1)) // one is for the schema
 		out.Notes, out.Branch, out.Pending = append(out.Notes, done.Read...), done.Branch, done.Pending

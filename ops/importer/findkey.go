@@ -6,6 +6,7 @@ import (
 	"io"
 
 	"aergo/format/findkey"
+	"aergo/internal/hint"
 	"aergo/ops/edit"
 )
 
@@ -36,7 +37,8 @@ func (im *importer) findKey(in io.Reader) (io.Reader, error) {
 
 	// Rows that were put there have keys already, and only its name says which column holds those.
 	if (im.before.texts || im.before.integers) && !found.Named {
-		return nil, fmt.Errorf("table %s: %w: no key column was given", req.Table, edit.ErrColumns)
+		return nil, hint.With(fmt.Errorf("table %s: %w: no key column was given", req.Table, edit.ErrColumns),
+			"name the column that identifies each row, with --key COLUMN")
 	}
 	req.Key, out.FoundKey, out.Sheet = []string{found.Key}, found.Key, found.Sheet
 	if len(req.Parts) == 0 {

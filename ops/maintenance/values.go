@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 
+	"aergo/internal/hint"
 	"aergo/ops/blobstore"
 	"aergo/ops/plumbing"
 	"aergo/ops/walk"
@@ -24,7 +25,8 @@ func MoveValues(ctx context.Context, r *plumbing.Repository, toVolumes bool) (wa
 	}
 	report, err := GC(ctx, r)
 	if err != nil {
-		err = fmt.Errorf("saved the new location of long values, but could not move them (aergo gc will): %w", err)
+		err = hint.With(fmt.Errorf("saved the new location of long values, but could not move them (aergo gc will): %w", err),
+			"fix the cause, then run aergo gc")
 	}
 	return report, err
 }

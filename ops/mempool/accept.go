@@ -9,6 +9,7 @@ import (
 	"aergo/branch"
 	"aergo/branch/dirtyrows"
 	"aergo/branch/inbox"
+	"aergo/internal/hint"
 	"aergo/ops/pipeline"
 	"aergo/ops/plumbing"
 	"aergo/repo/key"
@@ -168,7 +169,9 @@ func receiptSigner(ctx context.Context, r *plumbing.Repository, l *branch.Ledger
 			}
 		}
 	}
-	return producer, fmt.Errorf("%w: only the repository's owner can accept submissions there: %w", plumbing.ErrNotPermitted, err)
+	return producer, hint.With(
+		fmt.Errorf("%w: only the repository's owner can accept submissions there: %w", plumbing.ErrNotPermitted, err),
+		"submit to the address of the owner's daemon, or use aergo commit and aergo push")
 }
 
 // earlierAnswer returns the status of a batch that was submitted before. The status has no state if the batch

@@ -6,6 +6,7 @@ import (
 
 	"aergo/branch"
 	"aergo/branch/inbox"
+	"aergo/internal/hint"
 	"aergo/ops/plumbing"
 	"aergo/repo/object"
 	"aergo/repo/ref"
@@ -88,7 +89,7 @@ func checkEntry(b ref.Branch, head branch.Block, a *branch.AcceptedBatch) error 
 	return branch.CheckBatchScope(a.Batch, b.ID, head.Height+1)
 }
 
-var errBranchGone = errors.New("its branch is gone")
+var errBranchGone = hint.With(errors.New("its branch is gone"), "aergo branch lists the branches; submit the change to one of them")
 
 // decisionSearch finds the blocks that have decided batches. It reads the blocks back from a head once for
 // all batches.

@@ -10,6 +10,7 @@ import (
 
 	"aergo/branch"
 	"aergo/format/oplines"
+	"aergo/internal/hint"
 	"aergo/ops/edit"
 	"aergo/ops/plumbing"
 	"aergo/ops/query"
@@ -242,7 +243,8 @@ func (w *lineWriter) add(specs []table.Spec) (changed bool, err error) {
 	p := w.pending
 	payload, err := w.author.AppendPayload(nil, w.overlay, specs)
 	if errors.Is(err, table.ErrRowTooLarge) {
-		return false, fmt.Errorf("%w for a submission; for longer values, use aergo apply, aergo commit and aergo push", edit.WithRowName(specs, err))
+		return false, hint.With(fmt.Errorf("%w for a submission", edit.WithRowName(specs, err)),
+			"for longer values, use aergo apply, aergo commit and aergo push")
 	}
 	if err != nil {
 		return false, edit.WrapRefusal(err)
@@ -266,7 +268,8 @@ func (w *lineWriter) add(specs []table.Spec) (changed bool, err error) {
 // closeChunk closes the chunk of what is written if it is long enough.
 func (w *lineWriter) closeChunk(sizeBytes int) error {
 	if w.sizeBytes += sizeBytes; w.sizeBytes > MaxSubmissionBytes {
-		return fmt.Errorf("%w: a submission is limited to %d bytes; push a commit instead", plumbing.ErrTooLarge, MaxSubmissionBytes)
+		return hint.With(fmt.Errorf("%w: a submission is limited to %d bytes", plumbing.ErrTooLarge, MaxSubmissionBytes),
+			"make the change in a clone, then run aergo commit and aergo push")
 	}
 	p := w.pending
 	closed := len(p.Closed)

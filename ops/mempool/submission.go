@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"aergo/branch"
+	"aergo/internal/hint"
 	"aergo/internal/problem"
 	"aergo/ops/blobstore"
 	"aergo/ops/exchange"
@@ -249,7 +250,8 @@ func checkStored(a *branch.AcceptedBatch) error {
 	isFile := func(c *object.Chunk) bool { return len(object.FilesIn(c.Names)) > 0 }
 	for _, chunk := range a.Chunks {
 		if len(object.ValuesIn(chunk.Names)) > 0 || !slices.ContainsFunc(a.Chunks, isFile) {
-			return fmt.Errorf("%w: a submission cannot contain long values; push a commit instead", plumbing.ErrTooLarge)
+			return hint.With(fmt.Errorf("%w: a submission cannot contain long values", plumbing.ErrTooLarge),
+				"make the change in a clone, then run aergo commit and aergo push")
 		}
 	}
 	return nil

@@ -182,7 +182,8 @@ func ReadConfig(fs billy.Filesystem) (Config, error) {
 			ConfigFile, ErrFormat, object.ErrLater, c.Edition, branch.Edition)
 	}
 	if c.Version < firstVersion || c.Directory.IsZero() {
-		return Config{}, fmt.Errorf("%s: %w: it has no version or no Directory", ConfigFile, ErrFormat)
+		return Config{}, hint.With(fmt.Errorf("%s: %w: it has no version or no Directory", ConfigFile, ErrFormat),
+			"the file is damaged; restore it from a backup, or clone the repository again")
 	}
 	if c.Values != "" && c.Values != InVolumes {
 		return Config{}, fmt.Errorf("%s: %w: %w: unknown location of long values, %q", ConfigFile, ErrFormat, object.ErrLater, c.Values)

@@ -7,6 +7,7 @@ import (
 
 	"aergo/branch"
 	"aergo/consensus/directory"
+	"aergo/internal/hint"
 	"aergo/merge"
 	"aergo/repo/object"
 	"aergo/repo/ref"
@@ -106,7 +107,8 @@ func (r *Repository) PreviousHead(ctx context.Context) (ref.Name, error) {
 			return cmp.Or(before.Branch, before.Tag), err
 		}
 	}
-	return "", fmt.Errorf("%w: no other branch was checked out before", ErrNoRevision)
+	return "", hint.With(fmt.Errorf("%w: no other branch was checked out before", ErrNoRevision),
+		"name the branch; aergo branch lists them")
 }
 
 // CheckedOut returns the block that HEAD points to.

@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"aergo/branch/wal"
+	"aergo/internal/hint"
 	"aergo/repo/durable"
 	"aergo/repo/oplog"
 	"aergo/repo/ref"
@@ -100,7 +101,8 @@ func (r *Repository) Recover(ctx context.Context) error {
 		return err
 	}
 	if err := r.undoIntent(ctx, entry); err != nil {
-		return fmt.Errorf("cannot roll back the interrupted command %s: %w", entry.Verb, err)
+		return hint.With(fmt.Errorf("cannot roll back the interrupted command %s: %w", entry.Verb, err),
+			"fix the cause, then run aergo fsck --repair")
 	}
 	r.abandoned.Store(0)
 	r.clearIntent()

@@ -9,6 +9,7 @@ import (
 	"aergo/consensus/directory"
 	sql "aergo/contract/resolver"
 	"aergo/contract/vm"
+	"aergo/internal/hint"
 	"aergo/merge"
 	"aergo/repo/editions"
 	"aergo/repo/key"
@@ -214,7 +215,8 @@ func (r *Repository) Delegate(ctx context.Context, l *branch.Ledger) (branch.Sig
 	case !delegated && s.Identity.Key == l.Directory.Owner.Key, delegated && l.Directory.Produces(s.Identity.Key, r.Now()):
 		return s, nil
 	case delegated:
-		return branch.Signer{}, fmt.Errorf("key %q: %w: it does not belong to a candidate in the network", name, ErrNotPermitted)
+		return branch.Signer{}, hint.With(fmt.Errorf("key %q: %w: it does not belong to a candidate in the network", name, ErrNotPermitted),
+			"run the command on a delegate's node; aergo network status lists them")
 	}
 	return branch.Signer{}, fmt.Errorf("key %q: %w: the repository belongs to key %x", name, ErrNotPermitted, l.Directory.Owner.Key[:4])
 }

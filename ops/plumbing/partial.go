@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"aergo/branch"
+	"aergo/internal/hint"
 	"aergo/internal/problem"
 	"aergo/repo/object"
 	"aergo/repo/state"
@@ -55,11 +56,14 @@ func (p *Partial) check() error {
 		return nil
 	}
 	if len(p.Boundary) > maxBoundary || len(p.Boundary)+len(p.Tables) == 0 {
-		return fmt.Errorf("%w: invalid partial clone with %d boundary commits and %d tables", ErrFormat, len(p.Boundary), len(p.Tables))
+		return hint.With(
+			fmt.Errorf("%w: invalid partial clone with %d boundary commits and %d tables", ErrFormat, len(p.Boundary), len(p.Tables)),
+			"the file is damaged; restore it from a backup, or clone the repository again")
 	}
 	for i, h := range p.Boundary {
 		if h.IsZero() || i > 0 && p.Boundary[i-1].Compare(h) >= 0 {
-			return fmt.Errorf("%w: the shallow clone's boundary is not sorted", ErrFormat)
+			return hint.With(fmt.Errorf("%w: the shallow clone's boundary is not sorted", ErrFormat),
+				"the file is damaged; restore it from a backup, or clone the repository again")
 		}
 	}
 	return CheckTables(p.Tables)
@@ -72,7 +76,7 @@ func CheckTables(tables []string) error {
 			return err
 		}
 		if i > 0 && tables[i-1] >= name {
-			return fmt.Errorf("table %q: %w: it is named twice", name, rowkey.ErrBadName)
+			return hint.With(fmt.Errorf("table %q: %w: it is named twice", name, rowkey.ErrBadName), "name each table once")
 		}
 	}
 	return nil
@@ -121,8 +125,8 @@ func (p *Partial) With(boundary map[object.Hash]bool) (*Partial, error) {
 		return nil, nil
 	}
 	if len(next.Boundary) > maxBoundary {
-		return nil, fmt.Errorf("shallow boundary of %d commits: %w: the limit is %d; fetch with a larger --depth, or with --unshallow",
-			len(next.Boundary), ErrTooLarge, maxBoundary)
+		return nil, hint.With(fmt.Errorf("shallow boundary of %d commits: %w: the limit is %d",
+			len(next.Boundary), ErrTooLarge, maxBoundary), "fetch with a larger --depth, or with --unshallow")
 	}
 	return &next, nil
 }

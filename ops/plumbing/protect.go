@@ -9,6 +9,7 @@ import (
 	"aergo/branch"
 	"aergo/branch/approval"
 	"aergo/consensus/directory"
+	"aergo/internal/hint"
 	"aergo/internal/problem"
 	"aergo/repo/editions"
 	"aergo/repo/ref"
@@ -37,7 +38,8 @@ func CheckUnprotected(d *directory.Directory, b ref.Branch) error {
 }
 
 func proposalsBranchError() error {
-	return fmt.Errorf("branch %s: %w: only aergo proposals can change it", ProposalsBranch, ErrNotPermitted)
+	return hint.With(fmt.Errorf("branch %s: %w: only aergo proposals can change it", ProposalsBranch, ErrNotPermitted),
+		"work on another branch: aergo checkout NAME")
 }
 
 // checkProtections rejects a change after which a protected branch would no longer verify, regardless of the
@@ -121,13 +123,15 @@ func (r *Repository) CheckNewRules(
 
 		b, err := r.Refs.Branch(ctx, ref.Name(rule.Branch))
 		if errors.Is(err, ref.ErrNotFound) || errors.Is(err, ref.ErrBadName) || b.Name == ProposalsBranch {
-			return fmt.Errorf("directory: %w: there is no branch %q to protect", directory.ErrBadChange, rule.Branch)
+			return hint.With(fmt.Errorf("directory: %w: there is no branch %q to protect", directory.ErrBadChange, rule.Branch),
+				"aergo branch lists the branches")
 		}
 		if err == nil {
 			err = judge.CheckHead(ctx, d, rule, b.ID, b.Head)
 		}
 		if errors.Is(err, branch.ErrInvalid) {
-			return fmt.Errorf("directory: %w: branch %s changed in the meantime; try again", directory.ErrBadChange, rule.Branch)
+			return hint.With(fmt.Errorf("directory: %w: branch %s changed in the meantime", directory.ErrBadChange, rule.Branch),
+				"run the command again")
 		}
 		if err != nil {
 			return err

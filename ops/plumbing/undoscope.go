@@ -43,11 +43,14 @@ func (r *Repository) selectUndone(ctx context.Context, req UndoRequest) ([]oplog
 	found := uint64(len(commands))
 	switch {
 	case found == 0 && req.Count == 0:
-		return nil, fmt.Errorf("undo: %w: no operation came after operation %d", ErrNothing, req.To)
+		return nil, hint.With(fmt.Errorf("undo: %w: no operation came after operation %d", ErrNothing, req.To),
+			"aergo op log lists the commands that can be undone")
 	case found == 0:
-		return nil, fmt.Errorf("undo: %w: the operation log is empty", ErrNothing)
+		return nil, hint.With(fmt.Errorf("undo: %w: the operation log is empty", ErrNothing),
+			"aergo op log lists the commands that can be undone")
 	case found < req.Count:
-		return nil, fmt.Errorf("undo %d: %w: the operation log has only %d", req.Count, ErrNothing, found)
+		return nil, hint.With(fmt.Errorf("undo %d: %w: the operation log has only %d", req.Count, ErrNothing, found),
+			"aergo op log lists the commands that can be undone")
 	}
 	if err := r.checkNoDaemon(entries); err != nil {
 		return nil, err

@@ -9,6 +9,7 @@ import (
 	"aergo/branch"
 	"aergo/branch/approval"
 	"aergo/consensus/directory"
+	"aergo/internal/hint"
 	"aergo/merge"
 	"aergo/ops/edit"
 	"aergo/ops/exchange"
@@ -142,7 +143,8 @@ func (a *acceptance) checkProposable(ctx context.Context, from, into ref.Name) (
 		return target, err
 	}
 	if target.ID != a.event.Target || source.Head != a.event.Head {
-		return target, fmt.Errorf("%w: branch %s has changed in the meantime, or branch %s was replaced", ErrRefused, from, into)
+		return target, hint.With(fmt.Errorf("%w: branch %s has changed in the meantime, or branch %s was replaced", ErrRefused, from, into),
+			"run aergo pull, then aergo propose again")
 	}
 
 	plan, err := a.planMerge(ctx, target.Head, source.Head)
@@ -177,7 +179,8 @@ func (a *acceptance) add(ctx context.Context) (ref.Branch, error) {
 	case e.Target != p.events[0].Target:
 		err = refusedf(e.Number, "the request was signed for another repository")
 	case len(p.events) >= MaxActs && !ends:
-		err = fmt.Errorf("proposal %d: %w: it has %d comments and other events; close it, and open a new one", e.Number, plumbing.ErrTooLarge, MaxActs)
+		err = hint.With(fmt.Errorf("proposal %d: %w: it has %d comments and other events", e.Number, plumbing.ErrTooLarge, MaxActs),
+			"close it with aergo proposals close NUMBER, and run aergo propose again")
 	case e.Kind == Comment:
 	case e.Kind == Reopen:
 		err = a.reopen(ctx, p)

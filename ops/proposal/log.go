@@ -10,6 +10,7 @@ import (
 
 	"aergo/branch"
 	"aergo/branch/approval"
+	"aergo/internal/hint"
 	"aergo/ops/exchange"
 	"aergo/ops/plumbing"
 	"aergo/repo/object"
@@ -260,7 +261,8 @@ func buildPending(ctx context.Context, l *branch.Ledger, head branch.Block, tran
 			return nil, err
 		}
 		if excluded != nil {
-			return nil, fmt.Errorf("branch %s: cannot record the request: %s", Branch, excluded.Reason)
+			return nil, hint.With(fmt.Errorf("branch %s: cannot record the request: %s", Branch, excluded.Reason),
+				"run aergo pull, and try again")
 		}
 		p.Open.Add(&tx)
 	}

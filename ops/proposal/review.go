@@ -9,6 +9,7 @@ import (
 	"strconv"
 	"strings"
 
+	"aergo/internal/hint"
 	"aergo/merge"
 	"aergo/ops/mempool"
 	"aergo/ops/plumbing"
@@ -122,7 +123,8 @@ func (v Service) deliver(ctx context.Context, to string, s mempool.Submission) e
 		return err
 	}
 	if _, err := remote.Fetch(ctx, v.in, to, ""); err != nil {
-		return fmt.Errorf("the request succeeded on %s, but fetching the result failed: %w", to, err)
+		return hint.With(fmt.Errorf("the request succeeded on %s, but fetching the result failed: %w", to, err),
+			"there is no need to repeat the request; run aergo fetch to see its result")
 	}
 	return nil
 }

@@ -9,6 +9,7 @@ import (
 
 	"aergo/branch"
 	"aergo/consensus/directory"
+	"aergo/internal/hint"
 	"aergo/ops/admin"
 	"aergo/ops/mempool"
 	"aergo/ops/plumbing"
@@ -113,8 +114,10 @@ func (d *Directory) ChangeDirectory(ctx context.Context, req admin.DirectoryChan
 		return admin.DirectoryChangeResult{}, fmt.Errorf("%q: %w", d.peer.address, mempool.ErrNotSubmittable)
 	}
 	if req.Owner != "" {
-		return admin.DirectoryChangeResult{}, fmt.Errorf("directory: %w: the owner's key can only be changed in the repository's own folder",
-			plumbing.ErrNotPermitted)
+		return admin.DirectoryChangeResult{}, hint.With(
+			fmt.Errorf("directory: %w: the owner's key can only be changed in the repository's own folder",
+				plumbing.ErrNotPermitted),
+			"run the command on the machine that has the repository, in its folder")
 	}
 	for {
 		s, err := admin.SignDirectory(ctx, d.scratch, req)

@@ -10,6 +10,7 @@ import (
 	"aergo/branch"
 	"aergo/consensus/directory"
 	"aergo/consensus/lightclient"
+	"aergo/internal/hint"
 	"aergo/ops/explain"
 	"aergo/ops/finality"
 	"aergo/ops/plumbing"
@@ -118,8 +119,8 @@ func (v Proofs) ProveCall(ctx context.Context, rev, tx string) ([]byte, error) {
 			return finishProof(ctx, r, l, b, p)
 		}
 	}
-	return nil, fmt.Errorf("transaction %s: %w: it is not a call that returned a result or emitted an event up to commit %s",
-		id, plumbing.ErrNothing, head.ID.Short())
+	return nil, hint.With(fmt.Errorf("transaction %s: %w: it is not a call that returned a result or emitted an event up to commit %s",
+		id, plumbing.ErrNothing, head.ID.Short()), "name a contract call; aergo events lists the events with their transactions")
 }
 
 // finishProof adds the evidence that b is authentic to p, and encodes p.

@@ -26,7 +26,8 @@ func Receive(
 	ctx context.Context, r *plumbing.Repository, from exchange.Source, req exchange.RemoteMerge,
 ) (out exchange.RemoteMergeResult, err error) {
 	if r.Config().Network && r.Lower == nil {
-		return out, fmt.Errorf("%w: push to a daemon's address, not to its folder", plumbing.ErrDelegated)
+		return out, hint.With(fmt.Errorf("%w: push to a daemon's address, not to its folder", plumbing.ErrDelegated),
+			"aergo network status lists the addresses; set one with aergo remote add NAME ADDRESS")
 	}
 	if err := walk.EnsureExecuted(ctx, r); err != nil { // the merge builds on the local history
 		return out, err
@@ -195,7 +196,8 @@ func mergeReceived(
 func parkPush(
 	ctx context.Context, r *plumbing.Repository, c *plumbing.Change, out *exchange.RemoteMergeResult, head branch.Block, cause error,
 ) error {
-	refused := fmt.Errorf("%w: only the owner of the repository may merge there: %w", plumbing.ErrNotPermitted, cause)
+	refused := hint.With(fmt.Errorf("%w: only the owner of the repository may merge there: %w", plumbing.ErrNotPermitted, cause),
+		"ask the owner to pull your branch, or push to the address of the owner's daemon")
 	by, err := r.Signer(ctx, r.Opts.Identity)
 	if err != nil {
 		return refused

@@ -11,6 +11,7 @@ import (
 	"unicode"
 	"unicode/utf8"
 
+	"aergo/internal/hint"
 	"aergo/internal/problem"
 	"aergo/ops/exchange"
 	"aergo/ops/plumbing"
@@ -59,7 +60,8 @@ func Add(ctx context.Context, r *plumbing.Repository, name ref.Name, url string)
 		return err
 	}
 	if url == "" || !utf8.ValidString(url) || strings.ContainsFunc(url, unicode.IsControl) {
-		return fmt.Errorf("remote %s: %w: %q is not a valid address", name, ref.ErrBadName, url)
+		return hint.With(fmt.Errorf("remote %s: %w: %q is not a valid address", name, ref.ErrBadName, url),
+			"give a folder, aergo://HOST:PORT/NAME or https://HOST/NAME")
 	}
 	return r.Update(ctx, "remote", func(c *plumbing.Change) error {
 		next, err := r.FreshConfig()

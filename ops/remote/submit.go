@@ -9,6 +9,7 @@ import (
 	"slices"
 
 	"aergo/branch"
+	"aergo/internal/hint"
 	"aergo/ops/exchange"
 	"aergo/ops/mempool"
 	"aergo/ops/plumbing"
@@ -27,7 +28,9 @@ import (
 func SubmitLines(ctx context.Context, r *plumbing.Repository, in io.Reader, req mempool.SubmitRequest) (mempool.SubmittedLines, error) {
 	var out mempool.SubmittedLines
 	if len(req.Message) > object.MaxMessageBytes {
-		return out, fmt.Errorf("message of %d bytes: %w: the limit is %d", len(req.Message), plumbing.ErrTooLarge, object.MaxMessageBytes)
+		return out, hint.With(
+			fmt.Errorf("commit message of %d bytes: %w: the limit is %d", len(req.Message), plumbing.ErrTooLarge, object.MaxMessageBytes),
+			"shorten the message given with -m")
 	}
 	if req.Branch == "" {
 		b, err := r.CurrentBranch(ctx)
@@ -140,7 +143,7 @@ func openSubmitTarget(
 	}
 	seen, err := r.RemoteBranch(ctx, string(tracked), string(name))
 	if err != nil {
-		return nil, on, nil, fmt.Errorf("%w: fetch the branch first", err)
+		return nil, on, nil, hint.With(fmt.Errorf("%w: the branch has not been fetched", err), "run aergo fetch, and submit again")
 	}
 	on.Head, err = l.Block(ctx, seen.Head)
 	if err != nil {

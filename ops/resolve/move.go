@@ -243,7 +243,8 @@ func (m *rowMover) redirect(row string, fields []byte, references []rule.Referen
 // keyValues returns the values of a key of a table that others refer to.
 func (m *rowMover) keyValues(name string, key []rowkey.Component) ([]lang.Value, error) {
 	if m.rules[name] == nil {
-		return nil, fmt.Errorf("table %s: %w: other tables refer to it, but it has no declared key", name, edit.ErrRefused)
+		return nil, hint.With(fmt.Errorf("table %s: %w: other tables refer to it, but it has no declared key", name, edit.ErrRefused),
+			"declare one first: aergo schema TABLE --key COLUMN")
 	}
 	return m.rules[name].KeyOf(rowkey.Append(nil, key...))
 }

@@ -9,6 +9,7 @@ import (
 	"slices"
 
 	"aergo/branch/runset"
+	"aergo/internal/hint"
 	"aergo/merge"
 	"aergo/ops/edit"
 	"aergo/ops/exchange"
@@ -135,7 +136,8 @@ func (o orderStep) decide(ctx context.Context, items []object.Selection) error {
 
 	if left := uint64(len(o.out.Excluded)); left > 0 && (o.kind == object.OrderPick || o.out.Applied == 0) {
 		o.at = head
-		return fmt.Errorf("%s: %w: %d of %d cannot be applied", o.kind, edit.ErrConflict, left, left+o.out.Applied)
+		return hint.With(fmt.Errorf("%s: %w: %d of %d transactions cannot be applied", o.kind, edit.ErrConflict, left, left+o.out.Applied),
+			"aergo excluded show TX shows why; aergo excluded drop TX discards a transaction")
 	}
 	o.out.UpToDate = o.at.ID == head.ID
 	return nil
@@ -146,8 +148,8 @@ func (o orderStep) decide(ctx context.Context, items []object.Selection) error {
 func (o orderStep) decideWhole(ctx context.Context, items []object.Selection) error {
 	r, out := o.change.Repo, o.out
 	if len(items) > object.MaxOrderItems {
-		return fmt.Errorf("%s: %w: %d ranges of transactions are selected, and the limit is %d",
-			o.kind, plumbing.ErrTooLarge, len(items), object.MaxOrderItems)
+		return hint.With(fmt.Errorf("%s: %w: %d ranges of transactions are selected, and the limit is %d",
+			o.kind, plumbing.ErrTooLarge, len(items), object.MaxOrderItems), "select fewer transactions at a time")
 	}
 	signer, err := r.Sealer(ctx, o.ledger)
 	if err != nil {
@@ -247,7 +249,8 @@ func (d *decisionBuilder) selectExcluded(ctx context.Context, name string) ([]ob
 		}
 	}
 	if len(out) == 0 {
-		return nil, fmt.Errorf("excluded: %w: this branch has no excluded transactions", plumbing.ErrNothing)
+		return nil, hint.With(fmt.Errorf("excluded: %w: this branch has no excluded transactions", plumbing.ErrNothing),
+			"aergo excluded lists the transactions that merges left out")
 	}
 	return out, nil
 }

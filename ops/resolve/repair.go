@@ -8,6 +8,7 @@ import (
 
 	"aergo/branch"
 	"aergo/branch/runset"
+	"aergo/internal/hint"
 	"aergo/internal/problem"
 	"aergo/ops/edit"
 	"aergo/ops/exchange"
@@ -114,7 +115,8 @@ func (d *decisionBuilder) buildReplacement(ctx context.Context, from originalTx,
 	if verdict, ok := runset.VerdictOf(runs, tx.Index); !ok || verdict != object.VerdictExcluded {
 		parts, _, err := d.splitParts(ctx, items)
 		if err == nil && len(parts) == 0 {
-			err = fmt.Errorf("%s: %w: it is not excluded on this branch", tx, plumbing.ErrNothing)
+			err = hint.With(fmt.Errorf("%s: %w: it is not excluded on this branch", tx, plumbing.ErrNothing),
+				"aergo excluded lists the transactions that merges left out")
 		}
 		if err != nil {
 			return nil, false, err
@@ -142,10 +144,11 @@ func (d *decisionBuilder) authorRepair(
 		return nil, err
 	}
 	if len(words) == 1 && words[0].Call != nil {
-		return nil, fmt.Errorf("transaction: %w: it calls a contract, and sets no fields itself", edit.ErrRefused)
+		return nil, hint.With(fmt.Errorf("%w: it calls a contract, and sets no fields itself", edit.ErrRefused),
+			"replay it without --set, or discard it with aergo excluded drop TX")
 	}
 	if len(ops) == 0 {
-		return nil, fmt.Errorf("transaction: %w: its operations cannot be read", edit.ErrRefused)
+		return nil, hint.With(fmt.Errorf("%w: its operations cannot be read", edit.ErrRefused), "discard it with aergo excluded drop TX")
 	}
 
 	if len(cells) > 0 {
@@ -163,7 +166,8 @@ func (d *decisionBuilder) authorRepair(
 		return nil, err
 	}
 	if len(specs) == 0 {
-		return nil, fmt.Errorf("transaction: %w: everything that it deletes is already deleted", plumbing.ErrNothing)
+		return nil, hint.With(fmt.Errorf("transaction: %w: everything that it deletes is already deleted", plumbing.ErrNothing),
+			"discard it with aergo excluded drop TX")
 	}
 
 	p := branch.NewPendingBatch(d.at)
@@ -174,7 +178,8 @@ func (d *decisionBuilder) authorRepair(
 }
 
 func sameError() error {
-	return fmt.Errorf("transaction: %w: the rows already have these values; discard it with aergo excluded drop", plumbing.ErrNothing)
+	return hint.With(fmt.Errorf("transaction: %w: the rows already have these values", plumbing.ErrNothing),
+		"discard it with aergo excluded drop TX")
 }
 
 // adaptSpecs adapts operations to the present rows, with fields changed. exists says whether the row of an

@@ -7,6 +7,7 @@ import (
 	"fmt"
 
 	"aergo/branch/runset"
+	"aergo/internal/hint"
 	"aergo/ops/edit"
 	"aergo/ops/exchange"
 	"aergo/ops/explain"
@@ -49,7 +50,9 @@ func (v Service) Replay(ctx context.Context, req ReplayRequest) (ReplayResult, e
 			return err
 		}
 		if left := uint64(len(out.Excluded)); left > 0 && out.Applied == 0 {
-			return fmt.Errorf("%s: %w: %d of %d cannot be applied", object.OrderReplay, edit.ErrConflict, left, left)
+			return hint.With(
+				fmt.Errorf("%s: %w: %d of %d transactions cannot be applied", object.OrderReplay, edit.ErrConflict, left, left),
+				"aergo excluded show TX shows why; aergo excluded drop TX discards a transaction")
 		}
 
 		if out.UpToDate = d.at.ID == d.branch.Head; !req.DryRun {

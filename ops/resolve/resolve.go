@@ -61,9 +61,12 @@ func (req *Request) check() error {
 	count := len(slices.DeleteFunc(ways, func(is bool) bool { return !is }))
 	switch {
 	case req.Both && (len(req.Set) > 0 || req.Field != "" || req.Schema), !req.Both && req.NewKey != "":
-		return fmt.Errorf("resolve: %w: keeping both works only for whole rows, and a new key only with keeping both", ErrSeveral)
+		return hint.With(
+			fmt.Errorf("resolve: %w: keeping both works only for whole rows, and a new key only with keeping both", ErrSeveral),
+			"for example: aergo resolve TABLE KEY --ours; aergo resolve --help lists the choices")
 	case count > 1 || count == 0 && !req.Both:
-		return fmt.Errorf("resolve: %w: give exactly one of these: a side, an author, or new values", ErrSeveral)
+		return hint.With(fmt.Errorf("resolve: %w: give exactly one of these: a side, an author, or new values", ErrSeveral),
+			"for example: aergo resolve TABLE KEY --ours; aergo resolve --help lists the choices")
 	}
 	return nil
 }

@@ -8,6 +8,7 @@ import (
 
 	"aergo/branch"
 	"aergo/branch/journal"
+	"aergo/internal/hint"
 	"aergo/merge"
 	"aergo/ops/edit"
 	"aergo/ops/plumbing"
@@ -27,7 +28,8 @@ func readCommit(ctx context.Context, l *branch.Ledger, b branch.Block) (commit, 
 	if err != nil {
 		return commit{}, err
 	}
-	notCommit := fmt.Errorf("commit %s: %w: it was not made by aergo commit", b.ID.Short(), ErrShared)
+	notCommit := hint.With(fmt.Errorf("commit %s: %w: it was not made by aergo commit", b.ID.Short(), ErrShared),
+		"leave that commit as it is and make a new one, or drop it with aergo reset --hard REV")
 	if !b.Absorbed.IsZero() || len(body.Entries) == 0 || len(body.Orders) > 1 || len(body.Orders) == 0 && len(body.Entries) > 1 {
 		return commit{}, notCommit
 	}
@@ -41,7 +43,9 @@ func readCommit(ctx context.Context, l *branch.Ledger, b branch.Block) (commit, 
 			return commit{}, err
 		}
 		if batch.Author.Key != b.Producer.Key {
-			return commit{}, fmt.Errorf("commit %s: %w: its changes were signed by %s", b.ID.Short(), ErrShared, batch.Author.Name)
+			return commit{}, hint.With(
+				fmt.Errorf("commit %s: %w: its changes were signed by %s", b.ID.Short(), ErrShared, batch.Author.Name),
+				"leave that commit as it is and make a new one, or drop it with aergo reset --hard REV")
 		}
 		if len(body.Orders) > 0 && len(entry.Excluded) > 0 {
 			return commit{}, notCommit

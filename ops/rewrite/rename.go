@@ -42,7 +42,8 @@ func (v Service) RenameBranch(ctx context.Context, old, name ref.Name) (ref.Bran
 			return err
 		}
 		if n := len(inbox.Open); n > 0 {
-			return fmt.Errorf("branch %s: %w: it has submissions that are not committed yet (%d)", old, ErrShared, n)
+			return hint.With(fmt.Errorf("branch %s: %w: it has submissions that are not committed yet (%d)", old, ErrShared, n),
+				"wait until aergo daemon has committed them, and try again")
 		}
 		if out, err = edit.PrepareBranch(ctx, r, name, was.Head.String()); err != nil {
 			return err

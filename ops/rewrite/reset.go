@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"aergo/branch"
+	"aergo/internal/hint"
 	"aergo/internal/problem"
 	"aergo/ops/edit"
 	"aergo/ops/plumbing"
@@ -97,7 +98,8 @@ func Rewind(ctx context.Context, c *plumbing.Change, name ref.Name, id object.Ha
 		return err
 	}
 	if plumbing.PendingIn(contents) != nil {
-		return fmt.Errorf("branch %s: %w: it has uncommitted changes", name, ErrShared)
+		return hint.With(fmt.Errorf("branch %s: %w: it has uncommitted changes", name, ErrShared),
+			"commit them first, or set them aside with aergo stash")
 	}
 
 	l := c.Repo.Loaded()
@@ -145,7 +147,8 @@ func uncommit(ctx context.Context, c *plumbing.Change, blocks []branch.Block, pe
 			return nil, err
 		}
 		if old.picked {
-			return nil, fmt.Errorf("commit %s: %w: its changes were cherry-picked from another commit", b.ID.Short(), ErrShared)
+			return nil, hint.With(fmt.Errorf("commit %s: %w: its changes were cherry-picked from another commit", b.ID.Short(), ErrShared),
+				"leave that commit as it is and make a new one, or drop it with aergo reset --hard REV")
 		}
 		if pending, err = concatPending(c.Writer, pendingFromBatch(old.batches[0]), pending); err != nil {
 			return nil, err

@@ -10,6 +10,7 @@ import (
 
 	"aergo/branch"
 	"aergo/contract/vm"
+	"aergo/internal/hint"
 	"aergo/ops/edit"
 	"aergo/ops/plumbing"
 	"aergo/ops/query"
@@ -142,7 +143,9 @@ func dropMatching(
 			return true, nil // the first layout of a file stays with the row that tracks it
 		}
 		if hit > 0 && hit < len(ops) {
-			return false, fmt.Errorf("restore: %w: one uncommitted transaction changes both %s and other rows", ErrShared, ops[0].Table)
+			return false, hint.With(
+				fmt.Errorf("restore: %w: one uncommitted transaction changes both %s and other rows", ErrShared, ops[0].Table),
+				"run aergo restore without arguments to discard all uncommitted changes")
 		}
 		return hit == 0, nil
 	})
@@ -169,8 +172,10 @@ func dropsCall(l *branch.Ledger, view execution.Reader, req RestoreRequest, tx *
 		tables = append(tables, "the contracts passed to it")
 	}
 	if req.Key != "" || len(tables) > 1 || reach.IsOpen {
-		return false, fmt.Errorf("restore: %w: an uncommitted call of %s.%s can only be discarded as a whole, and it changes rows of %s",
-			ErrShared, c.Contract, c.Function, strings.Join(tables, ", "))
+		return false, hint.With(
+			fmt.Errorf("restore: %w: an uncommitted call of %s.%s can only be discarded as a whole, and it changes rows of %s",
+				ErrShared, c.Contract, c.Function, strings.Join(tables, ", ")),
+			"run aergo restore without arguments to discard all uncommitted changes")
 	}
 	return true, nil
 }

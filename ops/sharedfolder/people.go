@@ -84,7 +84,9 @@ func (p *People) Remove(ctx context.Context, name string) (admin.DirectoryChange
 func (p *People) applyChanges(ctx context.Context, message string, changes ...directory.Change) (admin.DirectoryChangeResult, error) {
 	out, err := p.change(ctx, admin.DirectoryChange{Changes: changes, Message: message})
 	if errors.Is(err, key.ErrNoKey) {
-		err = fmt.Errorf("%w: only %s, who owns the shared folder, can add or remove people", plumbing.ErrNotPermitted, p.Owner.Name)
+		err = hint.With(
+			fmt.Errorf("%w: only %s, who owns the shared folder, can add or remove people", plumbing.ErrNotPermitted, p.Owner.Name),
+			"ask the owner to run the command")
 	}
 	if errors.Is(err, plumbing.ErrNotPermitted) {
 		err = hint.With(err, "ask "+p.Owner.Name+" to run the same command")

@@ -9,6 +9,7 @@ import (
 	"slices"
 
 	"aergo/format/keyless"
+	"aergo/internal/hint"
 	"aergo/ops/draft"
 	"aergo/ops/edit"
 	"aergo/ops/mempool"
@@ -40,7 +41,9 @@ type CommitResult struct {
 // identity signs, with the user as the author. The error wraps edit.ErrConflict while a row is blocked.
 func (d *Session) Commit(ctx context.Context, to API, message string) (CommitResult, error) {
 	if len(message) > object.MaxMessageBytes {
-		return CommitResult{}, fmt.Errorf("message of %d bytes: %w: at most %d", len(message), plumbing.ErrTooLarge, object.MaxMessageBytes)
+		return CommitResult{}, hint.With(
+			fmt.Errorf("message of %d bytes: %w: at most %d", len(message), plumbing.ErrTooLarge, object.MaxMessageBytes),
+			"shorten the message given with -m")
 	}
 	// One after the other, each sees what the last has done. A clash then stays in the draft, out of the
 	// history.

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"aergo/consensus/directory"
+	"aergo/internal/hint"
 	"aergo/ops/mempool"
 	"aergo/ops/proposal"
 	"aergo/repo/object"
@@ -43,7 +44,8 @@ func (d *Session) branchFor(ctx context.Context, to API, batch object.Hash) (ref
 func (d *Session) propose(ctx context.Context, to API, from ref.Name, title string) (number uint64, err error) {
 	p, err := to.Review(ctx, proposal.Request{Kind: proposal.Open, From: from, Into: d.Branch, Title: title})
 	if err != nil {
-		return 0, fmt.Errorf("committed the draft on branch %s, but could not open a proposal: %w", from, err)
+		return 0, hint.With(fmt.Errorf("committed the draft on branch %s, but could not open a proposal: %w", from, err),
+			"your changes are safe on that branch; check it out, and run aergo propose")
 	}
 	return p.Number, nil
 }

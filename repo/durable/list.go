@@ -8,6 +8,8 @@ import (
 	"strings"
 
 	"github.com/go-git/go-billy/v5"
+
+	"aergo/internal/hint"
 )
 
 // listTries bounds how often List asks a filesystem whose files keep vanishing.
@@ -26,7 +28,8 @@ func List(from billy.Filesystem, folder string) ([]os.FileInfo, error) {
 			return nil, err
 		}
 		if tries == listTries {
-			return nil, fmt.Errorf("list %s: files were removed during every attempt to list them", folder)
+			return nil, hint.With(fmt.Errorf("list %s: files were removed during every attempt to list them", folder),
+				"another command is changing the repository; try again once it has finished")
 		}
 	}
 }

@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"aergo/branch"
+	"aergo/internal/hint"
 	"aergo/ops/mempool"
 	"aergo/ops/plumbing"
 	"aergo/repo/object"
@@ -90,7 +91,8 @@ func (g *Gatherer) Add(ctx context.Context, to Target, lines ...[]byte) *Ticket 
 	return t
 }
 
-var errNoLines = errors.New("submit: there are no lines, or a line contains a line feed")
+var errNoLines = hint.With(errors.New("submit: there are no lines, or a line contains a line feed"),
+	"send at least one line, and each change on a line of its own")
 
 // noteFull ends the pause if it would gather nothing more. The caller holds the gatherer's mu.
 func (q *queue) noteFull() {
@@ -205,7 +207,8 @@ func send(to Target, group []*Ticket) (out mempool.SubmittedLines, err error) {
 	}()
 	out, err = to.Submit(ctx, &text)
 	if err == nil && len(out.Lines) != lines {
-		err = fmt.Errorf("submit: the response covers %d lines, expected %d", len(out.Lines), lines)
+		err = hint.With(fmt.Errorf("submit: the response covers %d lines, expected %d", len(out.Lines), lines),
+			"run aergo pull and aergo log to see which changes were committed, and tell the remote's operator")
 	}
 	return out, err
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/go-git/go-billy/v5"
 
 	"aergo/internal/atomicfile"
+	"aergo/internal/hint"
 	"aergo/internal/problem"
 	"aergo/repo/durable"
 )
@@ -68,7 +69,8 @@ func WriteFile(fs billy.Filesystem, path, name string, priv Private) error {
 	temp := path + ".new"
 	f, err := fs.OpenFile(temp, os.O_WRONLY|os.O_CREATE|os.O_EXCL, fileMode)
 	if errors.Is(err, os.ErrExist) {
-		return fmt.Errorf("%s: %w: another process is creating this key, or was interrupted", temp, ErrExists)
+		return hint.With(fmt.Errorf("%s: %w: another process is creating this key, or was interrupted", temp, ErrExists),
+			"wait for that process; if none is running, remove the file")
 	}
 	if err != nil {
 		return fmt.Errorf("create key file: %w", err)

@@ -12,6 +12,7 @@ import (
 	"strings"
 	"time"
 
+	"aergo/internal/hint"
 	"aergo/net/rpc"
 	"aergo/repo"
 	"aergo/repo/durable"
@@ -76,7 +77,7 @@ func (u User) withDefaults() (User, error) {
 	if u.Home == "" {
 		config, err := ConfigHome()
 		if err != nil {
-			return u, fmt.Errorf("cannot find a folder for your keys: %w", err)
+			return u, hint.With(fmt.Errorf("cannot find a folder for your keys: %w", err), "set AERGO_HOME to a folder that you can write")
 		}
 		u.Home = filepath.Join(config, HomeFolder)
 	}

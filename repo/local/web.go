@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 	"strings"
 
+	"aergo/internal/hint"
 	"aergo/internal/problem"
 	"aergo/net/transfer"
 	"aergo/net/tunnel"
@@ -98,7 +99,8 @@ func (u User) certPool() (*x509.CertPool, error) {
 		return nil, nil
 	}
 	if err != nil {
-		return nil, fmt.Errorf("cannot read the root certificates: %w", err)
+		return nil, hint.With(fmt.Errorf("cannot read the root certificates: %w", err),
+			"install your system's CA certificates, or set SSL_CERT_FILE to a file that has them")
 	}
 
 	pool, err := x509.SystemCertPool()

@@ -13,6 +13,7 @@ import (
 
 	"github.com/go-git/go-billy/v5"
 
+	"aergo/internal/hint"
 	"aergo/repo/durable"
 	"aergo/repo/object"
 )
@@ -67,13 +68,15 @@ func (l *Log) Append(ctx context.Context, e Entry) (Entry, error) {
 	}
 	if size > end {
 		if err := f.Truncate(end); err != nil {
-			return Entry{}, fmt.Errorf("operation log %s: remove an interrupted entry: %w", l.path, err)
+			return Entry{}, hint.With(fmt.Errorf("operation log %s: remove an interrupted entry: %w", l.path, err),
+				"check the disk's free space and permissions, then run aergo fsck")
 		}
 	}
 	if err := l.write(f, end, line, isNew); err != nil {
 		// What is left is a torn tail at worst; if it is a whole line, it must go.
 		err = errors.Join(err, f.Truncate(end))
-		return Entry{}, fmt.Errorf("append to operation log %s: %w", l.path, err)
+		return Entry{}, hint.With(fmt.Errorf("append to operation log %s: %w", l.path, err),
+			"check the disk's free space and permissions, then run aergo fsck")
 	}
 	durable.Note(l.fs, l.path+NoteEnding, e.N, end+int64(len(line)))
 	return stored, nil

@@ -138,6 +138,7 @@ type DiffStat struct {
 	Added   uint64 `json:"added"`
 	Removed uint64 `json:"removed"`
 	Changed uint64 `json:"changed"`
+	Schema  bool   `json:"-"` // its columns, key or rules changed
 }
 
 // FieldBlame is the origin of a field's value.

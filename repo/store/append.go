@@ -9,6 +9,7 @@ import (
 
 	"github.com/go-git/go-billy/v5"
 
+	"aergo/internal/hint"
 	"aergo/repo/durable"
 	"aergo/repo/object"
 	"aergo/repo/store/packfile"
@@ -278,7 +279,8 @@ func (w *diskWriter) endGroup() error {
 	copy(o.last[:], o.buf[before:])
 	o.offset += packfile.CommitBytes
 	if o.offset > packfile.MaxPackBytes {
-		return fmt.Errorf("%s: pack of %d bytes is too large", g.pack.name, o.offset)
+		return hint.With(fmt.Errorf("%s: pack of %d bytes is too large", g.pack.name, o.offset),
+			"make the change in several smaller commits")
 	}
 	if err := w.writeOut(); err != nil {
 		return err
@@ -327,7 +329,8 @@ func (w *diskWriter) finish() error {
 	w.d.buffers.Put(&used) // a store that commits small blocks needs it again soon
 	if slices.ContainsFunc(grown, func(g *packAppend) bool { return g.fresh }) {
 		if err := w.d.dir.SyncNames(); err != nil {
-			return fmt.Errorf("sync folder of packs: %w", err)
+			return hint.With(fmt.Errorf("sync folder of packs: %w", err),
+				"check the disk's free space and permissions, then run aergo fsck")
 		}
 	}
 	if last := grown[len(grown)-1]; w.compacting || last.end >= w.d.opt.tailBytes() {

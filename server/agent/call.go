@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"aergo/contract/lang"
+	"aergo/internal/hint"
 	"aergo/table/value"
 )
 
@@ -67,7 +68,8 @@ func (j *jobSettings) parseCall(setting, typed string) (*call, error) {
 func (c *call) resolve(offered *lang.Interface) (*lang.Function, error) {
 	f := offered.Function(c.function)
 	if f == nil || f.Private {
-		return nil, fmt.Errorf("contract %s has no function %s", c.contract, c.function)
+		return nil, hint.With(fmt.Errorf("contract %s has no function %s", c.contract, c.function),
+			"correct the call in the agent's file; aergo contract show NAME lists the functions")
 	}
 	if len(f.Parameters) == len(c.args) {
 		return f, nil
@@ -77,7 +79,8 @@ func (c *call) resolve(offered *lang.Interface) (*lang.Function, error) {
 	for _, p := range f.Parameters {
 		names = append(names, p.Name)
 	}
-	return nil, fmt.Errorf("wrong number of arguments; the function is %s(%s)", c, strings.Join(names, ", "))
+	return nil, hint.With(fmt.Errorf("wrong number of arguments; the function is %s(%s)", c, strings.Join(names, ", ")),
+		"correct the call in the agent's file; aergo contract show NAME lists the functions")
 }
 
 // line returns the call as a line to submit. The error is a failure.

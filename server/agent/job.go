@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"aergo/branch"
+	"aergo/internal/hint"
 	"aergo/repo"
 	"aergo/repo/gather"
 )
@@ -264,7 +265,9 @@ func (j *job) submit(ctx context.Context) error {
 	case errors.Is(err, branch.ErrInvalid), err == nil && !out.Held():
 		// No block will ever hold it, as when the one that it was signed on is taken back.
 		j.Signed, j.InBatch = nil, 0
-		return errors.Join(fmt.Errorf("%w, and will be signed again: %s", repo.ErrRefused, out.Refusal), err, j.saveState())
+		return errors.Join(hint.With(
+			fmt.Errorf("%w, and will be signed again: %s", repo.ErrRefused, out.Refusal),
+			"no action is needed, unless it keeps happening; then check the contract's conditions with aergo contract show NAME"), err, j.saveState())
 	case err != nil:
 		return err
 	}

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"aergo/internal/hint"
 	"aergo/server/notify/mailer"
 )
 
@@ -77,7 +78,8 @@ func (m *mailAction) act(ctx context.Context, t task) (any, error) {
 
 	session, err := m.server.Dial(ctx)
 	if errors.Is(err, mailer.ErrClear) {
-		return nil, errors.New("the server does not offer STARTTLS; set mail.clear = true to send without encryption")
+		return nil, hint.With(errors.New("the server does not offer STARTTLS"),
+			"use an smtps:// server, or set mail.clear = true to send without encryption")
 	}
 	if err != nil {
 		return nil, err

@@ -17,6 +17,7 @@ import (
 	"strings"
 	"time"
 
+	"aergo/internal/hint"
 	"aergo/repo"
 	"aergo/repo/gather"
 	"aergo/server/people"
@@ -209,7 +210,8 @@ func (d signInHandler) write(ctx context.Context, v values) (block string, err e
 	case err != nil:
 		return "", err
 	case out.Applied == 0:
-		return "", fmt.Errorf("%w when it was committed", repo.ErrRefused)
+		return "", hint.With(fmt.Errorf("%w when it was committed", repo.ErrRefused),
+			"aergo contract show NAME shows the function's conditions")
 	}
 	return out.Batch.Block.String(), nil
 }

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"path"
 
+	"aergo/internal/hint"
 	"aergo/net/transfer"
 	"aergo/repo"
 	"aergo/repo/key"
@@ -37,7 +38,8 @@ func (a Rights) Allow(ctx context.Context, r *repo.Repo, req Request) error {
 	if req.Action == transfer.Write {
 		err := r.MayPush(ctx, req.Who, string(req.Branch))
 		if errors.Is(err, repo.ErrNoRepository) {
-			err = fmt.Errorf("branch %s: %w: key %s has no write access", req.Branch, repo.ErrNotPermitted, req.Who.Short())
+			err = hint.With(fmt.Errorf("branch %s: %w: key %s has no write access", req.Branch, repo.ErrNotPermitted, req.Who.Short()),
+				"ask an administrator to run aergo directory grant NAME write")
 		}
 		return asDenial(err)
 	}
@@ -50,7 +52,8 @@ func (a Rights) Allow(ctx context.Context, r *repo.Repo, req Request) error {
 			return nil
 		}
 	}
-	return fmt.Errorf("%w: key %s has no read access", transfer.ErrDenied, req.Who.Short())
+	return hint.With(fmt.Errorf("%w: key %s has no read access", transfer.ErrDenied, req.Who.Short()),
+		"ask an administrator to run aergo directory grant NAME read")
 }
 
 // asDenial turns a refusal by the Directory into one that a transfer.Server recognises.

@@ -127,7 +127,7 @@ func Start(ctx context.Context, opts Options) (*Daemon, error) {
 }
 
 func newLogger(opts Options, level slog.Level) *slog.Logger {
-	how := &slog.HandlerOptions{Level: level}
+	how := &slog.HandlerOptions{Level: level, ReplaceAttr: explainError}
 	if opts.Settings.LogFormat == "json" {
 		return slog.New(slog.NewJSONHandler(opts.Log, how))
 	}
@@ -318,6 +318,23 @@ func errorText(err error) string {
 		return ""
 	}
 	return err.Error()
+}
+
+// explainError logs an error as a command would print it, with its summary and its hint. An error without
+// either stays as it is: in a log, most of those are failed connections, not bugs.
+func explainError(_ []string, a slog.Attr) slog.Attr {
+	if a.Value.Kind() != slog.KindAny {
+		return a
+	}
+	err, ok := a.Value.Any().(error)
+	if !ok {
+		return a
+	}
+	kind := problem.Of(context.Background(), err)
+	if kind.Summary == problem.Unexpected || kind.Hint == "" {
+		return slog.String(a.Key, err.Error())
+	}
+	return slog.Group("", a.Key, kind.Message(err), "hint", kind.Hint)
 }
 
 // Addresses returns where peers reach the daemon.

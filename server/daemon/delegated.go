@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"math"
 
+	"aergo/internal/hint"
 	"aergo/internal/problem"
 	"aergo/net/replica"
 	"aergo/net/statemachine"
@@ -77,7 +78,9 @@ func (d *delegatedRepo) checkWrite(ctx context.Context, name ref.Name) error {
 		err = d.MayPush(ctx, who.Identity.Key, string(name))
 	}
 	if errors.Is(err, repo.ErrNoRepository) {
-		return fmt.Errorf("%s: %w: %s (%x) has no write access", name, repo.ErrNotPermitted, who.Identity.Name, who.Identity.Key[:4])
+		return hint.With(
+			fmt.Errorf("%s: %w: %s (%x) has no write access", name, repo.ErrNotPermitted, who.Identity.Name, who.Identity.Key[:4]),
+			"ask an administrator to run aergo directory grant NAME write")
 	}
 	return err
 }
@@ -128,7 +131,8 @@ func (d *delegatedRepo) Commit(ctx context.Context, req repo.CommitRequest) (rep
 	}
 	if !s.Held() {
 		return repo.CommitResult{},
-			fmt.Errorf("commit: %w: the delegates rejected batch %s: %s", repo.ErrRefused, s.Batch.Short(), s.Refusal)
+			hint.With(fmt.Errorf("commit: %w: the delegates rejected batch %s: %s", repo.ErrRefused, s.Batch.Short(), s.Refusal),
+				"run aergo pull to see the present rows, and make the change again")
 	}
 	return repo.CommitResult{
 		Branch: s.Branch, Block: s.Block, Height: s.Height, Batch: s.Batch, Transactions: transactions, Excluded: s.Exclusions(),

@@ -86,7 +86,7 @@ func (n *networkSet) start() error {
 	n.all.Go(func() {
 		jobs.Every(n.ctx, lookEvery, func() {
 			if err := n.joinNew(); err != nil {
-				n.d.log.Warn("cannot scan for repositories that networks run", "error", err.Error())
+				n.d.log.Warn("cannot scan for repositories that networks run", "error", err)
 			}
 		})
 	})
@@ -128,7 +128,7 @@ func (n *networkSet) join(name string) {
 				break
 			}
 			if err != nil && n.ctx.Err() == nil {
-				n.d.log.Error("network", "repository", name, "error", err.Error())
+				n.d.log.Error("network", "repository", name, "error", err)
 				watcher.Fail(err)
 				n.markFailed(name)
 			}
@@ -183,7 +183,7 @@ func (m *membership) announceEdition(ctx context.Context) {
 			_, err = m.node.Govern(ctx, m.repo, req)
 		}
 		if err != nil && ctx.Err() == nil && !errors.Is(err, repo.ErrNothing) {
-			m.log.Warn("cannot announce the supported edition", "error", err.Error())
+			m.log.Warn("cannot announce the supported edition", "error", err)
 		}
 		select {
 		case <-m.changed:

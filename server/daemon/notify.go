@@ -28,6 +28,6 @@ func sdNotify(socket, state string) error {
 // notifyManager calls sdNotify, and only logs a failure.
 func (d *Daemon) notifyManager(state string) {
 	if err := sdNotify(d.opts.NotifySocket, state); err != nil {
-		d.log.Warn("the service manager could not be notified", "state", state, "error", err.Error())
+		d.log.Warn("the service manager could not be notified", "state", state, "error", err)
 	}
 }

@@ -114,7 +114,7 @@ func (d *Daemon) dropTokensOfLeavers() {
 		return p != nil && p.Left
 	})
 	if err != nil {
-		d.log.Error("tokens", "error", err.Error())
+		d.log.Error("tokens", "error", err)
 	}
 }
 

@@ -14,6 +14,7 @@ import (
 
 	"github.com/go-git/go-billy/v5"
 
+	"aergo/internal/hint"
 	"aergo/net/transfer"
 	"aergo/ops/maintenance"
 	"aergo/repo"
@@ -155,7 +156,7 @@ func (r *Repositories) hold(ctx context.Context, name string, allow func(*repo.R
 }
 
 // errClosed says that the daemon is stopping.
-var errClosed = errors.New("the daemon is stopping")
+var errClosed = hint.With(errors.New("the daemon is stopping"), "try again once the daemon is running")
 
 // acquire opens a repository, or finds it open.
 func (r *Repositories) acquire(ctx context.Context, name string) (*openRepo, error) {

@@ -26,18 +26,18 @@ func (d *Daemon) runSealer(ctx context.Context, name string, r *repo.Repo) {
 		return // its delegates make the blocks
 	}
 	if err := maintenance.EnsureExecuted(ctx, r.Inside()); err != nil { // a clone that others may ask for, and build on
-		d.log.Log(ctx, logLevel(ctx, err), "execute", "repository", name, "error", err.Error())
+		d.log.Log(ctx, logLevel(ctx, err), "execute", "repository", name, "error", err)
 		return
 	}
 	err := r.KeepSealing(ctx, repo.SealPolicy{Report: func(s repo.SealedSubmissions, err error) { d.reportSeal(name, s, err) }})
 	if err != nil && !errors.Is(err, context.Canceled) {
-		d.log.Error("seal", "repository", name, "error", err.Error())
+		d.log.Error("seal", "repository", name, "error", err)
 	}
 }
 
 func (d *Daemon) reportSeal(name string, s repo.SealedSubmissions, err error) {
 	if err != nil {
-		d.log.Error("seal", "repository", name, "branch", string(s.Branch), "error", err.Error())
+		d.log.Error("seal", "repository", name, "branch", string(s.Branch), "error", err)
 		return
 	}
 	d.metrics.sealed.Add(float64(s.Batches))
@@ -85,7 +85,7 @@ func (d *Daemon) sealLeftovers(ctx context.Context, names []string) {
 			}
 		}
 		if err := d.repositories.Use(ctx, name, func(*repo.Repo) error { return nil }); err != nil {
-			d.log.Error("open", "repository", name, "error", err.Error())
+			d.log.Error("open", "repository", name, "error", err)
 		}
 	}
 }

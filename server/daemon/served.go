@@ -16,6 +16,7 @@ import (
 
 	"aergo/branch/erasure"
 	"aergo/consensus/directory"
+	"aergo/internal/hint"
 	"aergo/net/peer"
 	"aergo/net/replica"
 	"aergo/net/transfer"
@@ -78,7 +79,7 @@ func (h transferHost) Allow(ctx context.Context, from, name string, action trans
 	}
 	err = h.d.allowByName(ctx, Request{who, name, action, branch})
 	if errors.Is(err, repo.ErrNoRepository) {
-		err = fmt.Errorf("%w: there is no such repository", transfer.ErrDenied)
+		err = hint.With(fmt.Errorf("%w: there is no such repository", transfer.ErrDenied), "check the repository's name in the address")
 	}
 	if errors.Is(err, transfer.ErrDenied) {
 		h.d.metrics.denials.WithLabelValues(string(action)).Inc()

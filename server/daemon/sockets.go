@@ -50,7 +50,7 @@ func (d *Daemon) startSockets() error {
 	s.all.Go(func() {
 		jobs.Every(s.ctx, lookEvery, func() {
 			if err := s.refresh(); err != nil {
-				d.log.Warn("cannot scan for repositories", "error", err.Error())
+				d.log.Warn("cannot scan for repositories", "error", err)
 			}
 			d.joinPacks(s.ctx)
 		})
@@ -65,7 +65,7 @@ func (d *Daemon) joinPacks(ctx context.Context) {
 			return maintenance.JoinPacks(ctx, r.Inside(), maintenance.ManyPacks)
 		})
 		if err != nil && ctx.Err() == nil {
-			d.log.Log(ctx, logLevel(ctx, err), "cannot combine pack files", "repository", name, "error", err.Error())
+			d.log.Log(ctx, logLevel(ctx, err), "cannot combine pack files", "repository", name, "error", err)
 		} else if joined {
 			d.log.Info("combined pack files", "repository", name)
 		}
@@ -127,13 +127,13 @@ func (s *socketSet) listen(name string) {
 		Called: func(_ rpc.Caller, operation string, took time.Duration, err error) {
 			s.d.metrics.calls.WithLabelValues(operation, outcomeLabel(err)).Observe(took.Seconds())
 			if err != nil && logLevel(s.ctx, err) == slog.LevelError {
-				s.d.log.Error("call", "repository", name, "verb", operation, "error", err.Error())
+				s.d.log.Error("call", "repository", name, "verb", operation, "error", err)
 			}
 		},
 	}
 	s.all.Go(func() {
 		if err := server.Serve(ctx, l); err != nil {
-			s.d.log.Error("socket", "repository", name, "error", err.Error())
+			s.d.log.Error("socket", "repository", name, "error", err)
 		}
 		end()
 		s.mu.Lock()

@@ -11,6 +11,7 @@ import (
 	"path/filepath"
 	"strings"
 
+	"aergo/internal/hint"
 	"aergo/internal/problem"
 	"aergo/repo"
 	"aergo/repo/durable"
@@ -150,7 +151,8 @@ func (t Tokens) read() ([]tokenLine, error) {
 		return nil, err
 	}
 	if len(text) > t.maxBytes {
-		return nil, fmt.Errorf("%s: %w: it has more than %d bytes", t.path, ErrBadTokens, t.maxBytes)
+		return nil, hint.With(fmt.Errorf("%s: %w: it has more than %d bytes", t.path, ErrBadTokens, t.maxBytes),
+			"remove lines that are no longer needed from that file")
 	}
 	var all []tokenLine
 	for line := range strings.Lines(string(text)) {

@@ -34,7 +34,7 @@ func (d *Daemon) keyOfToken(ctx context.Context, token string) (key.Public, erro
 		return key.Public{}, tunnel.ErrToken
 	}
 	if err != nil {
-		d.log.Error("token", "error", err.Error())
+		d.log.Error("token", "error", err)
 	}
 	return key.Public(who.Key), err
 }

@@ -126,7 +126,7 @@ func TestContractsAreTried(t *testing.T) {
 	pageSays(t, try("mint", "it's", manyCoins), http.StatusOK,
 		"answer1000000000000000000000000000001", "coin.minted(it's, "+manyCoins, "steps",
 		`aergo call coin.mint 'it'\''s' `+manyCoins, `"args":["it's",`+manyCoins+`]}`)
-	pageSays(t, try("mint", hostileName, "1"), http.StatusOK, "What it would do")
+	pageSays(t, try("mint", hostileName, "1"), http.StatusOK, "Changes it would make")
 	pageSays(t, try("mint", "a\u202e", "1"), http.StatusOK, `"args":["a\u202e",1]`)
 	pageSays(t, try("balance", "it's"), http.StatusOK, "answernull")
 	pageSays(t, try("mint", hostileName, "0"), http.StatusConflict, "nothing to mint for", "line 6 of coin", "REQUIRE n > 0")

@@ -22,7 +22,7 @@ type LineGatherer interface {
 func (v *visit) submitEach(name ref.Name, until repo.Until) (answer, error) {
 	gatherer, ok := v.g.opts.Lines.(LineGatherer)
 	if !ok {
-		return answer{}, v.errNotAllowed("have operations signed here")
+		return answer{}, v.errNotAllowed("have this server sign changes")
 	}
 	ticket, err := gatherer.GatherLines(v.ctx, v.who, v.name, name, v.req.Body)
 	if err != nil {
@@ -32,7 +32,7 @@ func (v *visit) submitEach(name ref.Name, until repo.Until) (answer, error) {
 	out, err := ticket.Wait(v.ctx, until)
 	if err != nil && len(out) > 0 {
 		err = &requestError{
-			http.StatusServiceUnavailable, "timeout", "the lines are accepted, and their block is not known yet",
+			http.StatusServiceUnavailable, "timeout", "the changes were accepted, but are not committed yet",
 			"do not send them again: the history will show them",
 		}
 	}

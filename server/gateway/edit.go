@@ -49,7 +49,7 @@ func (v *visit) checkOrigin() error {
 		return nil
 	}
 	if err := http.NewCrossOriginProtection().Check(v.req); err != nil {
-		return &requestError{http.StatusForbidden, "cross-origin", "another site has sent this", "open the page again, and send it from there"}
+		return &requestError{http.StatusForbidden, "cross-origin", "the form was sent from another site", "reload the page, and send the form from there"}
 	}
 	return nil
 }
@@ -78,7 +78,7 @@ func (v *visit) editRow() (answer, error) {
 		return answer{}, usageError("there is no branch " + quoteUntrusted(string(branch)))
 	}
 	if n := len(f["field"]); name == "" || key == "" || n != len(f["was"]) || n != len(f["value"]) {
-		return answer{}, usageError("the form is incomplete")
+		return answer{}, errIncompleteForm
 	}
 	err := v.g.opts.Edit(v.ctx, v.name, func(r repo.API) error {
 		row, err := r.Get(v.ctx, name, key, at.Head.String())
@@ -92,15 +92,15 @@ func (v *visit) editRow() (answer, error) {
 		fields, saw, err := htmlform.Edits(f, schema, row.Data)
 		switch {
 		case errors.Is(err, htmlform.ErrChanged):
-			return &requestError{http.StatusConflict, "changed", err.Error(), "go back, open the page again, and look at the new value"}
+			return &requestError{http.StatusConflict, "changed", err.Error(), "go back and reload the page to see the new value"}
 		case err != nil:
 			return &requestError{http.StatusBadRequest, "usage", err.Error(), "go back, and type another value"}
 		case len(fields) == 0:
 			return nil
 		case len(saw) > 0 && !v.g.sent.Take(f.Get("form")):
 			return &requestError{
-				http.StatusConflict, "changed", "this form has been saved already, and would count twice",
-				"open the page again, and look at the new value",
+				http.StatusConflict, "changed", "this form was already saved, and saving it again would count twice",
+				"reload the page to see the new value",
 			}
 		}
 		line := fmt.Appendf(nil, `{"op":"put","table":%s,"key":`, value.AppendJSON(nil, value.AppendText(nil, name)))
@@ -114,8 +114,8 @@ func (v *visit) editRow() (answer, error) {
 		}
 		if list := out.Exclusions(); err == nil && len(list) > 0 {
 			err = &requestError{
-				http.StatusConflict, "excluded", "the row has been changed in the meantime: " + list[0].Reason.String(),
-				"the change is kept aside, among what is excluded",
+				http.StatusConflict, "excluded", "the row was changed in the meantime: " + list[0].Reason.String(),
+				"your change was not applied; the Conflicts page lists it",
 			}
 		}
 		return err
@@ -160,7 +160,7 @@ func (v *visit) resolveExcluded() (answer, error) {
 			}
 			return err
 		}
-		return usageError("the form is incomplete")
+		return errIncompleteForm
 	})
 	return v.redirectAfterPost(err, Link(v.name, "excluded"))
 }
@@ -169,14 +169,14 @@ func (v *visit) resolveExcluded() (answer, error) {
 // the index of its operation in the transaction, and of its field there.
 func (v *visit) repairsFromForm(r repo.API, story repo.Story, cells, values []string) ([]repo.RowChange, error) {
 	if len(cells) != len(values) || len(cells) == 0 {
-		return nil, usageError("the form is incomplete")
+		return nil, errIncompleteForm
 	}
 	var out []repo.RowChange
 	for i, cell := range cells {
 		var op, at int
 		if n, err := fmt.Sscanf(cell, "%d.%d", &op, &at); n != 2 || err != nil || op < 0 ||
 			at < 0 || op >= len(story.Operations) || at >= len(story.Operations[op].Fields) {
-			return nil, usageError("the form is about another transaction")
+			return nil, usageError("the form belongs to another transaction")
 		}
 		o := story.Operations[op]
 		field := o.Fields[at]

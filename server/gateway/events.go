@@ -45,7 +45,7 @@ func (v *visit) previewCall() (answer, error) {
 	var call *table.Call
 	err := oplines.Read(strings.NewReader(text), nil, func(_ int, specs []table.Spec) error {
 		if call != nil || len(specs) != 1 || specs[0].Call == nil {
-			return usageError("line is one call: {\"call\":\"CONTRACT.FUNCTION\",\"args\":[...]}")
+			return usageError("the parameter line must be one call: {\"call\":\"CONTRACT.FUNCTION\",\"args\":[...]}")
 		}
 		call = specs[0].Call
 		return nil
@@ -54,7 +54,7 @@ func (v *visit) previewCall() (answer, error) {
 		return answer{}, err
 	}
 	if call == nil {
-		return answer{}, usageError("line is one call: {\"call\":\"CONTRACT.FUNCTION\",\"args\":[...]}")
+		return answer{}, usageError("the parameter line must be one call: {\"call\":\"CONTRACT.FUNCTION\",\"args\":[...]}")
 	}
 	_, at, err := v.resolveAt("at")
 	if err != nil {

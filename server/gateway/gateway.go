@@ -192,7 +192,8 @@ func (g *Gateway) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 func (v *visit) answer(w http.ResponseWriter) (answer, error) {
 	r := v.req
 	if !v.g.isKnownHost(r) {
-		return answer{}, &requestError{http.StatusMisdirectedRequest, "misdirected", "this gateway does not answer to that host name", ""}
+		return answer{}, &requestError{http.StatusMisdirectedRequest, "misdirected", "this server is not set up for that host name",
+			"use its usual address, or ask its operator to add the name to gateway_names"}
 	}
 	// Pages are for browsers, whatever goes wrong on the way to them.
 	v.route.page = !strings.HasPrefix(r.URL.Path, apiPrefix)

@@ -105,7 +105,7 @@ func (v *visit) interfaceOf(name, at string) (shape.Interface, error) {
 func (v *visit) serveObject() (answer, error) {
 	h, err := object.ParseHash(v.rest)
 	if err != nil || !isHash(v.rest) {
-		return answer{}, usageError("an object is named by the 64 hex digits of its hash")
+		return answer{}, usageError("an object's hash must have 64 hex digits")
 	}
 	missing := fmt.Errorf("object %s: %w", h, repo.ErrNoObject)
 	if !v.all {

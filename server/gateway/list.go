@@ -28,7 +28,7 @@ func (c cursor) String() string {
 	return base64.RawURLEncoding.EncodeToString(data)
 }
 
-var errBadCursor = usageError("the cursor is not valid here")
+var errBadCursor = usageError("the cursor does not belong to this list; start again without it")
 
 // readCursor returns the cursor of a request with so many blocks; ok is false if there is none.
 func (v *visit) readCursor(blocks int) (c cursor, ok bool, err error) {

@@ -70,7 +70,7 @@ func (v *visit) previewForm() (m callPreviewView, err error) {
 	f, known := offers.Function(sent.Get("function"))
 	if !known || f.Digest != sent.Get("digest") {
 		return m, &requestError{
-			http.StatusConflict, "other-version", "the contract no longer has the function of this form", "open the page of the contract again",
+			http.StatusConflict, "other-version", "the contract no longer has this function", "reload the contract's page",
 		}
 	}
 
@@ -123,13 +123,13 @@ func (v *visit) postCall() (answer, error) {
 	}
 	branch, mayCall := v.branchToCall(v.req.PostForm.Get("at"))
 	if !mayCall {
-		return answer{}, v.errNotAllowed("have calls signed here")
+		return answer{}, v.errNotAllowed("have this server sign calls")
 	}
 
 	id := v.req.PostForm.Get("form")
 	if !v.g.sent.Take(id) {
 		return answer{}, &requestError{
-			http.StatusConflict, "changed", "this form has been sent already, and would call twice", "the history shows the first call",
+			http.StatusConflict, "changed", "this form was already sent, and sending it again would call the function twice", "the history shows the first call",
 		}
 	}
 	m, err := v.previewForm()
@@ -166,7 +166,7 @@ func (v *visit) submitCall(branch ref.Name, call table.Call) (object.Hash, error
 	if err == nil && !out.Reached(repo.UntilBlock, true) {
 		if _, err := v.repo.Submission(v.ctx, branch, out.Batch, repo.UntilBlock); err != nil {
 			return out.Batch, &requestError{
-				http.StatusServiceUnavailable, "timeout", "the call is accepted, and no block has it yet",
+				http.StatusServiceUnavailable, "timeout", "the call was accepted, but is not committed yet",
 				"do not send it again: the history will show it",
 			}
 		}

@@ -70,7 +70,7 @@ const maxChartBytes = 1 << 20
 func (v *visit) queryPage() (answer, error) {
 	m := queryView{SQL: v.query["sql"], At: v.query["at"], OverHistory: v.query["over"] == "history"}
 	if !m.OverHistory && v.query["over"] != "" {
-		return answer{}, usageError("over must be history")
+		return answer{}, usageError("the parameter over must be history")
 	}
 	_, at, err := v.resolveAt("at")
 	if err != nil {

@@ -51,7 +51,7 @@ func (v *visit) apiHint(k problem.Kind) string {
 		return pageHint(k)
 	}
 	if to := lists[k.Code]; to != "" && v.name != "" {
-		return apiPrefix + "repositories/" + v.name + "/-/" + to + " shows what there is"
+		return apiPrefix + "repositories/" + v.name + "/-/" + to + " lists the available names"
 	}
 	return k.Hint
 }
@@ -61,12 +61,13 @@ var (
 		http.StatusNotFound, "not-found", "there is nothing at this address",
 		"/ lists the repositories for people, /api/v1/repositories for programs",
 	}
-	errBadToken = &requestError{
-		http.StatusUnauthorized, "unauthenticated", "the token is not known here", "send it as Authorization: Bearer TOKEN",
+	errIncompleteForm = &requestError{http.StatusBadRequest, "usage", "the form is incomplete", "reload the page, and send the form again"}
+	errBadToken       = &requestError{
+		http.StatusUnauthorized, "unauthenticated", "this server does not know the token", "send it as Authorization: Bearer TOKEN",
 	}
-	errNoToken = &requestError{http.StatusUnauthorized, "unauthenticated", "this needs a token", "send it as Authorization: Bearer TOKEN"}
+	errNoToken = &requestError{http.StatusUnauthorized, "unauthenticated", "this request needs a token", "send it as Authorization: Bearer TOKEN"}
 	errTimeout = &requestError{
-		http.StatusServiceUnavailable, "timeout", "the answer takes too long", "ask for less: another table, a smaller limit",
+		http.StatusServiceUnavailable, "timeout", "the request took too long", "ask for fewer rows, with a smaller limit",
 	}
 )
 
@@ -94,11 +95,11 @@ func (v *visit) explainError(err error) errorResponse {
 		own = errNoRepository("")
 	default:
 		k := problem.Of(v.ctx, err)
-		p := errorResponse{k.HTTP(), k.Code, err.Error(), v.apiHint(k)}
+		p := errorResponse{k.HTTP(), k.Code, k.Message(err), v.apiHint(k)}
 		isOwner := v.route.page && v.known != "" && v.mayEdit()
 		if p.Status >= http.StatusInternalServerError && p.Status != http.StatusServiceUnavailable && !isOwner {
 			// What went wrong inside is for the log; it may name files.
-			p.Message, p.Hint = "this could not be answered", "the log of the daemon says why"
+			p.Message, p.Hint = "the server failed to answer the request", "try again later, or ask its operator to check the daemon's log"
 		}
 		return p
 	}
@@ -183,7 +184,7 @@ func encode(shape any) []byte {
 	enc.SetEscapeHTML(false)
 	if err := enc.Encode(shape); err != nil {
 		// Shapes are made of strings, numbers and JSON that has been made here.
-		return []byte(`{"error":{"code":"bug","message":"the answer cannot be written","hint":""}}` + "\n")
+		return []byte(`{"error":{"code":"bug","message":"the response cannot be encoded","hint":""}}` + "\n")
 	}
 	return out.Bytes()
 }

@@ -30,7 +30,7 @@ func (v *visit) putFile() (answer, error) {
 	}
 	signer, ok := v.g.opts.Lines.(FileSubmitter)
 	if !ok || !v.g.opts.Lines.HasKey(v.ctx, v.who, v.name) {
-		return answer{}, v.errNotAllowed("have operations signed here")
+		return answer{}, v.errNotAllowed("have this server sign changes")
 	}
 	p, err := v.parsePutTarget()
 	if err != nil {
@@ -50,15 +50,15 @@ func (v *visit) putFile() (answer, error) {
 	case errors.Is(err, table.ErrRowExists):
 		return answer{}, &requestError{
 			http.StatusPreconditionFailed, "exists", "there is a file " + quoteUntrusted(p.File.Path) + " already",
-			"without If-None-Match it is replaced",
+			"to replace it, leave out the header If-None-Match",
 		}
 	case errors.Is(err, repo.ErrNothing):
 	case err != nil:
 		return answer{}, err
 	case !out.Held() || len(out.Excluded) > 0:
 		return answer{}, &requestError{
-			http.StatusConflict, "conflict", "the branch has not taken the file",
-			"somebody may have changed it at the same time: look, and send it again",
+			http.StatusConflict, "conflict", "the file was not stored on the branch",
+			"someone may have changed it at the same time; check it, and send it again",
 		}
 	}
 	return answer{contentType: jsonType, body: encode(shape.OfFile(&p.File)), etag: `"` + stored.Hash.String() + `"`, transient: true}, nil

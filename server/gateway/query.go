@@ -91,7 +91,7 @@ func (v *visit) runQuery() (answer, error) {
 		"spreadsheet": results.WriteSpreadsheetCSV,
 	}[format]
 	if write == nil {
-		return answer{}, usageError("format is json, jsonl, csv or spreadsheet")
+		return answer{}, usageError("format must be json, jsonl, csv or spreadsheet")
 	}
 	q, err := v.beginQuery(sql, most)
 	if err != nil {

@@ -44,8 +44,8 @@ func TestQueriesAnswer(t *testing.T) {
 		{"CREATE VIEW v AS SELECT 1", "", 400, "CREATE VIEW is not allowed here"},
 		{"DELETE FROM codecs", "", 400, "DELETE is not allowed here"},
 		{"SELECT 1; SELECT 2", "", 400, "there are 2 statements"},
-		{"SELECT 1", "&format=xml", 400, "format is json, jsonl, csv or spreadsheet"},
-		{"SELECT 1", "&limit=0", 400, "limit is a number"},
+		{"SELECT 1", "&format=xml", 400, "format must be json, jsonl, csv or spreadsheet"},
+		{"SELECT 1", "&limit=0", 400, "limit must be a number"},
 		{"SELECT * FROM nothing", "", 404, "table not found"},
 		{"SELECT * FROM codecs AS OF 'nothing'", "", 404, "no-revision"},
 	} {

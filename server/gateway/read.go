@@ -154,7 +154,7 @@ func (v *visit) listLog() (answer, error) {
 	case "true":
 		onlyExcluded = true
 	default:
-		return answer{}, usageError("excluded is true or false")
+		return answer{}, usageError("the parameter excluded must be true or false")
 	}
 	a, l, at, place, err := v.beginList("rev")
 	if err != nil {
@@ -301,7 +301,7 @@ func (v *visit) numberParam(name string, usual, most int) (int, error) {
 	}
 	n, err := strconv.Atoi(v.query[name])
 	if err != nil || n < 1 || n > most {
-		return 0, usageError(fmt.Sprintf("%s is a number from 1 to %d", name, most))
+		return 0, usageError(fmt.Sprintf("%s must be a number from 1 to %d", name, most))
 	}
 	return n, nil
 }

@@ -64,7 +64,8 @@ func (v *visit) submitter() (repo.Submitter, ref.Name, error) {
 }
 
 func (v *visit) errNotAllowed(what string) error {
-	return &requestError{http.StatusForbidden, "not-permitted", quoteUntrusted(v.who.Name) + " may not " + what, ""}
+	return &requestError{http.StatusForbidden, "not-permitted", quoteUntrusted(v.who.Name) + " may not " + what,
+		"ask an administrator for access, or sign the change with your own key: aergo submit"}
 }
 
 // waitMode says what the answer is to wait for.
@@ -77,7 +78,7 @@ func (v *visit) waitMode() (repo.Until, error) {
 	case "final":
 		return repo.UntilFinal, nil
 	}
-	return repo.UntilNow, usageError("wait is receipt, block or final")
+	return repo.UntilNow, usageError("wait must be receipt, block or final")
 }
 
 // submit takes a batch in, or operations to make one of. The token and the batch are of one identity: a
@@ -95,7 +96,7 @@ func (v *visit) submit() (answer, error) {
 	if each := v.query["each"]; each == "true" && media == "application/x-ndjson" {
 		return v.submitEach(name, until)
 	} else if each != "" && each != "false" {
-		return answer{}, usageError("each is true or false, and goes with operations as application/x-ndjson")
+		return answer{}, usageError("each must be true or false, and needs operations sent as application/x-ndjson")
 	}
 	switch media {
 	case "application/json":
@@ -112,7 +113,7 @@ func (v *visit) submit() (answer, error) {
 // submitLines signs operations with the key of the caller.
 func (v *visit) submitLines(to repo.Submitter, name ref.Name, until repo.Until) (answer, error) {
 	if v.g.opts.Lines == nil {
-		return answer{}, v.errNotAllowed("have operations signed here")
+		return answer{}, v.errNotAllowed("have this server sign changes")
 	}
 	out, err := v.g.opts.Lines.SubmitLines(v.ctx, v.who, v.name, name, v.req.Body)
 	if err == nil && !out.Reached(until, true) {
@@ -131,11 +132,11 @@ func (v *visit) submitBatch(to repo.Submitter, name ref.Name, until repo.Until) 
 	}
 	var in submissionJSON
 	if err := json.Unmarshal(data, &in); err != nil {
-		return answer{}, usageError("a submission is a JSON object of batch, seal and chunks")
+		return answer{}, usageError("a submission must be a JSON object with batch, seal and chunks")
 	}
 	s, err := in.decode(name)
 	if err != nil {
-		return answer{}, usageError("batch, seal and chunks are in hex")
+		return answer{}, usageError("batch, seal and chunks must be hexadecimal")
 	}
 	batch, err := object.DecodeBatch(s.Batch)
 	if err != nil {
@@ -156,7 +157,7 @@ func (v *visit) submitBatch(to repo.Submitter, name ref.Name, until repo.Until) 
 func asBadRequest(err error) error {
 	for _, is := range []error{branch.ErrInvalid, object.ErrMalformed, key.ErrBadSignature, key.ErrBadPublic} {
 		if errors.Is(err, is) {
-			return &requestError{http.StatusBadRequest, "invalid", err.Error(), "sign the batch on a head of this branch"}
+			return &requestError{http.StatusBadRequest, "invalid", err.Error(), "sign the batch again on the branch's latest commit"}
 		}
 	}
 	return err
@@ -174,7 +175,7 @@ func (v *visit) showSubmission() (answer, error) {
 	}
 	id, err := object.ParseHash(v.query["batch"])
 	if err != nil {
-		return answer{}, usageError("a batch is named by the 64 hex digits of its hash")
+		return answer{}, usageError("a batch's hash must have 64 hex digits")
 	}
 	out, err := to.Submission(v.ctx, name, id, until)
 	return submissionAnswer(out), err

@@ -23,7 +23,7 @@ func (v *visit) serveValue() (answer, error) {
 	enc, ok := table.Lookup(row.Data, name)
 	if !ok {
 		return answer{}, &requestError{
-			http.StatusNotFound, "no-field", "the row has no field " + quoteUntrusted(name), "get lists the fields of a row",
+			http.StatusNotFound, "no-field", "the row has no field " + quoteUntrusted(name), "request the row with get to see its fields",
 		}
 	}
 	if value.KindOf(enc) == value.KindFile {

@@ -68,7 +68,7 @@ func (v *visit) close() {
 // not know.
 func (v *visit) readQuery() error {
 	if len(v.req.URL.Path) > maxPathBytes || len(v.req.URL.RawQuery) > maxQueryBytes {
-		return &requestError{http.StatusRequestURITooLong, "too-large", "the address is too long", ""}
+		return &requestError{http.StatusRequestURITooLong, "too-large", "the address is too long", "send fewer or shorter parameters"}
 	}
 	values, err := url.ParseQuery(v.req.URL.RawQuery)
 	if err != nil {
@@ -78,7 +78,7 @@ func (v *visit) readQuery() error {
 	for name, list := range values {
 		switch {
 		case !slices.Contains(v.route.params, name):
-			return usageError("no parameter is called " + quoteUntrusted(name) + " here")
+			return usageError("unknown parameter " + quoteUntrusted(name))
 		case len(list) != 1:
 			return usageError("parameter " + name + " is given more than once")
 		case !utf8.ValidString(list[0]):

@@ -10,6 +10,7 @@ import (
 	"os"
 	"path/filepath"
 
+	"aergo/internal/hint"
 	"aergo/repo/durable"
 	"aergo/repo/key"
 )
@@ -65,7 +66,8 @@ func readRecord(root string) (record daemonRecord, err error) {
 		return record, err
 	}
 	if err := json.Unmarshal(text, &record); err != nil {
-		return record, fmt.Errorf("%s: %w; the daemon writes it again when it starts", at, err)
+		return record, hint.With(fmt.Errorf("%s: %w; the daemon writes it again when it starts", at, err),
+			"start aergo daemon once, and make the backup again")
 	}
 	return record, nil
 }

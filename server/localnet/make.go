@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 
 	"aergo/consensus/directory"
+	"aergo/internal/hint"
 	"aergo/net/rpc"
 	"aergo/repo"
 	"aergo/repo/key"
@@ -18,7 +19,7 @@ import (
 )
 
 // ErrNotEmpty says that a folder has something else than a local network.
-var ErrNotEmpty = errors.New("the folder is not empty, and contains no network")
+var ErrNotEmpty = hint.With(errors.New("the folder is not empty, and contains no network"), "name a new or empty folder")
 
 // Program is what runs the daemons.
 type Program struct {

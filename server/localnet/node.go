@@ -11,6 +11,7 @@ import (
 	"path/filepath"
 	"sync"
 
+	"aergo/internal/hint"
 	"aergo/net/peer"
 	"aergo/net/rpc"
 	"aergo/repo"
@@ -105,7 +106,7 @@ func freePorts(n int) ([]string, error) {
 			return free, nil
 		}
 	}
-	return nil, errors.New("no ports are free on this machine")
+	return nil, hint.With(errors.New("no ports are free on this machine"), "stop other programs that listen on many ports, and try again")
 }
 
 // Read returns the nodes that are in a folder, in the order of their making.
@@ -122,7 +123,8 @@ func Read(dir string) ([]*Node, error) {
 			return nil, err
 		}
 		if len(settings.Listen) == 0 {
-			return nil, fmt.Errorf("%s: the setting listen has no address", filepath.Join(n.home(), settingsFile))
+			return nil, hint.With(fmt.Errorf("%s: the setting listen has no address", filepath.Join(n.home(), settingsFile)),
+				"add an address to that setting, or start again in a new folder")
 		}
 		n.listen = settings.Listen[0]
 		if n.peer, err = daemon.IdentityOf(n.Root); err != nil {

@@ -13,7 +13,7 @@ import (
 )
 
 // ErrGuests is wrapped if a guest's name, or the address for guests, is invalid.
-var ErrGuests = errors.New("guests cannot come")
+var ErrGuests = errors.New("cannot invite guests")
 
 // Guest is somebody whom the owner lets read the repository, and edit its sheets.
 type Guest struct {

@@ -175,7 +175,7 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	at, _ := r.Context().Value(http.LocalAddrContextKey).(net.Addr)
 	isOwner := at != nil && at.String() == s.host()
 	if isOwner && r.Host != s.host() || !isOwner && r.Host != s.guestHost() {
-		writeRefusal(w, http.StatusMisdirectedRequest, "This address has another name.")
+		writeRefusal(w, http.StatusMisdirectedRequest, "Open this page with the exact address that aergo web printed.")
 		return
 	}
 
@@ -192,7 +192,7 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		writeRefusal(w, http.StatusUnauthorized,
 			"Open the address that aergo web has printed. It works once: to open another browser, run aergo web again.")
 	case !isOwner && !isGuest:
-		writeRefusal(w, http.StatusUnauthorized, "Ask the owner of this table for your address. It is a new one each time that aergo web starts.")
+		writeRefusal(w, http.StatusUnauthorized, "Ask the owner of this table for your address. It changes each time aergo web starts.")
 	case opens:
 		s.signIn(w, token, http.SameSiteLaxMode, gateway.Link(s.opts.Name, "sheet")) // a guest follows a link in a mail
 	default:
@@ -212,7 +212,7 @@ func (s *Server) signInOwner(w http.ResponseWriter, token string) {
 	}
 	s.mu.Unlock()
 	if !first {
-		writeRefusal(w, http.StatusForbidden, "This address has been opened before, or is not valid. Run aergo web again. If it was not you who opened it, end the other aergo web first.")
+		writeRefusal(w, http.StatusForbidden, "This address was already used, or is not valid. Run aergo web again. If someone else used it, stop the running aergo web first.")
 		return
 	}
 	s.signIn(w, s.session, http.SameSiteStrictMode, gateway.Link(s.opts.Name, ""))

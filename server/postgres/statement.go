@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strconv"
 
+	"aergo/internal/hint"
 	"aergo/repo"
 	"aergo/server/postgres/catalog"
 	"aergo/server/postgres/command"
@@ -26,7 +27,8 @@ const (
 )
 
 // errStale says that a table has changed since a statement was prepared. Drivers know these words.
-var errStale = errors.New("cached plan must not change result type")
+var errStale = hint.With(errors.New("cached plan must not change result type"),
+	"prepare the statement again, since the table's columns have changed")
 
 // statement is a prepared statement: empty, a command, a query about the catalog, or aergo's SQL.
 type statement struct {

@@ -69,7 +69,7 @@ func listPage(v gateway.Visit) (_ gateway.Answer, err error) {
 		return gateway.Answer{}, err
 	}
 	for i := range rules {
-		m.Rules = append(m.Rules, rules[i].Branch+" takes "+approval.DescribeRule(&rules[i]))
+		m.Rules = append(m.Rules, rules[i].Branch+" requires "+approval.DescribeRule(&rules[i]))
 	}
 	for _, b := range v.Branches() {
 		if b.Name != proposal.Branch {
@@ -191,7 +191,7 @@ func (s server) ruleForm(v gateway.Visit) (_ gateway.Answer, err error) {
 	f := v.Request().PostForm
 	rule := shape.Protection{Branch: f.Get("branch"), From: strings.Fields(strings.ReplaceAll(f.Get("from"), ",", " "))}
 	if f.Get("approvals") == "" {
-		return gateway.Answer{}, usageError("approvals needs a number")
+		return gateway.Answer{}, usageError("approvals must be a number")
 	}
 
 	if rule.Approvals, err = parseNumber("approvals", f.Get("approvals")); err == nil {

@@ -76,7 +76,7 @@ func readHandler(
 			return list(v)
 		}
 
-		number, err := parseNumber("the address", v.Rest())
+		number, err := parseNumber("the proposal in the address", v.Rest())
 		if err != nil {
 			return gateway.Answer{}, err
 		}
@@ -96,7 +96,7 @@ func usageError(message string) error {
 func parseNumber(where, text string) (uint64, error) {
 	n, err := strconv.ParseUint(text, 10, 31)
 	if err != nil && text != "" {
-		return 0, usageError(where + " needs a number")
+		return 0, usageError(where + " must be a number")
 	}
 	return n, nil
 }
@@ -136,19 +136,19 @@ func (s server) do(v gateway.Visit, d actRequest) (p proposal.Proposal, err erro
 		Remote: remoteOf(v), Kind: d.Kind, Head: d.Head, Text: d.Text, From: d.From, Into: d.Into, Title: d.Title,
 		Cell: proposal.Cell{Table: d.Table, Row: d.Row, Field: d.Field},
 	}
-	if req.Number, err = parseNumber("the address", v.Rest()); err != nil {
+	if req.Number, err = parseNumber("the proposal in the address", v.Rest()); err != nil {
 		return p, err
 	}
 
 	switch opens := v.Rest() == ""; {
 	case opens && (d.From == "" && req.Remote == "" || d.Kind != "" && d.Kind != proposal.Open):
-		return p, usageError("a new proposal needs from, the branch that is to be merged, and no other kind")
+		return p, usageError("a new proposal needs from, the branch to merge, and its kind must be open")
 	case opens:
 		req.Kind = proposal.Open
 	case d.Kind == proposal.Open:
-		return p, usageError("this proposal has been opened")
+		return p, usageError("this proposal is already open")
 	case d.Head == "" && (d.Kind == proposal.Approve || d.Kind == proposal.Merge):
-		return p, usageError("head is missing: say which one you have seen")
+		return p, usageError("head is missing: give the hash of the commit that you reviewed")
 	}
 
 	err = s.withSigner(v, func(api repo.API) (err error) {

@@ -12,10 +12,12 @@ import (
 	"strings"
 	"sync"
 	"time"
+
+	"aergo/internal/hint"
 )
 
 // ErrBusy is the answer to a request that gets no turn.
-var ErrBusy = errors.New("too many concurrent requests")
+var ErrBusy = hint.With(errors.New("too many concurrent requests"), "try again in a moment")
 
 // patience is how long a request waits for its turn.
 const patience = 2 * time.Second

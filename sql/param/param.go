@@ -13,6 +13,7 @@ import (
 	"strings"
 	"time"
 
+	"aergo/internal/hint"
 	"aergo/table/value"
 )
 
@@ -62,7 +63,7 @@ func Of(values ...any) ([]Param, error) {
 
 func encode(v any, depth int) ([]byte, error) {
 	if depth > value.MaxDepth {
-		return nil, fmt.Errorf("more than %d levels are nested", value.MaxDepth)
+		return nil, hint.With(fmt.Errorf("more than %d levels are nested", value.MaxDepth), "pass a value with fewer levels of nesting")
 	}
 	in := reflect.ValueOf(v)
 	if v == nil || in.Kind() == reflect.Pointer && in.IsNil() {
@@ -103,7 +104,7 @@ func encode(v any, depth int) ([]byte, error) {
 		}
 		return value.AppendList(nil, elements...), nil
 	}
-	return nil, fmt.Errorf("a %T cannot be stored in a table", v)
+	return nil, hint.With(fmt.Errorf("a %T cannot be stored in a table", v), "pass a text, number, boolean, time, list or nil")
 }
 
 // Float returns the shortest decimal that rounds to a float of 32 or 64 bits.
@@ -160,7 +161,8 @@ func ParseJSON(text string) ([]Param, error) {
 	case '[':
 		err = r.Elements(func() error { return read(strconv.Itoa(len(all) + 1)) })
 	default:
-		return nil, fmt.Errorf("%w: the values must be in a JSON object or array", ErrValue)
+		return nil, hint.With(fmt.Errorf("%w: the values must be in a JSON object or array", ErrValue),
+			"write them as in {\"id\": 5} or [5]")
 	}
 	if err == nil {
 		err = r.End()

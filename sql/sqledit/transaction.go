@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"hash/maphash"
 
+	"aergo/internal/hint"
 	"aergo/ops/edit"
 	"aergo/ops/plumbing"
 	"aergo/ops/query"
@@ -18,7 +19,7 @@ import (
 
 // ErrOvertaken says that others have changed what a transaction has relied on. It may succeed when it is run
 // again.
-var ErrOvertaken = errors.New("others have changed rows since the transaction began")
+var ErrOvertaken = hint.With(errors.New("others have changed rows since the transaction began"), "run the transaction again")
 
 // Options say what a transaction works on, and how much it may take.
 type Options struct {

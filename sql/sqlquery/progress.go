@@ -4,6 +4,8 @@ import (
 	"errors"
 	"hash/maphash"
 	"slices"
+
+	"aergo/internal/hint"
 )
 
 // progress tracks how much of an answer has been returned, so that a later attempt can skip those rows.
@@ -44,7 +46,7 @@ type heldRow struct {
 }
 
 // errOtherRows says that an attempt has not come to the rows that an earlier one has given.
-var errOtherRows = errors.New("a retry of the query returned different rows")
+var errOtherRows = hint.With(errors.New("a retry of the query returned different rows"), "run the query again")
 
 // begin begins an attempt.
 func (p *progress) begin(joins bool) {

@@ -6,6 +6,7 @@ package operation
 import (
 	"fmt"
 
+	"aergo/internal/hint"
 	"aergo/repo/object"
 	"aergo/repo/state/key"
 	"aergo/table/value"
@@ -44,7 +45,8 @@ func ParseCode(name string) (Code, error) {
 			return Code(i), nil
 		}
 	}
-	return 0, fmt.Errorf("no operation is called %.40q: want put, insert, replace, del, incr, append, remove or define", name)
+	return 0, hint.With(fmt.Errorf("no operation is called %.40q: want put, insert, replace, del, incr, append, remove or define", name),
+		"correct the operation's name")
 }
 
 // IsDelta reports whether c changes fields relative to their current values, without a precondition.

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"unicode"
 
+	"aergo/internal/hint"
 	"aergo/repo/ref"
 )
 
@@ -67,7 +68,7 @@ func (im *importer) listRefs(fallback ref.Name) ([]gitRef, error) {
 	case len(all) > 0:
 		all = slices.Insert(all, 0, gitRef{name: nameOf(string(fallback), false, taken), commit: all[len(all)-1].commit})
 	default:
-		return nil, fmt.Errorf("%w: it has no commits", ErrNoData)
+		return nil, hint.With(fmt.Errorf("%w: it has no commits", ErrNoData), "commit the data files in git first")
 	}
 	if len(remote) > 0 {
 		im.note("skipped branches that exist only on a remote: %s; run git checkout %s to create a local one", listFirst(remote), remote[0])

@@ -47,7 +47,7 @@ func Classify(ctx context.Context, err error) errorClass {
 		return errorClass{Exit: problem.ExitNo, Silent: true}
 	}
 	k := problem.Of(ctx, err)
-	message := err.Error()
+	message := k.Message(err)
 	if k.Exit == problem.ExitInterrupted {
 		message = strings.ReplaceAll(message, context.Canceled.Error(), "interrupted") // as people call it
 		// Which object was being read at that moment is of no use to the user.

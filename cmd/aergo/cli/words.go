@@ -47,7 +47,7 @@ const ExclusionRowsMax = 20
 // PrintExclusions writes a table of transactions that were left out, at most limit of them
 // if limit is above 0, and says how many more there are.
 func PrintExclusions(s *ui.Streams, list []repo.Exclusion, limit int) {
-	t := s.Table(ui.Column{Title: "TX"}, ui.Column{Title: "REASON"},
+	t := s.Table(ui.Column{Title: "CHANGE"}, ui.Column{Title: "REASON"},
 		ui.Column{Title: "TABLE"}, ui.Column{Title: "KEY"}, ui.Column{Title: "FIELD"})
 	for i, x := range list {
 		if limit > 0 && i == limit {
@@ -100,6 +100,15 @@ func (a *App) PrintSigned(what string, by object.Identity, at time.Time, message
 
 // Changes counts transactions by the word that everyday commands use for them: "3 changes".
 func Changes(n uint64) string { return Count(n, "change", "") }
+
+// UncommittedTotal is Uncommitted after the report of a command, where it must not pass for the number of
+// changes that the command made.
+func UncommittedTotal(n uint64) string {
+	if n > 1 {
+		return Uncommitted(n) + " in total"
+	}
+	return Uncommitted(n)
+}
 
 // Uncommitted counts pending transactions: "3 uncommitted changes".
 func Uncommitted(n uint64) string {

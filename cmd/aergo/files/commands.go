@@ -143,5 +143,5 @@ func (a Commands) printChanged(done filetable.ChangeResult, what string) error {
 	if done.Transactions == 0 {
 		return a.UI.Result(out, "%s, nothing changed\n", what)
 	}
-	return a.UI.Result(out, "%s on %s (%s)\n", what, done.Branch, cli.Uncommitted(done.Pending))
+	return a.UI.Result(out, "%s on %s (%s)\n", what, done.Branch, cli.UncommittedTotal(done.Pending))
 }

@@ -63,7 +63,7 @@ func (a Commands) listSources(args []string, o putOptions) ([]source, error) {
 		s := source{from: typed, to: o.to}
 		if typed == "-" {
 			if o.to == "" || strings.HasSuffix(o.to, "/") || len(args) > 1 {
-				return nil, cli.Usagef("aergo file put - --to PATH", "standard input needs a file name in --to, and no other source")
+				return nil, cli.Usagef("usage: aergo file put - --to PATH", "standard input needs a file name in --to, and no other source")
 			}
 			all = append(all, s)
 			continue
@@ -94,7 +94,7 @@ func (a Commands) listSources(args []string, o putOptions) ([]source, error) {
 		all = append(all, s)
 	}
 	if o.mirror && (len(all) > 1 || !all[0].folder) {
-		return nil, cli.Usagef("aergo file put FOLDER --to PATH --mirror", "--mirror needs exactly one folder")
+		return nil, cli.Usagef("usage: aergo file put FOLDER --to PATH --mirror", "--mirror needs exactly one folder")
 	}
 	return all, nil
 }

@@ -100,7 +100,7 @@ func (a Commands) commit(ctx context.Context, all, skipEmpty bool, seal func(con
 			left = ", " + cli.Number(n) + " in conflict; run aergo conflicts"
 			merges.New(a.App).WarnIfMuted(uint64(n))
 		}
-		a.UI.Printf("Committed %s to %s as %s, height %s%s\n",
+		a.UI.Printf("Committed %s to %s as %s, commit #%s%s\n",
 			cli.Changes(done.Transactions), done.Branch, done.Block.Short(), cli.Number(done.Height), left)
 		cli.PrintExclusions(a.UI, done.Excluded, cli.ExclusionRowsMax)
 		return nil

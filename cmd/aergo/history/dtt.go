@@ -26,9 +26,9 @@ func (a Commands) DTT() *cobra.Command {
 sequence and which can run in parallel. The result is the same for any number of
 workers. Costs are in units that are equal on every machine.
 
-Two transactions meet at a row if one changes what the other reads or writes, so
-their order matters. At a cut, the commit records intermediate values, so that
-dependent transactions can start early.
+Two transactions share a row if one changes it and the other reads or writes it,
+so their order matters. At a cut, the commit records intermediate values, so
+that dependent transactions can start early.
 
 --svg draws a timeline from left to right, with one lane for each worker.`,
 		Example:           "  aergo dtt\n  aergo dtt master~1 --svg tree.svg --workers 4",
@@ -36,7 +36,7 @@ dependent transactions can start early.
 		ValidArgsFunction: a.Complete(cli.RevisionNames),
 		RunE: func(c *cobra.Command, args []string) error {
 			if workers < 1 || workers > diagram.WorkersMax {
-				return cli.Usagef("", "--workers: %d is not between 1 and %d", workers, diagram.WorkersMax)
+				return cli.Usagef("for example: aergo dtt --svg tree.svg --workers 4", "--workers: %d is not between 1 and %d", workers, diagram.WorkersMax)
 			}
 			return a.dtt(c.Context(), cli.Arg(args, 0), svg, workers)
 		},
@@ -84,15 +84,15 @@ func (a Commands) printSchedule(s repo.Schedule) {
 	v := diagram.NewView(s)
 	if len(v.Hot) > 0 {
 		a.UI.Printf("\n")
-		t := a.UI.Table(ui.Column{}, ui.Column{Title: "MEET", Right: true}, ui.Column{Title: "AT ROW"}, ui.Column{Title: "FIELD"})
+		t := a.UI.Table(ui.Column{}, ui.Column{Title: "TRANSACTIONS", Right: true}, ui.Column{Title: "SHARED ROW"}, ui.Column{Title: "FIELD"})
 		for _, row := range v.Hot {
 			t.Row(v.Letters[row.ScheduleRow], cli.Number(row.Transactions), diagram.ShortRowName(row.ScheduleRow), strings.Join(row.Fields, ", "))
 		}
 		t.Close()
 	}
 	a.UI.Printf("\n")
-	t := a.UI.Table(ui.Column{Title: "BRANCH"}, ui.Column{Title: "LENGTH", Right: true},
-		ui.Column{Title: "COST", Right: true}, ui.Column{Title: "PATH", Right: true}, ui.Column{Title: "MEET AT"})
+	t := a.UI.Table(ui.Column{Title: "SUBTREE"}, ui.Column{Title: "SIZE", Right: true},
+		ui.Column{Title: "WORK", Right: true}, ui.Column{Title: "PATH", Right: true}, ui.Column{Title: "SHARED ROWS"})
 	for _, l := range v.Lines {
 		t.Row(l.Prefix+l.Label, cli.Number(l.Count), cli.Number(l.Cost), cli.Number(l.Span), l.Note)
 	}
@@ -102,21 +102,21 @@ func (a Commands) printSchedule(s repo.Schedule) {
 // printFigures says what a tree is good for.
 func (a Commands) printFigures(s repo.Schedule) {
 	t := a.UI.Table(ui.Column{}, ui.Column{})
-	t.Row("block", s.Block.Short()+", height "+cli.Number(s.Height))
+	t.Row("commit", s.Block.Short()+" (#"+cli.Number(s.Height)+")")
 	meeting := ""
 	if s.Meeting > 0 {
-		meeting = ", " + cli.Number(s.Meeting) + " of which share rows with others"
+		meeting = " (" + cli.Number(s.Meeting) + " share rows with others)"
 	}
 	t.Row("transactions", cli.Number(s.Transactions)+meeting)
 	if s.Transactions > 0 {
-		t.Row("work", cli.Count(s.Work, "unit", ""))
+		t.Row("work", cli.Count(s.Work, "unit", "")+" of cost, the same on every machine")
 	}
 	if len(s.Root.Children) > 0 {
-		t.Row("tree", fmt.Sprintf("%s, %s, depth %d", cli.Count(s.Leaves, "leaf", "leaves"), cli.Count(s.Cuts, "cut", ""), s.Depth))
-		t.Row("critical path", fmt.Sprintf("%s: at most %.2f times as fast as one worker", cli.Count(s.CriticalPath, "unit", ""), s.Bound()))
+		t.Row("tree", fmt.Sprintf("%s of transactions, %s, depth %d", cli.Count(s.Leaves, "group", ""), cli.Count(s.Cuts, "cut", ""), s.Depth))
+		t.Row("critical path", fmt.Sprintf("%s in sequence; speed-up at most %.2fx", cli.Count(s.CriticalPath, "unit", ""), s.Bound()))
 		var list []string
 		for _, workers := range []int{2, 4, 8, 16} {
-			list = append(list, fmt.Sprintf("%.2f with %d", float64(s.Work)/float64(max(s.Makespan[workers], 1)), workers))
+			list = append(list, fmt.Sprintf("%.1fx with %d", float64(s.Work)/float64(max(s.Makespan[workers], 1)), workers))
 		}
 		t.Row("speed-up", strings.Join(list, ", ")+" workers")
 	}
@@ -129,12 +129,12 @@ func singleLeafReason(s repo.Schedule) string {
 		return "There is only one transaction, so nothing runs in parallel."
 	}
 	if len(s.Hot) == 0 {
-		return "The block runs in sequence: it is too small to run in parallel."
+		return "The commit runs in sequence: it is too small to run in parallel."
 	}
 	at := ui.Clean(diagram.HotName(s.Hot[0].ScheduleRow))
 	if s.Hot[0].Transactions == s.Transactions {
-		return fmt.Sprintf("The block runs in sequence: all %s transactions meet at %s.", cli.Number(s.Transactions), at)
+		return fmt.Sprintf("The commit runs in sequence: all %s transactions touch %s.", cli.Number(s.Transactions), at)
 	}
-	return fmt.Sprintf("The block runs in sequence: it is too small to run in parallel. %s of %s transactions meet at %s.",
+	return fmt.Sprintf("The commit runs in sequence: it is too small to run in parallel. %s of %s transactions touch %s.",
 		cli.Number(s.Hot[0].Transactions), cli.Number(s.Transactions), at)
 }

@@ -53,23 +53,23 @@ func TestTreeInText(t *testing.T) {
 		}},
 	}
 	trees.MarkCritical(&s.Root)
-	const want = `block          00000000, height 3
-transactions   100, 60 of which share rows with others
-work           1,000 units
-tree           4 leaves, 1 cut, depth 3
-critical path  400 units: at most 2.50 times as fast as one worker
-speed-up       2.00 with 2, 2.50 with 4, 2.50 with 8, 2.50 with 16 workers
+	const want = `commit         00000000 (#3)
+transactions   100 (60 share rows with others)
+work           1,000 units of cost, the same on every machine
+tree           4 groups of transactions, 1 cut, depth 3
+critical path  400 units in sequence; speed-up at most 2.50x
+speed-up       2.0x with 2, 2.5x with 4, 2.5x with 8, 2.5x with 16 workers
 
-   MEET  AT ROW        FIELD
-A    60  accounts/ada  balance
+   TRANSACTIONS  SHARED ROW    FIELD
+A            60  accounts/ada  balance
 
-BRANCH                     LENGTH   COST  PATH  MEET AT
-3 in parallel                 100  1,000   400  A 60
-├─ 2 in parallel, by cuts      60    600   400  A 60
-│  ├─ 0–19                     20    200   200  A 20
-│  └─ 20–59                    40    400   400  A 40; from A
-├─ 60–89                       30    300   300
-└─ 90–99                       10    100   100
+SUBTREE                    SIZE   WORK  PATH  SHARED ROWS
+3 in parallel               100  1,000   400  A 60
+├─ 2 in parallel, by cuts    60    600   400  A 60
+│  ├─ 0–19                   20    200   200  A 20
+│  └─ 20–59                  40    400   400  A 40; from A
+├─ 60–89                     30    300   300
+└─ 90–99                     10    100   100
 `
 	if got := printed(t, s, 80); got != want {
 		t.Errorf("it looks like this:\n%s", got)
@@ -80,18 +80,18 @@ BRANCH                     LENGTH   COST  PATH  MEET AT
 func TestSmallBlocksAreOneSentence(t *testing.T) {
 	row := &repo.ScheduleRow{Table: "t", Key: []rowkey.Component{rowkey.Text("a")}, Fields: []string{"n"}}
 	for want, s := range map[string]repo.Schedule{
-		"There is only one transaction, so nothing runs in parallel.":     {Transactions: 1},
-		"The block runs in sequence: it is too small to run in parallel.": {Transactions: 3},
-		"The block runs in sequence: all 3 transactions meet at t/a (n).": {
+		"There is only one transaction, so nothing runs in parallel.":      {Transactions: 1},
+		"The commit runs in sequence: it is too small to run in parallel.": {Transactions: 3},
+		"The commit runs in sequence: all 3 transactions touch t/a (n).": {
 			Transactions: 3, Hot: []repo.HotRow{{ScheduleRow: row, Transactions: 3}},
 		},
-		"The block runs in sequence: it is too small to run in parallel. 2 of 3 transactions meet at t/a (n).": {
+		"The commit runs in sequence: it is too small to run in parallel. 2 of 3 transactions touch t/a (n).": {
 			Transactions: 3, Hot: []repo.HotRow{{ScheduleRow: row, Transactions: 2}},
 		},
-		"The block runs in sequence: all 3 transactions meet at the columns of t.": {
+		"The commit runs in sequence: all 3 transactions touch the columns of t.": {
 			Transactions: 3, Hot: []repo.HotRow{{ScheduleRow: &repo.ScheduleRow{Table: "t"}, Transactions: 3}},
 		},
-		"The block runs in sequence: all 3 transactions meet at the whole state.": {
+		"The commit runs in sequence: all 3 transactions touch the whole state.": {
 			Transactions: 3, Hot: []repo.HotRow{{ScheduleRow: &repo.ScheduleRow{}, Transactions: 3}},
 		},
 	} {

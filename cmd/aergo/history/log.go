@@ -144,7 +144,7 @@ func (o *logOptions) parseArgs(ctx context.Context, r repo.API, args []string) e
 	}
 	switch len(rest) {
 	case 3:
-		return cli.Usagef("aergo log [REV] [TABLE [KEY]]", "log: too many arguments, starting with %q", rest[2])
+		return cli.Usagef("usage: aergo log [REV] [TABLE [KEY]]", "log: too many arguments, starting with %q", rest[2])
 	case 2:
 		o.search.Key = rest[1]
 		fallthrough

@@ -76,8 +76,8 @@ func (a Commands) isCompact() bool { return a.UI.IsTerminal && !a.UI.Verbose }
 // logColumns returns the columns for commits like b. In a network, one of them says which commits are final.
 func (a Commands) logColumns(b repo.Block) []ui.Column {
 	columns := []ui.Column{
-		{Title: "BLOCK", Whole: true}, {Title: "HEIGHT", Right: true}, {Title: "TIME", Whole: true}, {Title: "AUTHOR"},
-		{Title: "TXS", Right: true}, {Title: "MESSAGE"},
+		{Title: "COMMIT", Whole: true}, {Title: "#", Right: true}, {Title: "TIME", Whole: true}, {Title: "AUTHOR"},
+		{Title: "CHANGES", Right: true}, {Title: "MESSAGE"},
 	}
 	if a.isCompact() {
 		columns = []ui.Column{{Title: "COMMIT", Whole: true}, {Title: "DATE", Whole: true}, {Title: "AUTHOR"}, {Title: "MESSAGE"}}
@@ -138,7 +138,7 @@ func (a Commands) printHeadline(b repo.Block, o logOptions, apart bool) {
 	author, message := o.summarize(b)
 	date := cli.FormatTime(b.Authored())
 	if !a.isCompact() {
-		a.UI.Printf("%s  height %s, %s, %s: %s\n", a.UI.Strong(b.ID.Short()), cli.Number(b.Height), date, ui.Clean(author), ui.Clean(message))
+		a.UI.Printf("%s  #%s, %s, %s: %s\n", a.UI.Strong(b.ID.Short()), cli.Number(b.Height), date, ui.Clean(author), ui.Clean(message))
 		return
 	}
 	paint := a.UI.Paint
@@ -151,7 +151,7 @@ func (a Commands) printHeadline(b repo.Block, o logOptions, apart bool) {
 func (o *logOptions) summarize(b repo.Block) (author, message string) {
 	author, message = display.Summarize(b, o.showsMerged())
 	if len(b.Excluded) > 0 {
-		message += " (" + cli.Number(len(b.Excluded)) + " excluded)"
+		message += " (" + cli.Count(len(b.Excluded), "change", "") + " not applied)"
 	}
 	return author, message
 }

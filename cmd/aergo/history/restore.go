@@ -51,7 +51,7 @@ func (a Commands) restore(ctx context.Context, r repo.API, req repo.RestoreReque
 		return err
 	}
 	return a.UI.Result(RestoredJSON{string(done.Branch), done.Dropped, done.Pending},
-		"Discarded %s on %s (%s)\n", cli.Changes(done.Dropped), done.Branch, cli.Uncommitted(done.Pending))
+		"Discarded %s on %s (%s)\n", cli.Changes(done.Dropped), done.Branch, cli.UncommittedTotal(done.Pending))
 }
 
 // dropEditedInFile is dropEdited for each table that a name stands for. A workbook may have several.
@@ -147,6 +147,6 @@ func (a Commands) reset(ctx context.Context, r repo.API, req repo.ResetRequest) 
 		return cli.SuggestName(ctx, r, req.To, cli.RevisionNames, err)
 	}
 	return a.UI.Result(ResetJSON{string(done.Branch), done.Block, done.Height, done.Dropped, done.Pending},
-		"Reset %s to %s, height %s: %s removed (%s)\n", done.Branch, done.Block.Short(), cli.Number(done.Height),
-		cli.Count(done.Dropped, "commit", ""), cli.Uncommitted(done.Pending))
+		"Reset %s to %s, commit #%s: %s removed (%s)\n", done.Branch, done.Block.Short(), cli.Number(done.Height),
+		cli.Count(done.Dropped, "commit", ""), cli.UncommittedTotal(done.Pending))
 }

@@ -57,8 +57,8 @@ func (a Commands) printBlock(b repo.Block) {
 		parents = append(parents, p.Short())
 	}
 	t := a.UI.Table(ui.Column{}, ui.Column{})
-	t.Row("block", b.ID.String())
-	t.Row("height", cli.Number(b.Height))
+	t.Row("commit", b.ID.String())
+	t.Row("number", cli.Number(b.Height))
 	t.Row("parents", strings.Join(parents, " "))
 	t.Row("time", b.Time.Format(time.RFC3339))
 	t.Row("producer", cli.FormatIdentity(b.Producer))

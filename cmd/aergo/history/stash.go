@@ -120,7 +120,7 @@ func (a Commands) listStashes(ctx context.Context, r repo.API, _ []string) error
 	if err != nil {
 		return err
 	}
-	t := a.UI.Table(ui.Column{Title: "N", Right: true}, ui.Column{Title: "TXS", Right: true}, ui.Column{Title: "BASED ON"})
+	t := a.UI.Table(ui.Column{Title: "N", Right: true}, ui.Column{Title: "CHANGES", Right: true}, ui.Column{Title: "BASED ON"})
 	for _, s := range all {
 		t.Item(stashShape(s), strconv.FormatUint(s.N, 10), cli.Number(s.Transactions), s.Base.Short())
 	}

@@ -180,7 +180,7 @@ func (a Commands) printNetworkStatus(st repo.Status, s *shape.FinalityStatus) {
 	}
 	said := "This repository is run by delegates; the commit above is final"
 	if s.Height > st.Height {
-		said += "; accepted but not yet final: " + s.Accepted.Short() + ", height " + cli.Number(s.Height)
+		said += "; accepted but not yet final: " + s.Accepted.Short() + ", commit #" + cli.Number(s.Height)
 	}
 	a.UI.PrintWrapped("", ui.Plain, said)
 	if !s.Running {
@@ -213,12 +213,12 @@ func (a Commands) printDistance(d repo.Distance) {
 func (a Commands) printStatus(st repo.Status, more StatusJSON) {
 	head, height := a.UI.Paint(ui.Yellow, st.Head.Short()), cli.Number(st.Height)
 	if st.Tag != "" {
-		a.UI.Printf("On tag %s, read-only, at %s, height %s\n", a.UI.Strong(string(st.Tag)), head, height)
+		a.UI.Printf("On tag %s, read-only, at %s, commit #%s\n", a.UI.Strong(string(st.Tag)), head, height)
 		a.UI.Printf("To make changes, start a branch here: aergo checkout -b NAME\n")
 		return
 	}
 
-	a.UI.Printf("On branch %s at %s, height %s\n", a.UI.Strong(string(st.Branch)), head, height)
+	a.UI.Printf("On branch %s at %s, commit #%s\n", a.UI.Strong(string(st.Branch)), head, height)
 	for _, d := range more.Remotes {
 		a.printDistance(d)
 	}
@@ -245,7 +245,11 @@ func (a Commands) printUncommitted(st repo.Status, more StatusJSON) {
 
 	var items []ui.Item
 	for _, t := range more.Tables {
-		items = append(items, ui.Item{Name: t.Table, Text: tables.RowsChanged(t)})
+		text := tables.RowsChanged(t)
+		if t.Schema && t.Added+t.Changed+t.Removed > 0 { // it counts among the changes, too
+			text += ", schema changed"
+		}
+		items = append(items, ui.Item{Name: t.Table, Text: text})
 	}
 	a.UI.PrintItems(ui.Green, items)
 }

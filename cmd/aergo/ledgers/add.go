@@ -33,7 +33,7 @@ func (f *trustFlags) trust() (t link.Trust, err error) {
 	}
 	if f.delegates != "" {
 		if t.Delegates, err = object.ParseHash(f.delegates); err != nil {
-			return t, cli.Usagef("a hash has 64 hex digits", "--delegates: %v", err)
+			return t, cli.Usagef("copy the whole hash, which has 64 hex digits", "--delegates: %v", err)
 		}
 	}
 	return t, nil
@@ -54,7 +54,7 @@ func (f *policyFlags) add(c *cobra.Command) {
 // apply gives a policy what the options of a command say.
 func (f *policyFlags) apply(c *cobra.Command, p *link.Policy) error {
 	if f.depth > link.MaxDepth || f.delay < 0 || f.maxAge < 0 {
-		return cli.Usagef("as in --depth 6 or --delay 10m", "--depth is at most %d, and no duration is negative", link.MaxDepth)
+		return cli.Usagef("use values such as --depth 6 or --delay 10m", "--depth is at most %d, and no duration is negative", link.MaxDepth)
 	}
 	if c.Flags().Changed("depth") {
 		p.Depth = f.depth
@@ -102,7 +102,7 @@ prove its rows, so it needs witnesses. For a Bitcoin node
 				}
 			}
 			if err := link.CheckName(req.Name); err != nil {
-				return cli.Usagef("as in aergo link add acme ../acme", "%q: %v", req.Name, err)
+				return cli.Usagef("choose another name, as in aergo link add acme ../acme", "%q: %v", req.Name, err)
 			}
 			if err := req.policy.apply(c, &req.Policy); err != nil {
 				return err
@@ -151,7 +151,7 @@ func (a Commands) fillTrust(ctx context.Context, c *links.Client, req *addOption
 	case len(req.tree.via) > 0:
 		return c.DiscoverVia(ctx, &req.Link, req.tree.routes(req.Name)...)
 	case req.tree.called != "":
-		return cli.Usagef("as in aergo link add leaf --via main --called twig", "--called needs --via")
+		return cli.Usagef("add --via, as in aergo link add leaf --via main --called twig", "--called needs --via")
 	case req.proof != "":
 		p, err := a.readProof(req.proof)
 		if err != nil {
@@ -162,7 +162,7 @@ func (a Commands) fillTrust(ctx context.Context, c *links.Client, req *addOption
 		}
 		return links.DiscoverFromProof(&req.Link, wanted, p)
 	case req.Address == "":
-		return cli.Usagef("aergo link add NAME ADDRESS, or aergo link add NAME --proof FILE", "the other ledger's address is missing")
+		return cli.Usagef("usage: aergo link add NAME ADDRESS, or aergo link add NAME --proof FILE", "the other ledger's address is missing")
 	case wanted == link.Trust{}:
 		if req.founders, err = c.Founders(ctx, &req.Link); err != nil {
 			return err

@@ -27,7 +27,7 @@ func TestUsageErrorsNeedNoRepository(t *testing.T) {
 		"link add acme ../acme --delay -1s":              "no duration is negative",
 		"link add db postgres://ada:secret@localhost/db": "the address has a password",
 		"link resume acme --key 12":                      "--key:",
-		"quote acme orders --proof file":                 "a proof already names",
+		"quote acme orders --proof file":                 "--proof takes no table",
 		"quote acme --no-rows":                           "name the table",
 		"quote acme orders 1 --no-rows":                  "takes no keys",
 		"split orders":                                   "--into is missing",

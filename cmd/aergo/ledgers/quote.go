@@ -81,7 +81,7 @@ func (q *quoteOptions) parseArgs(args []string) error {
 
 	switch {
 	case q.proof != "" && (q.table != "" || q.noRows):
-		return cli.Usagef("aergo quote LINK --proof FILE", "a proof already names its table and row")
+		return cli.Usagef("usage: aergo quote LINK --proof FILE", "--proof takes no table or key, since the proof names them")
 	case q.table == "" && (q.sql != "" || q.noRows):
 		return cli.Usagef(usage, "name the table that is to be quoted")
 	case q.noRows && (q.sql != "" || len(q.keys) > 0):

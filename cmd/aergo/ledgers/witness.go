@@ -38,7 +38,7 @@ func (f *witnessFlags) trust() (*witness.Trust, error) {
 		weight := big.NewInt(1)
 		if hasWeight {
 			if _, ok := weight.SetString(digits, 10); !ok || weight.Sign() <= 0 {
-				return nil, cli.Usagef("as in --witness ada=2", "--witness %q: a weight must be a whole number above zero", word)
+				return nil, cli.Usagef("write NAME=WEIGHT, as in --witness ada=2", "--witness %q: a weight must be a whole number above zero", word)
 			}
 		}
 		t.Witnesses = append(t.Witnesses, witness.Witness{Name: name, Weight: weight})
@@ -71,12 +71,12 @@ func (a Commands) fillWitnessTrust(ctx context.Context, c *links.Client, req *ad
 	case err != nil:
 		return false, err
 	case !isWitnessed && t.NeedsWitnesses():
-		return false, cli.Usagef("the address is sqlite:PATH, postgres://USER@HOST/DATABASE or bitcoin:http://HOST:PORT",
+		return false, cli.Usagef("leave out --witness, or give an address such as sqlite:PATH, postgres://USER@HOST/DATABASE or bitcoin:http://HOST:PORT",
 			"a repository proves its rows, and needs no witnesses")
 	case !isWitnessed:
 		return false, nil
 	case req.trust != trustFlags{} || req.proof != "" || req.Branch != "":
-		return false, cli.Usagef("--witness says whom to trust", "--key, --delegates, --proof and --branch are for repositories")
+		return false, cli.Usagef("leave them out, and name the people to trust with --witness NAME", "--key, --delegates, --proof and --branch are for repositories")
 	case attestor.IsDatabase(req.Address) && !t.NeedsWitnesses():
 		return false, cli.Usagef("add --witness NAME for each person who may attest to its rows",
 			"a database cannot prove its rows, so its link needs witnesses")

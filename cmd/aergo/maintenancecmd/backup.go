@@ -65,12 +65,12 @@ func (a Commands) backup(ctx context.Context, typed string, keep int) error {
 		return err
 	}
 	if slices.Contains(strings.Split(filepath.ToSlash(path), "/"), cli.RepositoryFolder) {
-		return cli.Usagef("aergo backup /media/usb/ledger.backup", "backup: %s is inside the repository, and would be lost with it", typed)
+		return cli.Usagef("for example: aergo backup /media/usb/ledger.backup", "backup: %s is inside the repository, and would be lost with it", typed)
 	}
 	info, err := os.Stat(path)
 	isFolder := err == nil && info.IsDir() || strings.HasSuffix(typed, "/")
 	if !isFolder && keep > 0 {
-		return cli.Usagef("aergo backup "+typed+"/ --keep "+fmt.Sprint(keep), "backup: --keep needs a folder")
+		return cli.Usagef("for example: aergo backup "+typed+"/ --keep "+fmt.Sprint(keep), "backup: --keep needs a folder")
 	}
 	return a.WithFolder(ctx, func(r *repo.Repo) error {
 		var made backup.Result
@@ -123,7 +123,7 @@ func (a Commands) restore(ctx context.Context, typed, dir string) error {
 		return err
 	}
 	if from.Manifest.Kind != backup.Kind {
-		return cli.Usagef("aergo clone "+typed, "restore: %s is a %s, not a backup", typed, from.Manifest.Kind)
+		return cli.Usagef("to use it, run aergo clone "+typed, "restore: %s is a %s, not a backup", typed, from.Manifest.Kind)
 	}
 	path, err := a.Path(filepath.Join(dir, cli.RepositoryFolder))
 	if err != nil {

@@ -134,7 +134,7 @@ damaged one, --repair adds a commit that makes the table readable again.`,
 				return a.repair(c.Context(), from)
 			}
 			if len(from) > 0 {
-				return cli.Usagef("aergo fsck --repair --from "+from[0], "fsck: --from needs --repair")
+				return cli.Usagef("for example: aergo fsck --repair --from "+from[0], "fsck: --from needs --repair")
 			}
 			return a.fsck(c.Context())
 		},
@@ -162,7 +162,7 @@ func (a Commands) fsck(ctx context.Context) error {
 type damagedError struct{ problems int }
 
 func (e *damagedError) Error() string {
-	return "repository is damaged: " + cli.Count(e.problems, "problem", "")
+	return cli.Count(e.problems, "problem", "") + " found"
 }
 
 func (e *damagedError) Unwrap() error { return store.ErrCorrupt }

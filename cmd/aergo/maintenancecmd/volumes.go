@@ -57,7 +57,7 @@ func (a Commands) listVolumes(ctx context.Context, r repo.API) error {
 	}
 	out.Close()
 	if !a.UI.JSON && all[0].Values {
-		a.UI.Printf("Long values of tables are stored there, too\n")
+		a.UI.Printf("Long cell values are also stored in these volumes\n")
 	}
 	return nil
 }
@@ -79,7 +79,7 @@ are in volumes.`,
 		ValidArgs: []string{inVolumes, besideRows},
 		RunE: func(c *cobra.Command, args []string) error {
 			if args[0] != inVolumes && args[0] != besideRows {
-				return cli.Usagef("aergo store values volumes, or aergo store values rows",
+				return cli.Usagef("for example: aergo store values volumes, or aergo store values rows",
 					"store values: %q is neither %s nor %s", args[0], inVolumes, besideRows)
 			}
 			return a.WithRepository(c.Context(), func(r repo.API) error {

@@ -99,7 +99,7 @@ func writerCells(w *repo.Writer) (author, at, tx string) {
 		return "", "", ""
 	}
 	if w.Transaction != (repo.TxID{}) {
-		tx = w.Transaction.String()
+		tx = "change " + w.Transaction.String()
 	}
 	return w.Author.Name, cli.FormatTime(w.Time), tx
 }
@@ -180,7 +180,7 @@ func (a Commands) listConflicts(ctx context.Context, r repo.API, at string, all 
 		if c.Block.IsZero() {
 			a.UI.Printf("excluded by a commit that is not in this shallow clone\n")
 		} else {
-			a.UI.Printf("excluded by commit %s at height %s, %s: %s\n",
+			a.UI.Printf("excluded by commit %s (#%s), %s: %s\n",
 				c.Block.Short(), cli.Number(c.Height), cli.FormatTime(c.Decided), cli.ReasonText(c.Exclusion))
 		}
 		printCells(a.UI, c.Cells)
@@ -195,7 +195,7 @@ func (a Commands) listConflicts(ctx context.Context, r repo.API, at string, all 
 // printLeftOut writes, for people at a terminal, what a merge left out: each transaction with
 // its author, the row, the reason, and whose work stood in the way.
 func printLeftOut(s *ui.Streams, list []repo.Conflict, total int) {
-	t := s.Table(ui.Column{Title: "TX"}, ui.Column{Title: "AUTHOR"}, ui.Column{Title: "ROW"}, ui.Column{Title: "FIELD"},
+	t := s.Table(ui.Column{Title: "CHANGE"}, ui.Column{Title: "AUTHOR"}, ui.Column{Title: "ROW"}, ui.Column{Title: "FIELD"},
 		ui.Column{Title: "REASON"}, ui.Column{Title: "OURS BY"})
 	for _, c := range list {
 		row, by := "", ""

@@ -161,14 +161,19 @@ func (a Commands) printMerged(m repo.MergeResult, about mergeReport) error {
 		return a.UI.PrintJSON(mergedShape(m))
 	}
 	a.UI.PrintWrapped("", ui.Plain, mergedLine(m, about))
-	list := m.Excluded
-	if a.UI.IsTerminal && len(m.Cells) > 0 { // the cells say the rest in words
-		list = slices.DeleteFunc(slices.Clone(list), func(x repo.Exclusion) bool { return x.Reason.Conflict() })
-	}
-	cli.PrintExclusions(a.UI, list, cli.ExclusionRowsMax)
+	cli.PrintExclusions(a.UI, withoutShownCells(m.Excluded, m), cli.ExclusionRowsMax)
 	a.printNeeds(m.Needs)
 	a.printDecidedAndOpen(m, about)
 	return nil
+}
+
+// withoutShownCells drops the conflicts from list if the report of m shows their cells, so that none is
+// printed twice.
+func withoutShownCells(list []repo.Exclusion, m repo.MergeResult) []repo.Exclusion {
+	if len(m.Cells) == 0 {
+		return list
+	}
+	return slices.DeleteFunc(slices.Clone(list), func(x repo.Exclusion) bool { return x.Reason.Conflict() })
 }
 
 // printDecidedAndOpen ends the report of a merge: what was decided, and what is still open.

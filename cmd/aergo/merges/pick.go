@@ -15,15 +15,22 @@ import (
 	"aergo/repo/shape"
 )
 
+// changeIDHelp explains the IDs of changes, which look like those of commits.
+const changeIDHelp = `A CHANGE has an ID of its own, such as 3f2a9c1e.17, which stays the same in
+every merge. The part before the dot is not a commit: it names a BATCH, all the
+changes that one person committed together. aergo show lists a commit's batches.`
+
 // CherryPick returns the command aergo cherry-pick.
 func (a Commands) CherryPick() *cobra.Command {
 	var message string
 	c := &cobra.Command{
-		Use:   "cherry-pick TX|BATCH|BLOCK",
+		Use:   "cherry-pick COMMIT|CHANGE|BATCH",
 		Short: "Apply a commit or a single change from another branch",
-		Long: `Apply a commit (BLOCK), a signed batch or one transaction (such as 3f2a9c1e.17)
-to the current branch, with its author's signature. If any part conflicts, or is
-already excluded on this branch, nothing is applied.`,
+		Long: `Apply a commit, or a part of one, to the current branch, with its author's
+signature. If any part conflicts, or is already excluded on this branch, nothing
+is applied.
+
+` + changeIDHelp,
 		Example: "  aergo cherry-pick 3f2a9c1e.17\n  aergo cherry-pick feature~1",
 		Args:    cli.ExpectArgs(1, 1),
 		RunE: func(c *cobra.Command, args []string) error {
@@ -69,11 +76,13 @@ func (a Commands) Revert() *cobra.Command {
 	var message string
 	var keep bool
 	c := &cobra.Command{
-		Use:   "revert TX|BATCH|BLOCK|FROM..TO",
+		Use:   "revert COMMIT|CHANGE|BATCH|FROM..TO",
 		Short: "Reverse earlier changes with a new commit",
-		Long: `Reverse a commit (BLOCK), a signed batch or one transaction with a new commit:
-increments are subtracted, and other values are set back. FROM..TO names the
-commits after FROM, up to and including TO.
+		Long: `Reverse a commit, or a part of one, with a new commit: increments are
+subtracted, and other values are set back. FROM..TO names the commits after
+FROM, up to and including TO.
+
+` + changeIDHelp + `
 
 If any affected cell has changed since, nothing is reverted. With
 --keep-changed, those changes stay and the rest is reverted.`,
@@ -119,7 +128,7 @@ func (a Commands) printReverted(what string, done repo.RevertResult) error {
 		kept = fmt.Sprintf("; %s kept", cli.Number(len(done.Kept)))
 	}
 	a.UI.Printf("Reverted %s on %s with %s, as %s%s\n", what, done.Branch, cli.Changes(done.Transactions), done.Block.Short(), kept)
-	t := a.UI.Table(ui.Column{Title: "TX"}, ui.Column{Title: "REASON"}, ui.Column{Title: "ROW"}, ui.Column{Title: "FIELD"})
+	t := a.UI.Table(ui.Column{Title: "CHANGE"}, ui.Column{Title: "REASON"}, ui.Column{Title: "ROW"}, ui.Column{Title: "FIELD"})
 	for _, k := range done.Kept {
 		row := ""
 		if k.Table != "" {

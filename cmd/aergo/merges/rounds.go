@@ -66,7 +66,7 @@ you stop it, and retries the steps that it skipped.`,
 		RunE: func(c *cobra.Command, args []string) error {
 			s.args = args
 			if every <= 0 || c.Flags().Changed("every") && !watch {
-				return cli.Usagef("aergo sync --watch --every 30s", "sync: --every needs --watch and a positive duration")
+				return cli.Usagef("for example: aergo sync --watch --every 30s", "sync: --every needs --watch and a positive duration")
 			}
 			if watch {
 				return s.watch(c.Context(), every)

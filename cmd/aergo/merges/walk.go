@@ -12,6 +12,7 @@ import (
 	"aergo/cmd/aergo/tables"
 	"aergo/cmd/aergo/ui"
 	"aergo/cmd/aergo/ui/prompt"
+	"aergo/internal/hint"
 	"aergo/repo"
 	"aergo/repo/object"
 	"aergo/repo/shape"
@@ -255,7 +256,7 @@ func (w *conflictWalk) transactionOptions(x repo.Claim) []prompt.Option {
 	order := func(action actionWords, do func(ctx context.Context, name, message string) (repo.MergeResult, error)) func(string) error {
 		return func(string) error {
 			if x.By == nil {
-				return errors.New("the transaction is not in this clone")
+				return hint.With(errors.New("the transaction is not in this clone"), "run aergo fetch --unshallow to get the whole history")
 			}
 			m, err := do(w.ctx, shape.TxID(x.By.Transaction), w.message)
 			if err == nil {

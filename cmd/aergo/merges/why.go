@@ -56,7 +56,7 @@ func hintTransaction(hint string, err error) error {
 
 func (a Commands) printFates(s repo.Story, sides bool) {
 	if len(s.Fates) == 0 {
-		a.UI.Printf("\nIt is not on any branch yet\n")
+		a.UI.Printf("\nThis change is not on any branch yet\n")
 		return
 	}
 	open, decide := false, ""
@@ -93,7 +93,7 @@ func (a Commands) printFates(s repo.Story, sides bool) {
 // reason.
 func fateText(f repo.Fate) string {
 	var text strings.Builder
-	fmt.Fprintf(&text, "\nOn %s it is %s, by commit %s at height %s", f.Branch, f.Verdict, f.Block.Short(), cli.Number(f.Height))
+	fmt.Fprintf(&text, "\nOn %s it is %s, by commit %s (#%s)", f.Branch, f.Verdict, f.Block.Short(), cli.Number(f.Height))
 	if x := f.Reason; x != nil {
 		fmt.Fprintf(&text, ": %s", x.Reason)
 		if x.Table != "" {
@@ -110,7 +110,7 @@ func fateText(f repo.Fate) string {
 		}
 	}
 	if x := f.Settled; x != nil {
-		fmt.Fprintf(&text, "\n  resolved by %s, %s: commit %s at height %s",
+		fmt.Fprintf(&text, "\n  resolved by %s, %s: commit %s (#%s)",
 			ui.Clean(cli.FormatIdentity(x.By)), cli.FormatTime(x.Time), x.Block.Short(), cli.Number(x.Height))
 	}
 	if p := f.Promised; p != nil && (p.Verdict != f.Verdict || (p.Reason == nil) != (f.Reason == nil)) {

@@ -185,7 +185,7 @@ split.`,
 			for _, w := range witnesses {
 				parsed, err := lightclient.ParseWitness(w)
 				if err != nil {
-					return cli.Usagef("a witness publishes its key as NAME+ID+KEY", "%v", err)
+					return cli.Usagef("give the key as the witness publishes it: NAME+ID+KEY", "%v", err)
 				}
 				known.Witnesses = append(known.Witnesses, parsed)
 			}

@@ -235,7 +235,7 @@ func (a Commands) showDirectory(ctx context.Context) error {
 }
 
 func (a Commands) printDirectory(d repo.DirectoryInfo) {
-	a.UI.Printf("Directory at %s, height %s, of lineage %s\n\n", d.Block.Short(), cli.Number(d.Height), d.Lineage.Short())
+	a.UI.Printf("Users and permissions (the Directory) at %s, #%s; repository ID %s\n\n", d.Block.Short(), cli.Number(d.Height), d.Lineage.Short())
 	t := a.UI.Table(ui.Column{}, ui.Column{}, ui.Column{})
 	owned := false
 	for _, i := range d.Identities {
@@ -332,7 +332,7 @@ func (a Commands) changeDirectoryOf(ctx context.Context, r directoryAPI, req rep
 		return err
 	}
 	return a.UI.Result(DirectoryChangedShape(out),
-		"%s (Directory commit %s, height %s)\n", ui.Clean(done), out.Block.Short(), cli.Number(out.Height))
+		"%s (Directory commit %s, #%s)\n", ui.Clean(done), out.Block.Short(), cli.Number(out.Height))
 }
 
 func (a Commands) rotate(ctx context.Context, name, publicKey, to string, grace time.Duration, message string) error {
@@ -355,7 +355,7 @@ func (a Commands) rotate(ctx context.Context, name, publicKey, to string, grace 
 		req := repo.DirectoryChange{Changes: []directory.Change{{Rotate: &r}}, Message: message}
 		if name == d.Owner.Name {
 			if to == "" {
-				return cli.Usagef("aergo directory rotate "+name+" --to IDENTITY", "the owner signs the commits here, so the new key must belong to one of your identities")
+				return cli.Usagef("run aergo directory rotate "+name+" --to IDENTITY", "the owner signs the commits here, so the new key must belong to one of your identities")
 			}
 			req.Owner = to
 		}

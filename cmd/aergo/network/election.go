@@ -197,7 +197,7 @@ func (a Commands) printNetwork(d repo.DirectoryInfo) {
 		return
 	}
 	slot := time.Duration(n.SlotMillis) * time.Millisecond
-	a.UI.Printf("\nA network runs this repository since height %s: %s, a block every %s at most\n\n",
+	a.UI.Printf("\nRun by a network of delegates since Directory commit #%s: %s, at most one block every %s\n\n",
 		cli.Number(n.Founded), cli.Count(n.Seats, "seat", ""), slot)
 	t := a.UI.Table(ui.Column{}, ui.Column{}, ui.Column{})
 	for _, c := range n.Candidates {

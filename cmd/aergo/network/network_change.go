@@ -14,6 +14,7 @@ import (
 	"aergo/cmd/aergo/cli"
 	"aergo/cmd/aergo/ui"
 	"aergo/consensus/directory"
+	"aergo/internal/hint"
 	"aergo/repo"
 	"aergo/repo/shape"
 )
@@ -110,7 +111,8 @@ func (a Commands) propose(ctx context.Context, r directoryAPI, p directory.Amend
 			return a.printVoted(out, made, "Proposed")
 		}
 	}
-	return errors.New("network change: the Directory does not show the proposal")
+	return hint.With(errors.New("network change: your proposal was sent, but has not appeared yet"),
+		"run aergo pull, and check with aergo network changes whether it was recorded")
 }
 
 func newNetworkApprove(a Commands) *cobra.Command {
@@ -157,7 +159,8 @@ func (a Commands) voteOn(ctx context.Context, typed string, yes bool) error {
 			return err
 		}
 		if number > uint64(len(d.Amendments)) {
-			return errors.New("network: the Directory does not show the vote")
+			return hint.With(errors.New("network: your vote was sent, but has not appeared yet"),
+				"run aergo pull, and check with aergo network changes whether it was recorded")
 		}
 		return a.printVoted(out, d.Amendments[number-1], done)
 	})

@@ -50,7 +50,7 @@ reach your daemon. The daemon serves the repository's parent folder, unless
 		Args:    cli.ExpectArgs(0, 0),
 		RunE: func(c *cobra.Command, _ []string) (err error) {
 			if len(req.tickets) > 0 && len(req.Addresses) == 0 {
-				return cli.Usagef("aergo network init --address HOST:PORT",
+				return cli.Usagef("usage: aergo network init --address HOST:PORT",
 					"network init: --address is missing; the other delegates need it to reach your daemon")
 			}
 			if req.Network, err = options.foundingParams(a, c, foundSlot, 1+len(req.tickets)); err != nil {
@@ -137,7 +137,7 @@ func (a Commands) completeAddresses(req *foundOptions, dir string) (err error) {
 	}
 	name, err := filepath.Rel(req.root, dir)
 	if (err != nil || name == "." || !filepath.IsLocal(name)) && len(req.Addresses) > 0 {
-		return cli.Usagef("aergo network init --root "+filepath.Dir(dir),
+		return cli.Usagef("for example: aergo network init --root "+filepath.Dir(dir),
 			"network init: the repository is not inside the daemon's root, %s", req.root)
 	}
 

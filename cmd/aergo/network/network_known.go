@@ -105,7 +105,7 @@ func (a Commands) addKnownNetwork(ctx context.Context, name, typed string) error
 		return err
 	}
 	if strings.ContainsFunc(address, unicode.IsControl) {
-		return cli.Usagef("name it by its address, or by a path", "%q is not an address", address)
+		return cli.Usagef("give an address such as aergo://HOST:PORT/NAME, or a path", "%q is not an address", address)
 	}
 	err = a.changeKnownNetworks(ctx, func(k *local.Networks) error {
 		if k.At(name) != "" {

@@ -31,7 +31,7 @@ func (f *trustFlags) trust() (t lightclient.Trust, err error) {
 			return
 		}
 		if *to, err = object.ParseHash(typed); err != nil {
-			err = cli.Usagef("a hash has 64 hex digits", "%v", err)
+			err = cli.Usagef("copy the whole hash, which has 64 hex digits", "%v", err)
 		}
 	}
 	read(f.lineage, &t.Lineage)

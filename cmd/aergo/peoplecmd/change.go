@@ -149,7 +149,7 @@ func (a *commands) putOut(ctx context.Context, req people.Request) error {
 	case a.UI.JSON:
 		return a.UI.PrintJSON(RevokedJSON{done, report})
 	case report.Followed >= done.N && len(report.Troubles) == 0:
-		a.UI.Printf("Updated the Directories of all repositories\n")
+		a.UI.Printf("Updated the users and permissions of all repositories\n")
 		return nil
 	}
 	a.noteLedgers(report, done.N)

@@ -31,7 +31,7 @@ and wrote none of the merged changes. --approvals 0 removes the protection.`,
 			req.Branch = cli.Arg(args, 0)
 			sets := c.Flags().Changed("approvals") || c.Flags().Changed("from")
 			if sets && req.Branch == "" {
-				return cli.Usagef("aergo proposals rule master --approvals 1", "name the branch that gets the rule")
+				return cli.Usagef("for example: aergo proposals rule master --approvals 1", "name the branch that gets the rule")
 			}
 			if !c.Flags().Changed("approvals") {
 				req.Approvals = uint64(len(req.From))

@@ -116,7 +116,7 @@ func filteredTables(filter string) ([]string, error) {
 	}
 	names, ok := strings.CutPrefix(filter, "table=")
 	if !ok || names == "" {
-		return nil, cli.Usagef("aergo clone --filter table=accounts,rates", "clone: --filter %q names no tables", filter)
+		return nil, cli.Usagef("for example: aergo clone --filter table=accounts,rates", "clone: --filter %q names no tables", filter)
 	}
 	return strings.Split(names, ","), nil
 }

@@ -61,7 +61,7 @@ func (a Commands) Share() *cobra.Command {
 		RunE: func(c *cobra.Command, args []string) error {
 			switch {
 			case len(args) == 0 && group != "":
-				return cli.Usagef("aergo share FOLDER --group "+cli.ShellWord(group), "share: --group needs a folder")
+				return cli.Usagef("for example: aergo share FOLDER --group "+cli.ShellWord(group), "share: --group needs a folder")
 			case len(args) == 0:
 				return a.showPeople(c.Context(), ref.Name(name))
 			}

@@ -61,11 +61,11 @@ func (f *submitFlags) complete() (err error) {
 	case untilFinal:
 		f.Wait = repo.UntilFinal
 	default:
-		return cli.Usagef("--wait=receipt, --wait=block or --wait=final",
+		return cli.Usagef("use --wait=receipt, --wait=block or --wait=final",
 			"submit: --wait takes receipt, block or final, not %q", f.until)
 	}
 	if f.Patience < 0 {
-		return cli.Usagef("--retry 1m, or --retry 0", "--retry must not be negative")
+		return cli.Usagef("use --retry 1m, or --retry 0", "--retry must not be negative")
 	}
 	if f.branch != "" {
 		f.Branch, err = ref.ParseName(f.branch)

@@ -100,7 +100,7 @@ func printEffects(to *ui.Streams, done repo.ExecuteResult, dryRun bool) {
 	cli.NoteGrown(to, done.Grown)
 	end := ""
 	if !dryRun && done.Branch != "" {
-		end = fmt.Sprintf(" on %s (%s)", done.Branch, cli.Uncommitted(done.Pending))
+		end = fmt.Sprintf(" on %s (%s)", done.Branch, cli.UncommittedTotal(done.Pending))
 	}
 	if len(done.Effects) == 0 && done.Transactions > 0 {
 		to.Printf("Made %s%s\n", cli.Changes(done.Transactions), end)

@@ -69,7 +69,7 @@ func parseLoopback(typed string) (netip.AddrPort, error) {
 
 	at, err := netip.ParseAddrPort(text)
 	if err != nil {
-		return at, cli.Usagef("aergo sql --serve 5432", "%.40q is neither PORT nor IP:PORT", typed)
+		return at, cli.Usagef("for example: aergo sql --serve 5432", "%.40q is neither PORT nor IP:PORT", typed)
 	}
 	if !at.Addr().Unmap().IsLoopback() {
 		return at, cli.Usagef("aergo daemon --postgres "+typed+" --public serves others",

@@ -36,7 +36,7 @@ func (a Commands) blame(ctx context.Context, tableName, key, at string) error {
 		if err != nil {
 			return cli.SuggestName(ctx, r, tableName, cli.TableNames, err)
 		}
-		t := a.UI.Table(ui.Column{Title: "FIELD"}, ui.Column{Title: "VALUE"}, ui.Column{Title: "BLOCK"},
+		t := a.UI.Table(ui.Column{Title: "FIELD"}, ui.Column{Title: "VALUE"}, ui.Column{Title: "COMMIT"},
 			ui.Column{Title: "TIME"}, ui.Column{Title: "AUTHOR"}, ui.Column{Title: "MESSAGE"})
 		for _, b := range list {
 			author := b.Author.Name

@@ -147,6 +147,7 @@ func (c *changeCounter) add(d repo.Difference) {
 
 	switch {
 	case d.Schema:
+		stat.Schema = true
 	case d.Kind == repo.Added:
 		stat.Added++
 	case d.Kind == repo.Removed:

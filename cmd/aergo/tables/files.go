@@ -57,7 +57,7 @@ deleted.`,
 				return cli.Usagef("write --form mine, or --form theirs", "add: --form takes mine or theirs, not %q", req.Form)
 			}
 			if untrack && (req.TakeOver || req.AsIs || req.Table != "" || len(req.Key) > 0 || req.Form != "" || req.Reading != nil) {
-				return cli.Usagef("aergo add --untrack FILE", "add: --untrack takes no other options")
+				return cli.Usagef("usage: aergo add --untrack FILE", "add: --untrack takes no other options")
 			}
 			if untrack {
 				return a.untrack(c.Context(), args)
@@ -130,7 +130,7 @@ func (a Commands) add(ctx context.Context, files []string, req worktree.Request)
 				names = append(names, more...)
 			}
 			if len(names) > 1 && (req.Table != "" || len(req.Key) > 0) {
-				return cli.Usagef("aergo add FILE --table NAME, one file at a time", "add: --table and --key are for one file")
+				return cli.Usagef("usage: aergo add FILE --table NAME, one file at a time", "add: --table and --key are for one file")
 			}
 			taken, err := t.Stage(ctx, names, req)
 			if err != nil {
@@ -267,7 +267,7 @@ func (a Commands) PrintBehind(behind []worktree.StaleFile, branch string) {
 		return
 	}
 
-	a.UI.Advise(ui.Plain, "Files that lack changes by others", "run aergo checkout "+branch)
+	a.UI.Advise(ui.Plain, "Files that are out of date", "to update them and keep your edits, run aergo checkout "+branch)
 	var items []ui.Item
 	for _, b := range behind {
 		item := ui.Item{Name: b.Path, Text: "columns changed"}

@@ -67,7 +67,7 @@ required and unique columns, and references to other tables.`,
 		RunE: func(c *cobra.Command, args []string) error {
 			o.table, o.columns = args[0], args[1:]
 			if o.dates != "" && (len(o.columns) == 0 || o.dates != "dmy" && o.dates != "mdy") {
-				return cli.Usagef("aergo schema "+o.table+" COLUMN=date --dates dmy",
+				return cli.Usagef("for example: aergo schema "+o.table+" COLUMN=date --dates dmy",
 					"schema: --dates takes dmy or mdy, and needs a COLUMN=date to convert")
 			}
 			changes := len(o.columns) + len(o.key) + len(o.drop) + len(o.rename) + len(o.order) + len(o.counter) + len(o.plain)
@@ -220,8 +220,8 @@ func (a Commands) setSchema(ctx context.Context, o schemaOptions) error {
 			return a.UI.Result(out, "The schema of %s is unchanged\n", ui.Clean(o.table))
 		}
 		if o.name != "" {
-			return a.UI.Result(out, "Renamed %s to %s on %s (%s)\n", ui.Clean(o.table), ui.Clean(o.name), p.Branch, cli.Uncommitted(p.Pending))
+			return a.UI.Result(out, "Renamed %s to %s on %s (%s)\n", ui.Clean(o.table), ui.Clean(o.name), p.Branch, cli.UncommittedTotal(p.Pending))
 		}
-		return a.UI.Result(out, "Updated the schema of %s on %s (%s)\n", ui.Clean(o.table), p.Branch, cli.Uncommitted(p.Pending))
+		return a.UI.Result(out, "Updated the schema of %s on %s (%s)\n", ui.Clean(o.table), p.Branch, cli.UncommittedTotal(p.Pending))
 	})
 }

@@ -78,7 +78,7 @@ func guestsHint() string {
 			ip = own.IP.String()
 		}
 	}
-	return "aergo web --listen " + ip + " --guest NAME"
+	return "usage: aergo web --listen " + ip + " --guest NAME"
 }
 
 func (a Commands) web(ctx context.Context, o webOptions) error {

@@ -73,8 +73,8 @@ func TestRequestsThatAreRefused(t *testing.T) {
 	h.Visitor().Wants(401, "unauthenticated", proposals, fields{"from": "dearer"})
 	ben.Wants(400, "needs from", proposals, fields{"title": "Nothing"})
 	ben.Wants(400, "needs from", proposals, fields{"from": "dearer", "kind": "merge"})
-	ben.Wants(400, "needs a number", proposals+"/first", nil)
-	ben.Wants(400, "needs a number", "/r/shop/-/protections", url.Values{"branch": {"master"}})
+	ben.Wants(400, "must be a number", proposals+"/first", nil)
+	ben.Wants(400, "must be a number", "/r/shop/-/protections", url.Values{"branch": {"master"}})
 	ben.Wants(404, "not found", proposals+"/7", nil)
 }
 

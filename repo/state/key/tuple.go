@@ -11,6 +11,7 @@ import (
 	"strconv"
 	"unicode/utf8"
 
+	"aergo/internal/hint"
 	"aergo/internal/problem"
 )
 
@@ -221,7 +222,8 @@ func Encode(comps ...Component) ([]byte, error) {
 		case c.typ < TypeBytes || c.typ > TypeInt:
 			return nil, fmt.Errorf("key component %d has no type", i)
 		case c.typ == TypeText && !utf8.ValidString(c.str):
-			return nil, fmt.Errorf("key component %d is not valid UTF-8", i)
+			return nil, hint.With(fmt.Errorf("key component %d is not valid UTF-8", i),
+				"save the input as UTF-8, or name its encoding with --encoding")
 		case c.typ == TypeInt && len(c.str) > MaxIntBytes:
 			return nil, fmt.Errorf("key component %d: integer of %d bytes: %w", i, len(c.str), ErrTooLong)
 		case len(c.str) > MaxTupleBytes:

@@ -22,15 +22,18 @@ import (
 	"github.com/syndtr/goleveldb/leveldb/opt"
 	"github.com/syndtr/goleveldb/leveldb/storage"
 	"github.com/syndtr/goleveldb/leveldb/util"
+
+	"aergo/internal/hint"
 )
 
 // Errors that callers branch on.
 var (
 	// ErrLost says that the index was damaged and has been wiped. The owner starts from an
 	// empty one, without a watermark.
-	ErrLost = errors.New("a local index was damaged and must be rebuilt")
+	ErrLost = hint.With(errors.New("a local index was damaged and must be rebuilt"),
+		"run the command again, which rebuilds it; no data was lost")
 	// ErrInUse says that another process has the index open.
-	ErrInUse = errors.New("a local index is in use by another process")
+	ErrInUse = hint.With(errors.New("a local index is in use by another process"), "try again once that process has finished")
 )
 
 // The first byte of a key in the database tells the watermark from the owner's keys.

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"unicode/utf16"
 
+	"aergo/internal/hint"
 	"aergo/repo/shape"
 	"aergo/repo/words"
 	"aergo/server/gateway/htmlform"
@@ -32,7 +33,7 @@ type Input struct {
 }
 
 // ErrArguments says that a form does not have one text for each parameter.
-var ErrArguments = errors.New("the form is incomplete")
+var ErrArguments = hint.With(errors.New("the form is incomplete"), "fill in the marked fields, and send it again")
 
 // NewForm returns the empty form of a function.
 func NewForm(contract string, f shape.Function) Form {

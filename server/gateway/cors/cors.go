@@ -11,6 +11,8 @@ import (
 	"net/url"
 	"slices"
 	"strings"
+
+	"aergo/internal/hint"
 )
 
 // Origins are the allowed sites, each as browsers write it in the header Origin.
@@ -24,7 +26,8 @@ func Parse(typed []string) (Origins, error) {
 		u, err := url.Parse(origin)
 		if err != nil || u.Scheme != "https" && u.Scheme != "http" || u.Hostname() == "" || origin != u.Scheme+"://"+u.Host ||
 			strings.ContainsFunc(origin, func(r rune) bool { return r == '*' || r > '~' }) {
-			return nil, fmt.Errorf("%q is not a site in ASCII, such as https://app.example.org", site)
+			return nil, hint.With(fmt.Errorf("%q is not a site in ASCII, such as https://app.example.org", site),
+				"correct that site in the daemon's settings; aergo daemon --show-config shows where it is set")
 		}
 
 		usualPort := map[string]string{"https": ":443", "http": ":80"}[u.Scheme]

@@ -6,12 +6,14 @@ import (
 	"net/url"
 	"strings"
 
+	"aergo/internal/hint"
 	"aergo/table"
 	"aergo/table/value"
 )
 
 // ErrChanged is wrapped when a field no longer holds what its form has shown.
-var ErrChanged = errors.New("has been changed since the page was opened")
+var ErrChanged = hint.With(errors.New("has been changed since the page was opened"),
+	"reload the page to see the new value, and make your change again")
 
 // PostedText returns the text of a form's field, with the browser's CRLF turned into LF.
 func PostedText(text string) string { return strings.ReplaceAll(text, "\r\n", "\n") }

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"aergo/internal/hint"
 	"aergo/table"
 	"aergo/table/value"
 )
@@ -68,7 +69,7 @@ func ParseInput(schema *table.Schema, column string, before []byte, text string)
 	}
 	enc, err := value.ParsePlain(nil, t, []byte(text))
 	if err != nil {
-		return nil, fmt.Errorf("%.100q does not fit the column, which is of type %s", text, t)
+		return nil, hint.With(fmt.Errorf("%.100q does not fit the column, which is of type %s", text, t), "enter a value of that type")
 	}
 	return enc, value.CheckGiven(enc)
 }

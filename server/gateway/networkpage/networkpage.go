@@ -43,7 +43,7 @@ func (ask InfoFunc) visibleInfo(v gateway.Visit) (repo.NetworkInfo, error) {
 		return !may
 	})
 	if n.Failure != "" {
-		n.Failure = "its log says which" // the error may name files
+		n.Failure = "see the daemon's log for the cause" // the error may name files
 	}
 	return n, err
 }

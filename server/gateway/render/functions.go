@@ -39,7 +39,7 @@ func namedArgs(pairs ...any) (map[string]any, error) {
 	for i := 0; i+1 < len(pairs); i += 2 {
 		name, ok := pairs[i].(string)
 		if !ok {
-			return nil, fmt.Errorf("argument %d of a part is no name", i)
+			return nil, fmt.Errorf("argument %d of a template is not a name", i)
 		}
 		out[name] = pairs[i+1]
 	}

@@ -72,7 +72,7 @@ func readFiles(trees []fs.FS) (files map[string][]byte, digest string, err error
 				return err
 			}
 			if _, taken := files[d.Name()]; taken {
-				return fmt.Errorf("two files of pages are called %s", d.Name())
+				return fmt.Errorf("two page templates are called %s", d.Name())
 			}
 
 			data, err := fs.ReadFile(tree, at)

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"aergo/internal/hint"
 	"aergo/repo"
 	"aergo/repo/object"
 	"aergo/repo/words"
@@ -71,7 +72,8 @@ func dueReaders(state *outbox.State, now time.Time) (due []outbox.Reader, pause 
 }
 
 // errBarred says that somebody gets no mail about a repository.
-var errBarred = errors.New("the person has no mail address, or no read access to the repository")
+var errBarred = hint.With(errors.New("the person has no mail address, or no read access to the repository"),
+	"add a mail address to the account, or give the person read access")
 
 // sendRound returns the attempts by the names of readers: nil for a reader who is barred, and none where ctx
 // has ended.

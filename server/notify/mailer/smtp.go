@@ -15,6 +15,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"aergo/internal/hint"
 )
 
 // timeout bounds the making of a connection, and the sending of each message.
@@ -22,9 +24,11 @@ const timeout = time.Minute
 
 var (
 	// ErrRejected says that a message will never be taken.
-	ErrRejected = errors.New("the mail server rejected the message")
+	ErrRejected = hint.With(errors.New("the mail server rejected the message"),
+		"check the recipient's address, and the daemon's smtp settings with aergo daemon --show-config")
 	// ErrClear says that a server could only be spoken to in the clear.
-	ErrClear = errors.New("the server does not offer STARTTLS, and the daemon's setting smtp_clear is off")
+	ErrClear = hint.With(errors.New("the server does not offer STARTTLS, and the daemon's setting smtp_clear is off"),
+		"use an smtps:// address, or turn smtp_clear on if the network is trusted")
 )
 
 // Server is a mail server that takes messages.
@@ -120,7 +124,8 @@ type loginAuth struct{ answers []string }
 // Start implements smtp.Auth.
 func (*loginAuth) Start(server *smtp.ServerInfo) (string, []byte, error) {
 	if !server.TLS {
-		return "", nil, errors.New("the connection is not encrypted")
+		return "", nil, hint.With(errors.New("the connection is not encrypted"),
+			"use an smtps:// address, or turn smtp_clear on if the network is trusted")
 	}
 	return "LOGIN", nil, nil
 }
@@ -131,7 +136,8 @@ func (l *loginAuth) Next(_ []byte, more bool) ([]byte, error) {
 		return nil, nil
 	}
 	if len(l.answers) == 0 {
-		return nil, errors.New("the server requires more than a user name and password")
+		return nil, hint.With(errors.New("the server requires more than a user name and password"),
+			"use a mail server or relay that accepts a user name and password")
 	}
 	answer := l.answers[0]
 	l.answers = l.answers[1:]

@@ -5,10 +5,13 @@ import (
 	"fmt"
 	"net/netip"
 	"slices"
+
+	"aergo/internal/hint"
 )
 
 // ErrPrivate says that a receiver's address is neither public nor allowed.
-var ErrPrivate = errors.New("the webhook's address is not public, and the daemon's setting hook_allow does not list it")
+var ErrPrivate = hint.With(errors.New("the webhook's address is not public, and the daemon's setting hook_allow does not list it"),
+	"use a public address, or ask the host's operator to add this one to hook_allow")
 
 // ParseRanges reads addresses, and ranges such as 10.1.0.0/16.
 func ParseRanges(typed []string) (ranges []netip.Prefix, err error) {

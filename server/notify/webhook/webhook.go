@@ -22,6 +22,8 @@ import (
 	"strings"
 	"syscall"
 	"time"
+
+	"aergo/internal/hint"
 )
 
 const (
@@ -45,7 +47,7 @@ func NewSecret() string {
 func Sign(secret, id string, at time.Time, body []byte) (string, error) {
 	raw, err := base64.StdEncoding.DecodeString(strings.TrimPrefix(secret, secretPrefix))
 	if err != nil || len(raw) == 0 {
-		return "", errors.New("the webhook's secret is damaged")
+		return "", hint.With(errors.New("the webhook's secret is damaged"), "remove the webhook and add it again; see aergo hooks --help")
 	}
 
 	mac := hmac.New(sha256.New, raw)
@@ -129,7 +131,8 @@ func (p *Poster) Post(ctx context.Context, to, secret, id string, body []byte) (
 	case 2:
 		return res.StatusCode, nil
 	case 3:
-		return res.StatusCode, fmt.Errorf("the receiver returned the redirect %d, which is not followed", res.StatusCode)
+		return res.StatusCode, hint.With(fmt.Errorf("the receiver returned the redirect %d, which is not followed", res.StatusCode),
+			"add the webhook again with the address that the redirect leads to")
 	}
 	return res.StatusCode, fmt.Errorf("the receiver returned %d %s", res.StatusCode, http.StatusText(res.StatusCode))
 }

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"aergo/consensus/directory"
+	"aergo/internal/hint"
 	"aergo/ops/admin"
 	"aergo/repo"
 	"aergo/repo/editions"
@@ -100,7 +101,8 @@ func (f *Follower) Admit(ctx context.Context, name string, r *repo.Repo, k key.P
 		return err
 	}
 	if p != nil && !p.Has(k) && k != d.Owner.Key {
-		return fmt.Errorf("key %s: %w: it is revoked on this host", k.Short(), repo.ErrNotPermitted)
+		return hint.With(fmt.Errorf("key %s: %w: it is revoked on this host", k.Short(), repo.ErrNotPermitted),
+			"create a new key with aergo directory key NEWNAME, and add it on your account page")
 	}
 
 	if writes || len(d.next(p).changes) > 0 {
@@ -109,7 +111,9 @@ func (f *Follower) Admit(ctx context.Context, name string, r *repo.Repo, k key.P
 		}
 	}
 	if p != nil && d.grantsMore(p, k) {
-		return fmt.Errorf("%s: %w: the repository's Directory does not have the latest team changes yet", p.Name, repo.ErrNotPermitted)
+		return hint.With(
+			fmt.Errorf("%s: %w: the repository's Directory does not have the latest team changes yet", p.Name, repo.ErrNotPermitted),
+			"try again in a moment")
 	}
 	return nil
 }
@@ -212,7 +216,7 @@ func (f *Follower) catchUp(ctx context.Context, name string, r *repo.Repo, roll 
 		o := syncResult{entry: roll.Last, block: d.ID, granted: d.granted, troubles: troubles}
 		if len(steps) > 0 {
 			o.failed = time.Now()
-			o.troubles = append(o.troubles, fmt.Sprintf("its Directory cannot be changed now: %v", refused[""]))
+			o.troubles = append(o.troubles, fmt.Sprintf("its users and permissions cannot be changed now: %v", refused[""]))
 		}
 		return d, o, ctx.Err()
 	}

@@ -6,10 +6,13 @@ import (
 	"fmt"
 
 	client "github.com/go-ldap/ldap/v3"
+
+	"aergo/internal/hint"
 )
 
 // ErrSearch says that a filter makes no sense, or finds too much.
-var ErrSearch = errors.New("the LDAP server refused the search")
+var ErrSearch = hint.With(errors.New("the LDAP server refused the search"),
+	"check the base, the filter and the rights of the bind account in the LDAP settings")
 
 // Escape returns a text as a value in a filter.
 func Escape(text string) string { return client.EscapeFilter(text) }

@@ -19,6 +19,7 @@ import (
 
 	client "github.com/go-ldap/ldap/v3"
 
+	"aergo/internal/hint"
 	"aergo/server/people"
 )
 
@@ -29,9 +30,10 @@ const (
 
 var (
 	// ErrPassword says that there is no such name, or that the password is not its own.
-	ErrPassword = errors.New("wrong name or password")
+	ErrPassword = hint.With(errors.New("wrong name or password"), "check both, and sign in again")
 	// ErrServer says that the server does not answer, or not as the settings expect.
-	ErrServer = errors.New("the request to the LDAP server failed")
+	ErrServer = hint.With(errors.New("the request to the LDAP server failed"),
+		"check that the LDAP server is running at the configured address, and try again")
 )
 
 // Server says where people are, and how to find them.

@@ -23,6 +23,7 @@ import (
 	openid "github.com/coreos/go-oidc/v3/oidc"
 	"golang.org/x/oauth2"
 
+	"aergo/internal/hint"
 	"aergo/server/people"
 )
 
@@ -30,9 +31,11 @@ const timeout = 10 * time.Second // of one request to the provider
 
 var (
 	// ErrRefused means that the provider's answer, as the browser has relayed it, does not prove a sign-in.
-	ErrRefused = errors.New("sign-in was refused")
+	ErrRefused = hint.With(errors.New("sign-in was refused"),
+		"start the sign-in again; if it keeps failing, ask the operator to check the provider's settings")
 	// ErrProvider means that the provider is unreachable, or does not follow the protocol.
-	ErrProvider = errors.New("the request to the sign-in provider failed")
+	ErrProvider = hint.With(errors.New("the request to the sign-in provider failed"),
+		"try again later; if it keeps failing, ask the operator to check the provider's address")
 )
 
 // Config says where the provider is, and what it knows the host by.

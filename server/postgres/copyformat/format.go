@@ -8,13 +8,15 @@ import (
 	"errors"
 	"fmt"
 	"strings"
+
+	"aergo/internal/hint"
 )
 
 var (
 	// ErrOption is wrapped by errors about options.
-	ErrOption = errors.New("invalid COPY option")
+	ErrOption = hint.With(errors.New("invalid COPY option"), "correct or leave out that option")
 	// ErrRow is wrapped by errors about input that is not in the format.
-	ErrRow = errors.New("invalid row")
+	ErrRow = hint.With(errors.New("invalid row"), "correct that row of the data, and run COPY again")
 )
 
 // Format is how rows are written.

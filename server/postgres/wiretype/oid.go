@@ -6,6 +6,7 @@ import (
 	"errors"
 	"strconv"
 
+	"aergo/internal/hint"
 	"aergo/table/value"
 )
 
@@ -40,7 +41,7 @@ const (
 )
 
 // ErrMisfit is wrapped by errors about values that do not fit a type.
-var ErrMisfit = errors.New("not a value of type")
+var ErrMisfit = hint.With(errors.New("not a value of type"), "check the value and the type of that parameter")
 
 // facts are what is known of a type.
 type facts struct {

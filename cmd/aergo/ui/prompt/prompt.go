@@ -11,6 +11,7 @@ import (
 	tea "charm.land/bubbletea/v2"
 
 	"aergo/cmd/aergo/ui"
+	"aergo/internal/hint"
 	"aergo/internal/problem"
 )
 
@@ -41,7 +42,8 @@ type Option struct {
 func Ask(ctx context.Context, s *ui.Streams, next func() (*Question, error)) error {
 	in, out, ok := s.Terminal()
 	if !ok {
-		return errors.New("prompt: there is no terminal")
+		return hint.With(errors.New("cannot ask questions, since there is no terminal"),
+			"run the command in a terminal, or give your choice as an option, such as --ours or --theirs")
 	}
 	m := &menu{next: next, styles: newStyles(s.Color), width: s.Width}
 	if m.advance(); m.question == nil {

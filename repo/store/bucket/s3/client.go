@@ -23,6 +23,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"aergo/internal/hint"
 	"aergo/repo/store/bucket"
 )
 
@@ -169,7 +170,9 @@ func (c *Client) List(ctx context.Context, prefix string, fn func(name string) e
 			return nil
 		}
 		if page.NextContinuationToken == "" || page.NextContinuationToken == r.query.Get("continuation-token") {
-			return fmt.Errorf("%s: the server returned a partial listing without a continuation token", c.addressOf(c.key(prefix)))
+			return hint.With(
+				fmt.Errorf("%s: the server returned a partial listing without a continuation token", c.addressOf(c.key(prefix))),
+				"test the server with aergo store check ADDRESS")
 		}
 		r.query.Set("continuation-token", page.NextContinuationToken)
 	}

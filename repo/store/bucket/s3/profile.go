@@ -14,6 +14,7 @@ import (
 	"sync"
 	"time"
 
+	"aergo/internal/hint"
 	"aergo/repo/store/bucket"
 )
 
@@ -120,10 +121,12 @@ func (r *credentialSource) find(ctx context.Context) (accessKeys, error) {
 
 	printed, err := exec.CommandContext(ctx, command[0], command[1:]...).Output()
 	if err != nil {
-		return accessKeys{}, fmt.Errorf("the profile's credential_process failed: %w", err)
+		return accessKeys{}, hint.With(fmt.Errorf("the profile's credential_process failed: %w", err),
+			"run that command from your AWS configuration by hand to see why it fails")
 	}
 	if k = (accessKeys{}); json.Unmarshal(printed, &k) != nil || k.ID == "" { // the error might quote a secret
-		return accessKeys{}, errors.New("the profile's credential_process printed no credentials")
+		return accessKeys{}, hint.With(errors.New("the profile's credential_process printed no credentials"),
+			"run that command from your AWS configuration by hand to see why it fails")
 	}
 	return k, nil
 }

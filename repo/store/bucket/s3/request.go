@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"aergo/internal/backoff"
+	"aergo/internal/hint"
 	"aergo/repo/store/bucket"
 )
 
@@ -37,7 +38,7 @@ const (
 	byteTime      = 20 * time.Microsecond
 )
 
-var errStalled = errors.New("the connection has stalled")
+var errStalled = hint.With(errors.New("the connection has stalled"), "check your connection to the object store, and try again")
 
 func newTransport() *http.Transport {
 	const bufferBytes = 256 << 10
@@ -221,15 +222,19 @@ func (c *Client) translateError(r request, keys accessKeys, err error) error {
 	case no.status == http.StatusConflict:
 		return fmt.Errorf("%s: %w: %w", at, bucket.ErrBusy, no)
 	case no.Code == "NoSuchBucket":
-		return fmt.Errorf("%w: bucket %s does not exist", bucket.ErrRefused, c.at.Bucket)
+		return hint.With(fmt.Errorf("%w: bucket %s does not exist", bucket.ErrRefused, c.at.Bucket),
+			"create the bucket first, or correct its name in the address")
 	case no.status == http.StatusNotFound:
 		return fmt.Errorf("%s: %w", at, bucket.ErrNotExist)
 	case no.region != "" && no.region != c.region() && no.status <= http.StatusBadRequest:
-		return fmt.Errorf("%s: %w: the bucket is in region %q, not %s", at, bucket.ErrRefused, no.region, c.region())
+		return hint.With(fmt.Errorf("%s: %w: the bucket is in region %q, not %s", at, bucket.ErrRefused, no.region, c.region()),
+			"add ?region=REGION to the address")
 	case isDenied && keys.ID == "":
-		return fmt.Errorf("%s: %w: no credentials are configured", at, bucket.ErrRefused)
+		return hint.With(fmt.Errorf("%s: %w: no credentials are configured", at, bucket.ErrRefused),
+			"set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY; see aergo help object-stores")
 	case isDenied, no.isNotUnderstood():
 		return fmt.Errorf("%s: %w: %w", at, bucket.ErrRefused, no)
 	}
-	return fmt.Errorf("%s: the server returned status %d: %w", at, no.status, no)
+	return hint.With(fmt.Errorf("%s: the server returned status %d: %w", at, no.status, no),
+		"try again later, or test the server with aergo store check ADDRESS")
 }
