@@ -67,12 +67,12 @@ func (t *Tree) CheckWhole(e *FileStatus) error {
 	if w == nil || e.Removed == 0 || !w.Reading.IsText() {
 		return nil
 	}
-	copied, err := t.loadContent(w.Copy)
-	if err != nil {
+	data, err := t.read(e.Path)
+	if err != nil || isEnded(data) {
 		return err
 	}
-	data, err := t.read(e.Path)
-	if err == nil && isEnded(copied) && !isEnded(data) {
+	copied, err := t.loadContent(w.Copy)
+	if err == nil && isEnded(copied) {
 		err = fmt.Errorf("%s: %w, and rows are missing", e.Path, ErrTruncated)
 	}
 	return err
@@ -159,18 +159,26 @@ func (t *Tree) file(name string, w *fileState) (data []byte, edited bool, err er
 
 // recordCopy records data, which was just read from or written to a file, as its copy. If the file has been
 // saved since it was read, it counts as edited.
-func (t *Tree) recordCopy(name string, w *fileState, data []byte) (err error) {
-	now, wasRead := t.seen[pathOf(name)]
-	if !wasRead {
-		if now, err = t.stamp(name); err != nil {
-			return err
-		}
-	}
-	id, err := t.storeContent(data)
+func (t *Tree) recordCopy(name string, w *fileState, data []byte) error {
+	then := *w
+	err := t.recordStamp(name, &then)
 	if err == nil {
-		w.Copy, w.Bytes, w.Time = id, now.Bytes, now.Time
+		then.Copy, err = t.storeContent(data)
+	}
+	if err == nil {
+		*w = then
 	}
 	delete(t.found, name)
+	return err
+}
+
+// recordStamp records the size and the time that a file had when it was read, or else has now.
+func (t *Tree) recordStamp(name string, w *fileState) (err error) {
+	now, wasRead := t.seen[pathOf(name)]
+	if !wasRead {
+		now, err = t.stamp(name)
+	}
+	w.Bytes, w.Time = now.Bytes, now.Time
 	return err
 }
 

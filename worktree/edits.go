@@ -32,7 +32,7 @@ type edits struct {
 
 // edits returns the cached result of compare.
 func (t *Tree) edits(ctx context.Context, name string) (e *edits, err error) {
-	if e = t.found[name]; e == nil {
+	if e = t.found[name]; e == nil || e.Copy.IsExcerpt() {
 		if e, err = t.compare(ctx, name, false, true); err == nil {
 			t.found[name] = e
 		}
@@ -55,7 +55,12 @@ func (t *Tree) compare(ctx context.Context, name string, asIs, mayBeOld bool) (*
 	if err := t.readCopy(ctx, w, e); err != nil {
 		return nil, err
 	}
+	return t.compareWithCopy(ctx, name, e, data, asIs, mayBeOld)
+}
 
+// compareWithCopy is compare for the content of a file, once e has the copy.
+func (t *Tree) compareWithCopy(ctx context.Context, name string, e *edits, data []byte, asIs, mayBeOld bool) (*edits, error) {
+	w := t.record.Files[name]
 	r := e.Copy.Reading // which knows how dates were written, and the columns that do not fit
 	r.Order = w.Reading.Order
 	fault := e.findEdits(w, r, data, asIs)
@@ -95,6 +100,9 @@ func (t *Tree) readCopy(ctx context.Context, w *fileState, e *edits) (err error)
 	data, err := t.loadContent(w.Copy)
 	if err == nil {
 		e.Copy, err = w.ReadCopy(ctx, e.Table, data)
+	}
+	if err == nil {
+		t.storeIndex(w.Copy, e.Copy)
 	}
 	return err
 }

@@ -23,7 +23,7 @@ type intent struct {
 
 // logIntent saves the next record and copy of a file, if its table has counters.
 func (t *Tree) logIntent(w *fileState, e *edits, then fileState, copied []byte, when intent) (err error) {
-	if len(change.CountersOf(e.Table.Schema).Columns) == 0 {
+	if !needsIntent(e) {
 		return nil
 	}
 	then.Shows, then.Bytes, then.Time, when.Then = position{}, 0, 0, &then
@@ -33,6 +33,16 @@ func (t *Tree) logIntent(w *fileState, e *edits, then fileState, copied []byte, 
 	w.Intent = &when
 	return t.save()
 }
+
+// logWrite is logIntent for a file that is about to get a new content.
+func (t *Tree) logWrite(w *fileState, e *edits, then fileState, copied, file []byte) error {
+	if !needsIntent(e) { // which spares hashing the file
+		return nil
+	}
+	return t.logIntent(w, e, then, copied, intent{File: nameOf(file)})
+}
+
+func needsIntent(e *edits) bool { return len(change.CountersOf(e.Table.Schema).Columns) > 0 }
 
 // resolveIntents completes or discards the intents that another process has left.
 func (t *Tree) resolveIntents(ctx context.Context) error {

@@ -167,11 +167,14 @@ func (t *Tree) applyLayout(ctx context.Context, out *WriteResult, layouts *impor
 	if w.hasLayout(l) && !isNews {
 		return nil
 	}
-	e, err := t.edits(ctx, out.Path)
+	if !isNews && w.Layout.Shared == l.Digest() && w.Layout.Copy == out.patch.from {
+		req.Changes = out.patch.changes
+	}
+	e, err := t.editsNear(ctx, out.Path, req.Changes)
 	switch {
 	case err != nil || e.missing:
 		return err
-	case e.fault == nil && (e.File.Rows == nil || bytes.Equal(e.File.Data, e.Copy.Data)):
+	case e.hasBytesOfCopy():
 	case req.IsNewForm && e.hasNewForm:
 		out.Notes = append(out.Notes, keepsOwnForm)
 		return nil
@@ -181,16 +184,36 @@ func (t *Tree) applyLayout(ctx context.Context, out *WriteResult, layouts *impor
 	default:
 		return nil
 	}
-	if err := t.readCopy(ctx, w, e); err != nil || !importer.HasLayout(e.Copy.Format, e.Table.Edition) {
+	err = t.writeLayout(ctx, out, l, e, req, isNews)
+	if !errors.Is(err, importer.ErrExcerpt) {
 		return err
 	}
-	if !isNews && w.Layout.Shared == l.Digest() && w.Layout.Copy == out.patch.from {
-		req.Changes = out.patch.changes
+	if e, err = t.edits(ctx, out.Path); err != nil || !e.hasBytesOfCopy() {
+		return err
+	}
+	return t.writeLayout(ctx, out, l, e, req, isNews)
+}
+
+// hasBytesOfCopy reports whether a file is there, and is equal to its copy.
+func (e *edits) hasBytesOfCopy() bool {
+	return !e.missing && e.fault == nil && (e.File.Rows == nil || bytes.Equal(e.File.Data, e.Copy.Data))
+}
+
+// writeLayout is applyLayout for a file without edits. isNews says that others have changed its frame or
+// form.
+func (t *Tree) writeLayout(
+	ctx context.Context, out *WriteResult, l *importer.Layout, e *edits, req importer.ArrangeRequest, isNews bool,
+) error {
+	w := t.record.Files[out.Path]
+	if err := t.readCopy(ctx, w, e); err != nil || !importer.HasLayout(e.Copy.Format, e.Table.Edition) {
+		return err
 	}
 
 	now := *w // the record stays as it is unless the file is written
 	data, isRestructured, err := t.arrange(ctx, out.Path, &now, l, e, req)
 	switch {
+	case err != nil && e.Copy.IsExcerpt():
+		return importer.ErrExcerpt
 	case ctx.Err() != nil:
 		return ctx.Err()
 	case err != nil && isNews:
@@ -200,8 +223,15 @@ func (t *Tree) applyLayout(ctx context.Context, out *WriteResult, layouts *impor
 		now = *w
 		out.Notes = append(out.Notes, fmt.Sprintf("kept your row order and formatting, since the shared layout does not fit: %v", err))
 	case !bytes.Equal(data, e.Copy.Data):
-		if err := t.store(out.Path, &now, data, data); err != nil {
+		whole, next, err := expand(e.Copy, data)
+		if err == nil {
+			err = t.store(out.Path, &now, whole, whole)
+		}
+		if err != nil {
 			return err
+		}
+		if next.Rows != nil {
+			t.storeIndex(now.Copy, next)
 		}
 		out.Rearranged = true
 	}
@@ -252,6 +282,10 @@ func (t *Tree) arrange(
 	arranged, err := w.readArranged(e, a)
 	if err != nil {
 		return nil, false, err
+	}
+
+	if !e.Copy.IsExcerpt() {
+		t.storeIndex(nameOf(a.Data), arranged)
 	}
 
 	var columns form.Difference

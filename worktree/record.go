@@ -2,8 +2,6 @@ package worktree
 
 import (
 	"context"
-	"crypto/sha256"
-	"encoding/hex"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -11,8 +9,6 @@ import (
 	"os"
 	"slices"
 	"strings"
-
-	"github.com/klauspost/compress/zstd"
 
 	"aergo/ops/importer"
 	"aergo/ops/importer/change"
@@ -23,7 +19,9 @@ const (
 	ownFolder  = "files"      // in the repository's folder
 	recordFile = "files.json" // in ownFolder
 	lockFile   = "lock"       // likewise
-	version    = 1            // of the record
+	// A record has the first version until a content is stored in pieces, which release 0.3 cannot read.
+	firstVersion      = 1
+	versionWithPieces = 2
 	// maxPastCopies is how many earlier states of a file are remembered, so that it comes back as it was.
 	maxPastCopies = 3
 )
@@ -108,8 +106,9 @@ func (t *Tree) load() error {
 	if err == nil {
 		err = json.Unmarshal(data, &r)
 	}
-	if err == nil && r.Version > version {
-		err = fmt.Errorf("list of working files: %w: it has version %d, but this aergo reads version %d", object.ErrLater, r.Version, version)
+	if err == nil && r.Version > versionWithPieces {
+		err = fmt.Errorf("list of working files: %w: it has version %d, but this aergo reads version %d",
+			object.ErrLater, r.Version, versionWithPieces)
 	}
 	if err == nil {
 		t.record, t.text, t.found = r, data, map[string]*edits{}
@@ -160,27 +159,17 @@ func (t *Tree) save() error {
 	if err := t.refreshMarkers(); err != nil {
 		return err
 	}
-	used := map[string]bool{recordFile: true, lockFile: true}
+	used := map[string]bool{}
 	for _, w := range t.record.Files {
 		w.uses(used)
 	}
-	folder, err := t.own.Open(".")
-	if err != nil {
-		return err
-	}
-	names, err := folder.Readdirnames(-1)
-	for _, name := range names {
-		if !used[name] && isOwnName(name) {
-			err = errors.Join(err, t.own.Remove(name))
-		}
-	}
-	return errors.Join(err, folder.Close())
+	return t.removeUnused(used)
 }
 
-// isOwnName reports whether aergo has named a file in ownFolder: a content, or a temporary file. Other
-// programs leave files there that may not be removable.
+// isOwnName reports whether aergo has named a file in ownFolder: a content, a piece, an index, or a
+// temporary file. Other programs leave files there that may not be removable.
 func isOwnName(name string) bool {
-	_, err := object.ParseHash(name)
+	_, err := object.ParseHash(strings.TrimSuffix(name, indexSuffix))
 	return err == nil || strings.HasSuffix(name, ".new")
 }
 
@@ -204,46 +193,6 @@ func (w *fileState) uses(used map[string]bool) {
 			other.uses(used)
 		}
 	}
-}
-
-// storeContent stores a content and returns its name.
-func (t *Tree) storeContent(data []byte) (string, error) {
-	if err := t.makeRecordFolder(); err != nil {
-		return "", err
-	}
-	name := nameOf(data)
-	if _, err := t.own.Stat(name); err == nil {
-		return name, nil
-	}
-	w, err := zstd.NewWriter(nil, zstd.WithEncoderLevel(zstd.SpeedFastest))
-	if err != nil {
-		return "", err
-	}
-	return name, errors.Join(replace(t.own, name, w.EncodeAll(data, nil)), w.Close())
-}
-
-// loadContent returns a stored content by its name.
-func (t *Tree) loadContent(name string) ([]byte, error) {
-	packed, err := t.own.ReadFile(name)
-	if err != nil {
-		return nil, err
-	}
-	r, err := zstd.NewReader(nil)
-	if err != nil {
-		return nil, err
-	}
-	defer r.Close()
-	data, err := r.DecodeAll(packed, nil)
-	if err == nil && nameOf(data) != name {
-		err = fmt.Errorf("the saved copy %s of a working file is damaged", name[:8])
-	}
-	return data, err
-}
-
-// nameOf returns the name of a content.
-func nameOf(data []byte) string {
-	sum := sha256.Sum256(data)
-	return hex.EncodeToString(sum[:])
 }
 
 // Forget turns working files off for this clone. Existing files stay on disk.

@@ -226,9 +226,12 @@ func (t *Tree) apply(ctx context.Context, plans []plan) error {
 	}
 	for i := range plans {
 		if p := &plans[i]; p.edits != nil {
-			err := t.storeRowKeys(&p.then, p.edits.File)
+			data, err := p.edits.File.Whole()
 			if err == nil {
-				err = t.logIntent(p.written, p.edits, p.then, p.edits.File.Data, intent{After: p.after})
+				err = t.storeRowKeys(&p.then, p.edits.File)
+			}
+			if err == nil {
+				err = t.logIntent(p.written, p.edits, p.then, data, intent{After: p.after})
 			}
 			if err != nil {
 				return err
@@ -303,14 +306,32 @@ func (t *Tree) plan(ctx context.Context, p *plan, req Request) error {
 // planTransactions turns a working file's edits into transactions, unless the user must decide something
 // first.
 func (t *Tree) planTransactions(ctx context.Context, p *plan, req Request) error {
-	w := p.written
+	if req.Reading == nil && req.Form == "" && !req.AsIs && !req.Drops {
+		e, err := t.editsNear(ctx, p.Path, nil)
+		if err != nil {
+			return err
+		}
+		before, state := *p, *p.written
+		if err := t.planEdits(ctx, p, e, req); err == nil || !e.Copy.IsExcerpt() {
+			return err
+		}
+		*p, *p.written = before, state
+	}
+
 	e, err := t.edits(ctx, p.Path)
 	if req.AsIs && err == nil {
 		e, err = t.compare(ctx, p.Path, true, req.Drops)
 	}
-	switch {
-	case err != nil:
+	if err != nil {
 		return err
+	}
+	return t.planEdits(ctx, p, e, req)
+}
+
+// planEdits is planTransactions for edits that have been found.
+func (t *Tree) planEdits(ctx context.Context, p *plan, e *edits, req Request) error {
+	w := p.written
+	switch {
 	case e.fault != nil:
 		return &ReadError{p.Path, p.Table, e.fault}
 	case len(e.Changes)+len(e.Fresh)+len(e.Renamed)+len(e.unseen)+len(e.dropped) == 0 && !e.hasNewForm && !e.hasOldForm &&
@@ -421,7 +442,14 @@ func (t *Tree) recordStagedEdits(ctx context.Context, p *plan) error {
 	if err := t.storeRowKeys(w, e.File); err != nil {
 		return err
 	}
-	return t.recordStaged(ctx, p.Path, w, e.File.Data, !p.isBehind && maps.Equal(w.Columns, change.NamesIn(schema)))
+	data, err := e.File.Whole()
+	if err == nil {
+		err = t.recordStaged(ctx, p.Path, w, data, !p.isBehind && maps.Equal(w.Columns, change.NamesIn(schema)))
+	}
+	if err == nil {
+		t.storeIndex(w.Copy, e.File)
+	}
+	return err
 }
 
 // recordStaged makes the content of a file its copy. isAll says that the table has nothing else.

@@ -81,7 +81,7 @@ func (t *Tree) status(ctx context.Context) ([]FileStatus, error) {
 			out = append(out, FileStatus{Path: name, Table: t.record.Files[name].Table, NotOwned: err.Error()})
 			continue
 		}
-		e, err := t.edits(ctx, name)
+		e, err := t.editsNear(ctx, name, nil)
 		if err != nil {
 			return nil, err
 		}
@@ -151,7 +151,7 @@ func (t *Tree) Changes(ctx context.Context, name string, fn func(format.Change) 
 		if t.record.Files[name] == nil {
 			return false, fmt.Errorf("%s: %w", name, ErrUntracked)
 		}
-		e, err = t.edits(ctx, name)
+		e, err = t.editsNear(ctx, name, nil)
 		return err == nil && len(e.Changes)+len(e.Results) == 0, err
 	})
 	if err != nil {

@@ -77,6 +77,9 @@ func (t *Tree) trackNew(ctx context.Context, p *plan, req Request) error {
 	}
 
 	_, err = t.write(ctx, p.Path, p.Table) // for the rows that the file did not have
+	if err == nil {
+		t.indexFirstCopy(ctx, w)
+	}
 	return err
 }
 

@@ -11,6 +11,7 @@ import (
 	"slices"
 	"time"
 
+	"aergo/internal/pieces"
 	"aergo/internal/problem"
 	"aergo/ops/importer"
 	"aergo/ops/importer/change"
@@ -49,6 +50,8 @@ type Tree struct {
 	lock   lock.Lock
 	record record
 	text   []byte // of the record, as it was read or written last
+	codec  codec
+	scale  pieces.Scale // of the last command
 	// Own says that the tables changed because the user discarded their own edits, which they may make again.
 	Own bool
 	// Unattended says that sync is at work, which may run unwatched while an editor has a file open.
@@ -68,10 +71,11 @@ func Open(api repo.API, repository, command string) (*Tree, error) {
 		return nil, err
 	}
 	t := &Tree{
-		api: api, root: root, record: record{Version: version, Files: map[string]*fileState{}},
+		api: api, root: root, record: record{Version: firstVersion, Files: map[string]*fileState{}},
 		found: map[string]*edits{}, elsewhere: map[string]*os.Root{},
 	}
 	t.seen = map[string]Stamp{}
+	t.scale = pieces.ScaleIn(context.Background())
 	own := filepath.Join(repository, ownFolder)
 	t.lock = lock.NewFile(filepath.Join(own, lockFile), command)
 	if t.own, err = os.OpenRoot(own); err == nil {
@@ -103,6 +107,7 @@ func (t *Tree) HasFiles() bool { return len(t.record.Files) > 0 }
 // update runs fn behind the lock, with which nobody else changes the record. It reads that again before, and
 // saves it afterwards unless fn fails.
 func (t *Tree) update(ctx context.Context, fn func() error) error {
+	t.scale = pieces.ScaleIn(ctx)
 	if err := t.makeRecordFolder(); err != nil {
 		return err
 	}
@@ -152,6 +157,7 @@ const (
 // Another process may rewrite a file and then the record meanwhile, which looks like an edit or a missing
 // copy. In that case read is called again.
 func (t *Tree) readConsistent(ctx context.Context, read func() (same bool, err error)) error {
+	t.scale = pieces.ScaleIn(ctx)
 	for tries := 1; ; tries++ {
 		if err := t.resolveIntents(ctx); err != nil {
 			return err

@@ -213,7 +213,7 @@ func (t *Tree) writeAs(ctx context.Context, name, tableName string) (out WriteRe
 	}
 	since, _ := importer.ChangedSince(ctx, t.api, w.Table, w.Shows.Block) // without it, all rows are compared
 	if out.Created || !since.IsAll || len(since.Changes) > 0 {
-		err = t.catchUp(ctx, &out, w, at.Block, since)
+		err = t.catchUp(ctx, &out, at.Block, since)
 	}
 	if err == nil {
 		w.Shows = at
@@ -223,11 +223,26 @@ func (t *Tree) writeAs(ctx context.Context, name, tableName string) (out WriteRe
 
 // catchUp brings a file and its copy to what the table has at a block, which is empty if something is
 // pending.
-func (t *Tree) catchUp(ctx context.Context, out *WriteResult, w *fileState, block string, since importer.TableChanges) error {
+func (t *Tree) catchUp(ctx context.Context, out *WriteResult, block string, since importer.TableChanges) error {
+	if since.IsAll && !out.Created {
+		e, err := t.editsNear(ctx, out.Path, since.Changes)
+		if err == nil {
+			err = t.writeChanges(ctx, out, e, block, since)
+		}
+		if !errors.Is(err, importer.ErrExcerpt) {
+			return err
+		}
+	}
 	e, err := t.edits(ctx, out.Path)
 	if err != nil {
 		return err
 	}
+	return t.writeChanges(ctx, out, e, block, since)
+}
+
+// writeChanges is catchUp for a file whose edits have been found.
+func (t *Tree) writeChanges(ctx context.Context, out *WriteResult, e *edits, block string, since importer.TableChanges) error {
+	w := t.record.Files[out.Path]
 	if err := t.readCopy(ctx, w, e); err != nil {
 		return err
 	}
@@ -251,6 +266,10 @@ func (t *Tree) catchUp(ctx context.Context, out *WriteResult, w *fileState, bloc
 	if err != nil {
 		return err
 	}
+	copied, next, err := expand(e.Copy, copied)
+	if err != nil {
+		return err
+	}
 	m := change.Merge(e.Changes, theirs, change.Counters{Columns: change.CountersOf(e.Table.Schema).Columns, Own: t.Own})
 	wrote, reading := e.unseen.Then(m.ForFile), base.Reading
 	var file []byte
@@ -262,7 +281,9 @@ func (t *Tree) catchUp(ctx context.Context, out *WriteResult, w *fileState, bloc
 		file = copied
 	} else if base, err = w.withTableColumns(e.Table, e.File, e); err == nil {
 		wrote = base.Within(wrote)
-		file, notes, err = edit(base, wrote)
+		if file, notes, err = edit(base, wrote); err == nil {
+			file, _, err = expand(e.File, file)
+		}
 	}
 	if err != nil {
 		return err
@@ -279,7 +300,7 @@ func (t *Tree) catchUp(ctx context.Context, out *WriteResult, w *fileState, bloc
 	}
 	disputed := e.disputed.With(m.Disputed)
 	now.Disputed = w.Disputed.With(disputed)
-	if err = t.logIntent(w, e, now, copied, intent{File: nameOf(file)}); err == nil {
+	if err = t.logWrite(w, e, now, copied, file); err == nil {
 		err = t.store(out.Path, &now, copied, file)
 	}
 	if w.Intent = nil; err != nil {
@@ -288,6 +309,9 @@ func (t *Tree) catchUp(ctx context.Context, out *WriteResult, w *fileState, bloc
 	out.Rows, out.Disputed, out.Notes = uint64(len(wrote)), disputed, append(e.noteOnVersion(), notes...)
 	if since.IsAll && bytes.Equal(base.Data, e.Copy.Data) && bytes.Equal(copied, patched) {
 		out.patch = rowPatch{w.Copy, theirs}
+	}
+	if next.Rows != nil && bytes.Equal(copied, patched) {
+		t.storeIndex(now.Copy, next)
 	}
 	out.Dropped = e.droppedColumns(out.Path, w.Table)
 	if added, _, removed := theirs.Count(); out.Created {
@@ -332,7 +356,7 @@ func (t *Tree) store(name string, w *fileState, base, file []byte) error {
 	w.Copy = id
 	w.Bytes, w.Time = 0, 0
 	if string(base) == string(file) {
-		err = t.recordCopy(name, w, base)
+		err = t.recordStamp(name, w)
 	}
 	t.followWrite(name, &old, w, versions)
 	return err

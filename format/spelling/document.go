@@ -61,12 +61,18 @@ func Learn(s *Spelling, d Document) error { return LearnChanges(s, d, nil) }
 
 // LearnChanges is like Learn for a document whose other rows are known to have the spelling.
 func LearnChanges(s *Spelling, d Document, changed RowSet) error {
-	d.LearnStyle(s)
-	if len(s.changed) > 0 {
+	if LearnsNewStyle(s, d) {
 		changed = nil
 	}
 	d.LearnFrame(s)
 	return d.LearnRows(s, changed)
+}
+
+// LearnsNewStyle notes the style of a document, and reports whether it has changed. Then any row may depart
+// from it.
+func LearnsNewStyle(s *Spelling, d Document) bool {
+	d.LearnStyle(s)
+	return len(s.changed) > 0
 }
 
 // ChangedRows returns the rows whose text is not in an earlier version. old has the earlier number of each

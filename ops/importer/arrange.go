@@ -1,6 +1,7 @@
 package importer
 
 import (
+	"cmp"
 	"context"
 	"maps"
 	"slices"
@@ -63,6 +64,14 @@ func (l *Layout) Arrange(ctx context.Context, f File, req ArrangeRequest) (Arran
 	out.Adoption.Order = req.Adoption.Order || slices.IsSorted(order)
 	added, _, removed := req.Changes.Count()
 	hasSameRows := req.Changes != nil && added+removed == 0
+	if f.IsExcerpt() {
+		if req.Changes == nil || !req.Adoption.Spelling || !req.Adoption.Frame {
+			return out, ErrExcerpt
+		}
+		if err := cmp.Or(f.checkCovers(req.Changes), f.checkOrder(patches, req.Adoption, hasSameRows)); err != nil {
+			return out, err
+		}
+	}
 	switch {
 	case hasSameRows, len(patches) == 0 && slices.IsSorted(order):
 	case out.Adoption.Order, slices.ContainsFunc(patches, roworder.Patch.IsSort):

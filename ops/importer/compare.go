@@ -204,7 +204,10 @@ func (t *Table) Beyond(ctx context.Context, f File, since TableChanges, others .
 	}, others...)
 
 	if since.IsAll {
-		return c.rebaseChanges(since.Changes), nil
+		return c.rebaseChanges(since.Changes), f.checkCovers(since.Changes)
+	}
+	if f.IsExcerpt() {
+		return nil, ErrExcerpt
 	}
 	if err = c.compareExisting(ctx, t, nil); err == nil {
 		err = c.addNewRows()

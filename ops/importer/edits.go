@@ -79,7 +79,9 @@ func (e *Edits) find() (err error) {
 	if err != nil {
 		return err
 	}
-	all, e.notes = userEdits(e.Copy, e.File, all)
+	if all, e.notes, err = userEdits(e.Copy, e.File, all); err != nil {
+		return err
+	}
 	if err := e.findCalculations(); err != nil {
 		return err
 	}
@@ -157,6 +159,9 @@ func (f File) withKeysOf(other File) (File, error) {
 	}
 	if maps.Equal(wide.Options.Types, f.Options.Types) {
 		return f, nil
+	}
+	if f.IsExcerpt() {
+		return f, ErrExcerpt
 	}
 	return wide.Reread(f.Data)
 }

@@ -26,6 +26,8 @@ type File struct {
 	keys func() *keyMatcher // which finds them once
 	// tuples returns the encoded keys in ascending order, which it also finds once.
 	tuples func() [][]byte
+
+	excerpt *excerpt // nil for a whole file
 }
 
 // View says how a file shows a table whose columns may have been renamed since.

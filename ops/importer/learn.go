@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"context"
+	"errors"
 	"maps"
 	"slices"
 	"sync"
@@ -38,11 +39,20 @@ func (l *Layout) Transactions(ctx context.Context, e LayoutEdit) (all [][]table.
 	if e.Copy.Rows != nil {
 		old = pairRows(e.Copy, e.File)
 	}
+	if e.File.IsExcerpt() {
+		if err := e.File.checkOrder(patches, e.Adoption, hasSameRows(e.Copy, e.File)); err != nil {
+			return nil, err
+		}
+	}
 	marks := e.File.marks()
 	if p, needed := e.orderChange(patches, old, marks); needed {
 		all = l.orderTransactions(p)
 	}
-	if change := e.spellingChange(s, old, marks); change != nil {
+	change, err := e.spellingChange(s, old, marks)
+	if errors.Is(err, ErrExcerpt) {
+		return nil, err
+	}
+	if err == nil && change != nil { // the rows of a file that cannot be taken apart are shared all the same
 		all = append(all, l.newEntry(spellingField, change))
 	}
 	return all, nil
@@ -74,30 +84,35 @@ func (e *LayoutEdit) orderChange(patches []roworder.Patch, old []int, marks func
 	return roworder.Diff(patches, before, after())
 }
 
-// spellingChange returns the notes that a file adds to a spelling. It returns nil for a file that cannot be
-// taken apart, whose rows are shared all the same.
-func (e *LayoutEdit) spellingChange(s *spelling.Spelling, old []int, marks func() []roworder.Mark) []byte {
+// spellingChange returns the notes that a file adds to a spelling.
+func (e *LayoutEdit) spellingChange(s *spelling.Spelling, old []int, marks func() []roworder.Mark) ([]byte, error) {
 	d, err := e.File.document(e.Schema, marks)
 	if err != nil || d == nil || e.IsStale {
-		return nil
+		return nil, err
 	}
 	var before spelling.Document
 	if e.Copy.Rows != nil {
 		if before, err = e.Copy.document(e.Schema, nil); err != nil || before == nil {
-			return nil
+			return nil, err
 		}
 	}
 	var changed spelling.RowSet
 	if e.IsCurrent && e.Adoption.Spelling {
 		changed = spelling.ChangedRows(before, d, old)
 	}
+	if e.File.IsExcerpt() && changed == nil {
+		return nil, ErrExcerpt
+	}
 	if s.IsEmpty() && e.File.isPlain(d, changed) {
-		return nil
+		return nil, nil
 	}
 
 	reading := e.File.sharedSettings(e.Schema)
 	if e.IsCurrent || before == nil || s.IsEmpty() {
 		s.Store(readingNote, reading)
+		if e.File.IsExcerpt() && spelling.LearnsNewStyle(s, d) {
+			return nil, ErrExcerpt
+		}
 		err = spelling.LearnChanges(s, d, changed)
 	} else {
 		err = spelling.LearnEdits(s, before, d, old)
@@ -105,10 +120,7 @@ func (e *LayoutEdit) spellingChange(s *spelling.Spelling, old []int, marks func(
 			s.Store(readingNote, reading)
 		}
 	}
-	if err != nil {
-		return nil
-	}
-	return s.Change()
+	return s.Change(), err
 }
 
 // isPlain reports whether a file is written as aergo writes new ones, and so needs no notes. The rows outside

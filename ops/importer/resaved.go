@@ -21,10 +21,13 @@ import (
 
 // userEdits returns the user's changes from a to b, and notes on those that only a spreadsheet has made. It
 // records the layouts that it finds in b.
-func userEdits(a, b File, all change.List) (change.List, []string) {
+func userEdits(a, b File, all change.List) (change.List, []string, error) {
 	tally := autoconvert.Tally{}
 	for i := range all {
 		countChangedCells(tally, &all[i])
+	}
+	if a.IsExcerpt() && len(tally.Kinds()) > 0 { // only the whole column shows whether it was reformatted
+		return nil, nil, ErrExcerpt
 	}
 	var notes []string
 	spoilt := map[string][]autoconvert.Conversion{}
@@ -44,7 +47,7 @@ func userEdits(a, b File, all change.List) (change.List, []string) {
 		notes = append(notes, "these changes look like a spreadsheet's reformatting, and are ignored; to make one on purpose, use aergo put")
 	}
 	if len(a.Reading.Dates)+len(b.Reading.Dates)+len(spoilt) == 0 {
-		return all, nil
+		return all, nil, nil
 	}
 
 	return all.Where(func(_ *format.Change, f *format.FieldChange) bool {
@@ -54,7 +57,7 @@ func userEdits(a, b File, all change.List) (change.List, []string) {
 		})
 		f.Before, f.After = a.plainValue(f.Name, f.Before), b.plainValue(f.Name, f.After)
 		return !isSpoilt && !normalize.SamePlain(f.Before, f.After)
-	}), notes
+	}), notes, nil
 }
 
 // countChangedCells counts the cells of a change that had a value.
@@ -142,13 +145,13 @@ func (e *Edits) notesOnEdits() []string {
 	edited := map[string]bool{}
 	for i := range e.Changes {
 		if e.Changes[i].Added {
-			return e.File.Rows.Notes()
+			return e.File.notes()
 		}
 		for _, f := range e.Changes[i].Fields {
 			edited[f.Name] = true
 		}
 	}
-	return slices.DeleteFunc(e.File.Rows.Notes(), func(note string) bool {
+	return slices.DeleteFunc(e.File.notes(), func(note string) bool {
 		return slices.ContainsFunc(e.File.Rows.Columns(), func(c format.Column) bool {
 			return !edited[e.File.Names[c.Name]] && strings.HasPrefix(note, c.Name+": ")
 		})

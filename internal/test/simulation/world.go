@@ -9,6 +9,7 @@ import (
 	"slices"
 	"sync/atomic"
 
+	"aergo/internal/pieces"
 	"aergo/repo"
 )
 
@@ -88,6 +89,9 @@ type world struct {
 // Play plays a plan in a temporary folder. Its error is about that folder; faults of the product are in the
 // result.
 func Play(ctx context.Context, plan Plan, opts Options) (Result, error) {
+	if plan.Seed%2 == 1 { // the small working files are then read in excerpts, as large ones are
+		ctx = pieces.WithScale(ctx, pieces.Scale{Size: 8, LeadRows: 1})
+	}
 	w, err := newWorld(ctx, plan, opts)
 	if err != nil {
 		return Result{}, err

@@ -1,0 +1,234 @@
+package importer
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+
+	"aergo/format/autoconvert"
+	"aergo/format/roworder"
+	"aergo/ops/importer/change"
+	"aergo/table/normalize"
+)
+
+// An excerpt is a valid file that lacks some runs of rows, its gaps. The gaps of a copy and of its edited
+// file hold the same rows, so comparing, merging and editing the two excerpts gives the results of the whole
+// files at the cost of the edit. That holds under these conditions:
+//
+//   - Both excerpts have the signature that the whole copy had when it was read last. So the rows in the
+//     gaps are read as they were, and the rows of the excerpt as they would be among them.
+//   - Each gap lies between the same two rows in both, and a row begins right behind it. So no quote is open
+//     across a gap.
+//   - Both have the same keys in the same order, or else the whole copy and the new excerpt are sorted. With
+//     a gap between the rows 100 and 900, a new row 500 is either out of order or parts those two. So keys
+//     stay unique.
+//
+// Every step that needs more than the excerpt has fails with ErrExcerpt.
+
+// ErrExcerpt says that an excerpt is not enough. The caller then starts again with the whole file.
+var ErrExcerpt = errors.New("the whole file is needed")
+
+// excerpt is what a File that is an excerpt knows of the whole.
+type excerpt struct {
+	isSorted bool   // the whole file is in the order of its keys
+	leadRows int    // that must stand above the first gap
+	gaps     []gap  // of a text, ascending
+	whole    []byte // nil until File.Whole has put it together
+	// expand returns the whole workbook for an edited excerpt. It is nil for a text.
+	expand func(data []byte) ([]byte, error)
+}
+
+// gap is a run of rows that an excerpt of a text lacks.
+type gap struct {
+	at            int // the offset in the excerpt
+	text          []byte
+	marks         []Mark // in text
+	before, after []byte // the keys of the rows around it
+}
+
+// Excerpts is an excerpt of a copy, and the matching excerpt of its file.
+type Excerpts struct {
+	Copy, File []byte
+	IsEdited   bool // the file differs from the copy
+
+	index          *Index
+	ofCopy, ofFile excerpt
+}
+
+// IsExcerpt reports whether Data and Rows are only a part of the file.
+func (f File) IsExcerpt() bool { return f.excerpt != nil }
+
+// signature returns a text that is equal for two versions which are read alike.
+func (f File) signature() string {
+	opt := f.Options
+	return fmt.Sprintf("%s %q %#v %#v %t %q %d %d %d %q %#v %d", f.Rows.Signature(), opt.Key, opt.Types, opt.Found, opt.Typed,
+		opt.Encoding, opt.Delimiter, opt.Decimal, opt.HeaderRow, opt.Sheet, f.Reading.Dates, f.Reading.Below)
+}
+
+// ReadCopyExcerpt reads the excerpt of the copy.
+func (e *Edits) ReadCopyExcerpt(v *View, x *Excerpts) (err error) {
+	e.Copy, err = v.Read(e.Table, v.Reading, x.Copy)
+	if err != nil || e.Copy.signature() != x.index.Signature {
+		return ErrExcerpt
+	}
+	// Later versions are read with the formats of dates that the copy has shown, which changes the notes.
+	if !maps.Equal(e.Copy.Reading.Layouts, v.Reading.Layouts) {
+		if e.Copy, err = v.Read(e.Table, e.Copy.Reading, x.Copy); err != nil {
+			return ErrExcerpt
+		}
+	}
+	e.Copy.excerpt = &x.ofCopy
+	return e.Copy.nameGaps()
+}
+
+// nameGaps finds the rows around each gap.
+func (f File) nameGaps() error {
+	gaps, previous := f.excerpt.gaps, -1
+	if len(gaps) == 0 {
+		return nil
+	}
+	for row, at := range f.rowStarts {
+		if len(gaps) > 0 && gaps[0].at == at && previous >= 0 {
+			gaps[0].before, gaps[0].after = f.tuples()[previous], f.tuples()[row]
+			gaps = gaps[1:]
+		}
+		previous = row
+	}
+	if len(gaps) > 0 {
+		return ErrExcerpt
+	}
+	return nil
+}
+
+// CheckExcerpts follows Find on excerpts. It fails unless the whole files have the same edits and notes.
+func (e *Edits) CheckExcerpts(x *Excerpts) (err error) {
+	if e.File, err = e.Copy.passGaps(e.File); err != nil {
+		return err
+	}
+	isSamePlace := func(a, b gap) bool { return a.at == b.at }
+	if !slices.EqualFunc(e.File.excerpt.gaps, x.ofFile.gaps, isSamePlace) || len(e.Fresh) > 0 || e.CheckNeedsConfirmation() != nil {
+		return ErrExcerpt
+	}
+	e.File.excerpt.whole, e.File.excerpt.expand = x.ofFile.whole, x.ofFile.expand
+
+	for _, c := range e.Changes {
+		for _, f := range c.Fields {
+			if e.File.Reading.Dates[f.Name] == "" && autoconvert.IsOtherDate(change.PlainText(f.After)) { // see notesOnDates
+				return ErrExcerpt
+			}
+		}
+	}
+	return nil
+}
+
+// Revise reads an edited version of an excerpt.
+func (f File) Revise(data []byte) (File, error) {
+	if bytes.Equal(data, f.Data) {
+		return f, nil
+	}
+	next, err := f.Reread(data)
+	if err != nil {
+		return next, ErrExcerpt
+	}
+	return f.passGaps(next)
+}
+
+// passGaps returns a later version of an excerpt with the gaps of f, if the conditions above hold.
+func (f File) passGaps(next File) (File, error) {
+	x := f.excerpt
+	staysSorted := x.isSorted && slices.IsSorted(next.Rows.InputOrder())
+	if next.signature() != f.signature() || len(next.keys().odd) > 0 || !staysSorted && !hasSameRows(f, next) {
+		return next, ErrExcerpt
+	}
+	next.excerpt = &excerpt{isSorted: x.isSorted, leadRows: x.leadRows, gaps: slices.Clone(x.gaps), expand: x.expand}
+	gaps, previous, rows := next.excerpt.gaps, -1, 0
+	if len(gaps) == 0 {
+		return next, nil
+	}
+
+	for row, at := range next.rowStarts {
+		if len(gaps) > 0 && bytes.Equal(next.tuples()[row], gaps[0].after) {
+			if rows < x.leadRows || !bytes.Equal(next.tuples()[previous], gaps[0].before) {
+				break
+			}
+			gaps[0].at = at
+			gaps = gaps[1:]
+		}
+		previous = row
+		rows++
+	}
+	if len(gaps) > 0 {
+		return next, ErrExcerpt
+	}
+	return next, nil
+}
+
+// hasSameRows reports whether two versions have the same keys in the same order.
+func hasSameRows(a, b File) bool {
+	return slices.EqualFunc(a.tuples(), b.tuples(), bytes.Equal) && slices.Equal(a.Rows.InputOrder(), b.Rows.InputOrder())
+}
+
+// Whole returns the bytes of the whole file, also if f is an excerpt.
+func (f File) Whole() (data []byte, err error) {
+	x := f.excerpt
+	switch {
+	case x == nil:
+		return f.Data, nil
+	case x.whole != nil:
+	case x.expand != nil:
+		x.whole, err = x.expand(f.Data)
+	default:
+		var parts [][]byte
+		from := 0
+		for _, g := range x.gaps {
+			parts = append(parts, f.Data[from:g.at], g.text)
+			from = g.at
+		}
+		x.whole = bytes.Join(append(parts, f.Data[from:]), nil)
+	}
+	return x.whole, err
+}
+
+// notes returns the notes on how the file was read, with the line numbers of the whole file.
+func (f File) notes() []string {
+	if f.excerpt == nil {
+		return f.Rows.Notes()
+	}
+	lineFeed := []byte("\n")
+	return f.Rows.NotesAt(func(line int) int {
+		skipped := 0
+		for _, g := range f.excerpt.gaps {
+			if bytes.Count(f.Data[:g.at], lineFeed) < line {
+				skipped += bytes.Count(g.text, lineFeed)
+			}
+		}
+		return line + skipped
+	})
+}
+
+// checkCovers fails if f is an excerpt, and one of some rows of the table may be in a gap.
+func (f File) checkCovers(rows change.List) error {
+	if f.excerpt == nil {
+		return nil
+	}
+	for _, c := range f.Keyed(rows) {
+		mayHold := func(g gap) bool { return bytes.Compare(g.before, c.Tuple) < 0 && bytes.Compare(c.Tuple, g.after) < 0 }
+		isAbsent := f.excerpt.isSorted && normalize.IsCanonicalKey(c.Tuple) && !slices.ContainsFunc(f.excerpt.gaps, mayHold)
+		if !f.hasRow(c.Tuple) && !isAbsent {
+			return ErrExcerpt
+		}
+	}
+	return nil
+}
+
+// checkOrder fails if f is an excerpt that cannot tell where its rows belong in the shared order. The place
+// of a row that comes or goes is known only in the order of the keys.
+func (f File) checkOrder(patches []roworder.Patch, a Adoption, hasSameRows bool) error {
+	movesRows := func(p roworder.Patch) bool { return p.Base == roworder.Descending || len(p.Moves) > 0 }
+	if f.excerpt == nil || a.Order && (hasSameRows || f.excerpt.isSorted && !slices.ContainsFunc(patches, movesRows)) {
+		return nil
+	}
+	return ErrExcerpt
+}

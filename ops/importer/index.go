@@ -1,0 +1,241 @@
+package importer
+
+import (
+	"bytes"
+	"slices"
+	"sort"
+	"strings"
+
+	"aergo/internal/pieces"
+	"aergo/ops/importer/change"
+	"aergo/repo/state/key"
+)
+
+// Index is what reading a whole copy has shown, as far as excerpts of it need that (excerpt.go).
+type Index struct {
+	pieces.Scale
+	Signature string `json:"signature"`
+	IsSorted  bool   `json:"sorted"` // the rows are in the order of their keys
+	// Marks divide a text into sections. The first has the header and the leading rows.
+	Marks []Mark `json:"marks"`
+}
+
+// Mark is the start of a section, which except for the first is the start of a row.
+type Mark struct {
+	At  int    `json:"at"`
+	Key []byte `json:"key,omitempty"` // of that row
+	// IsPinned says that the section has one of the table's Witnesses, and so belongs in every excerpt.
+	IsPinned bool `json:"pinned,omitempty"`
+}
+
+// CanIndex reports whether excerpts can be taken of a file that is read so.
+func (r *ReadSettings) CanIndex() bool { return r.IsText() }
+
+// NewIndex returns the index of the whole file, also if f is an excerpt. It returns nil for a file that has
+// to be read as a whole.
+func (f File) NewIndex(scale pieces.Scale) *Index {
+	dialect := f.Rows.Dialect()
+	hasLineFeeds := dialect.LineEnd != "\r" && !strings.HasPrefix(strings.ToLower(dialect.Encoding), "utf-16")
+	if !f.Reading.CanIndex() || isKeyless(f.Options) || len(f.Reading.loose) > 0 || !hasLineFeeds || len(f.keys().odd) > 0 {
+		return nil
+	}
+	x := &Index{Scale: scale, Signature: f.signature(), IsSorted: !dialect.Unsorted, Marks: []Mark{{}}}
+	var gaps []gap
+	if f.excerpt != nil {
+		x.IsSorted, gaps = f.excerpt.isSorted, f.excerpt.gaps
+	}
+
+	witnesses := f.Rows.Witnesses()
+	rows, shift := 0, 0
+	for row, at := range f.rowStarts {
+		isBehindGap := len(gaps) > 0 && gaps[0].at == at
+		if isBehindGap {
+			for _, m := range gaps[0].marks {
+				x.Marks = append(x.Marks, Mark{At: at + shift + m.At, Key: m.Key})
+			}
+			shift += len(gaps[0].text)
+			gaps = gaps[1:]
+		}
+		// Twice the leading rows, so that some of them may be deleted.
+		isDue := (rows >= 2*x.LeadRows || shift > 0) && at+shift-x.Marks[len(x.Marks)-1].At >= x.Size/2
+		if isBehindGap || isDue {
+			x.Marks = append(x.Marks, Mark{At: at + shift, Key: f.rowAt(row, true).tuple})
+		}
+		if len(witnesses) > 0 && witnesses[0] == f.Rows.Line(row) {
+			x.Marks[len(x.Marks)-1].IsPinned = true
+			witnesses = witnesses[1:]
+		}
+		rows++
+	}
+	return x
+}
+
+// rowStarts yields the number and the offset of each row of a text, from the top.
+func (f File) rowStarts(yield func(row, at int) bool) {
+	line, at := 1, 0
+	for _, row := range f.Rows.InputOrder() {
+		for wanted := f.Rows.Line(row); line < wanted; line++ {
+			at += bytes.IndexByte(f.Data[at:], '\n') + 1
+		}
+		if !yield(row, at) {
+			return
+		}
+	}
+}
+
+// StoredText is a copy that is stored in pieces.
+type StoredText struct {
+	Pieces []pieces.Piece
+	Load   func(p pieces.Piece) ([]byte, error)
+}
+
+// CutText returns excerpts of a copy and of its file that have the rows in which the two differ, and most
+// likely the rows of some changes.
+func (x *Index) CutText(copied StoredText, file []byte, rows change.List) (*Excerpts, error) {
+	now := x.Cut(file)
+	out := &Excerpts{IsEdited: !slices.Equal(copied.Pieces, now), index: x}
+	out.ofCopy = excerpt{isSorted: x.IsSorted, leadRows: x.LeadRows}
+	out.ofFile = excerpt{whole: file}
+	if !out.IsEdited {
+		out.ofCopy.whole = file
+	}
+	common := pieces.Common(copied.Pieces, now)
+	gaps := x.findGaps(common, x.sectionsWith(rows, file, common))
+
+	skipped := 0
+	for _, g := range gaps {
+		skipped += g.To - g.From
+	}
+	length := copied.Pieces[len(copied.Pieces)-1].To
+	if max(length, len(file))-skipped > length/2+16*x.Size {
+		return nil, ErrExcerpt
+	}
+
+	var last pieces.Run
+	var err error
+	for _, g := range gaps {
+		if out.Copy, err = copied.appendRange(out.Copy, last.To, g.From); err != nil {
+			return nil, err
+		}
+		out.File = append(out.File, file[last.To+last.Shift:g.From+g.Shift]...)
+		text := file[g.From+g.Shift : g.To+g.Shift]
+		out.ofCopy.gaps = append(out.ofCopy.gaps, gap{at: len(out.Copy), text: text, marks: x.marksIn(g)})
+		out.ofFile.gaps = append(out.ofFile.gaps, gap{at: len(out.File)})
+		last = g
+	}
+	out.File = append(out.File, file[last.To+last.Shift:]...)
+	out.Copy, err = copied.appendRange(out.Copy, last.To, length)
+	return out, err
+}
+
+func (s StoredText) appendRange(dst []byte, from, to int) ([]byte, error) {
+	for _, p := range s.Pieces {
+		if p.To <= from || p.From >= to {
+			continue
+		}
+		text, err := s.Load(p)
+		if err != nil {
+			return nil, err
+		}
+		dst = append(dst, text[max(from, p.From)-p.From:min(to, p.To)-p.From]...)
+	}
+	return dst, nil
+}
+
+// findGaps returns the runs of sections that an excerpt can lack. A section goes only if the file has it and
+// both its neighbours unchanged, so that the rows around each gap are unchanged too.
+func (x *Index) findGaps(common []pieces.Run, wanted map[int]bool) (gaps []pieces.Run) {
+	for i := 1; i+1 < len(x.Marks); i++ {
+		from, to := x.Marks[i].At, x.Marks[i+1].At
+		end := to + 1 // the last section reaches to the end, and may have grown
+		if i+2 < len(x.Marks) {
+			end = x.Marks[i+2].At
+		}
+		for len(common) > 0 && common[0].To < end {
+			common = common[1:]
+		}
+		if len(common) == 0 || common[0].From > x.Marks[i-1].At || x.Marks[i].IsPinned || wanted[i-1] || wanted[i] || wanted[i+1] {
+			continue
+		}
+
+		if n := len(gaps); n > 0 && gaps[n-1].To == from {
+			gaps[n-1].To = to
+		} else {
+			gaps = append(gaps, pieces.Run{From: from, To: to, Shift: common[0].Shift})
+		}
+	}
+	return gaps
+}
+
+// sectionAt returns the section that has an offset of the copy.
+func (x *Index) sectionAt(offset int) int {
+	return sort.Search(len(x.Marks), func(i int) bool { return x.Marks[i].At > offset }) - 1
+}
+
+// marksIn returns the marks of a gap, counted from its start.
+func (x *Index) marksIn(g pieces.Run) []Mark {
+	marks := slices.Clone(x.Marks[x.sectionAt(g.From):x.sectionAt(g.To)])
+	for i := range marks {
+		marks[i].At -= g.From
+	}
+	return marks
+}
+
+// maxSearches is for how many keys an unsorted text is searched. More would cost as much as reading it.
+const maxSearches = 64
+
+// sectionsWith returns the sections that are likely to have some rows, or to get them. File.checkCovers finds
+// out whether they do.
+func (x *Index) sectionsWith(rows change.List, file []byte, common []pieces.Run) map[int]bool {
+	wanted := map[int]bool{}
+	for _, c := range rows {
+		if x.IsSorted {
+			wanted[sort.Search(len(x.Marks), func(i int) bool { return bytes.Compare(x.Marks[i].Key, c.Tuple) > 0 })-1] = true
+			continue
+		}
+		if len(rows) > maxSearches {
+			break
+		}
+		text := []byte(longestComponent(c.Tuple))
+		for _, run := range common {
+			for at := run.From; at < run.To; {
+				found := indexCell(file[at+run.Shift:run.To+run.Shift], text)
+				if found < 0 {
+					break
+				}
+				wanted[x.sectionAt(at+found)] = true
+				at += found + len(text) + 1
+			}
+		}
+	}
+	return wanted
+}
+
+// longestComponent returns the part of a key that is least likely to stand in other rows too.
+func longestComponent(tuple []byte) (text string) {
+	comps, _ := key.Decode(tuple) // a damaged key is not found
+	for _, c := range comps {
+		if len(c.String()) > len(text) {
+			text = c.String()
+		}
+	}
+	return text
+}
+
+// indexCell returns the first offset at which a cell of a text may hold exactly some bytes, or -1.
+func indexCell(text, cell []byte) int {
+	isEdge := func(at int) bool {
+		return at < 0 || at >= len(text) || strings.IndexByte(",;|\t\r\n\" ", text[at]) >= 0
+	}
+	for from := 0; len(cell) > 0; from++ {
+		found := bytes.Index(text[from:], cell)
+		if found < 0 {
+			break
+		}
+		from += found
+		if isEdge(from-1) && isEdge(from+len(cell)) {
+			return from
+		}
+	}
+	return -1
+}

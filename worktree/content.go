@@ -1,0 +1,264 @@
+package worktree
+
+import (
+	"bytes"
+	"crypto/sha256"
+	"encoding/hex"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"maps"
+	"path"
+	"slices"
+
+	"github.com/klauspost/compress/zstd"
+
+	"aergo/internal/pieces"
+	"aergo/ops/importer"
+)
+
+// Copies, steps and the like are contents, each in a file of ownFolder that is named by its hash. That file
+// has either the compressed content or, for a large text, the list of its pieces. Versions of a text share
+// most of their pieces, which lie in piecesFolder until no list names them. Beside a large copy lies its
+// index, which can be made again.
+const (
+	piecesFolder = "pieces"
+	listMagic    = "aergo pieces\n" // begins a list of pieces
+	indexSuffix  = ".index"
+)
+
+// codec compresses contents. It is set up at its first use, which most commands never come to.
+type codec struct {
+	encoder *zstd.Encoder
+	decoder *zstd.Decoder
+}
+
+func (c *codec) pack(dst, data []byte) []byte {
+	if c.encoder == nil {
+		c.encoder, _ = zstd.NewWriter(nil, zstd.WithEncoderLevel(zstd.SpeedFastest), zstd.WithEncoderConcurrency(1)) // valid options
+	}
+	return c.encoder.EncodeAll(data, dst)
+}
+
+func (c *codec) unpack(dst, packed []byte) ([]byte, error) {
+	if c.decoder == nil {
+		c.decoder, _ = zstd.NewReader(nil, zstd.WithDecoderConcurrency(1)) // likewise; it starts no goroutine
+	}
+	return c.decoder.DecodeAll(packed, dst)
+}
+
+// nameOf returns the name of a content.
+func nameOf(data []byte) string {
+	sum := sha256.Sum256(data)
+	return hex.EncodeToString(sum[:])
+}
+
+func pathOfPiece(p pieces.Piece) string { return path.Join(piecesFolder, hex.EncodeToString(p.Sum[:])) }
+
+// errDamaged is wrapped when a content does not match its name.
+var errDamaged = errors.New("damaged")
+
+func damagedError(name string) error {
+	return fmt.Errorf("the saved copy %.8s of a working file is %w", name, errDamaged)
+}
+
+// storeContent stores a content and returns its name.
+func (t *Tree) storeContent(data []byte) (string, error) {
+	if err := t.makeRecordFolder(); err != nil {
+		return "", err
+	}
+	name := nameOf(data)
+	isArchive := bytes.HasPrefix(data, []byte("PK\x03\x04")) // whose versions share no pieces
+	isCut := t.scale.IsWorthCutting(len(data)) && !isArchive
+	if isCut {
+		t.record.Version = versionWithPieces
+	}
+	if _, err := t.own.Stat(name); err == nil {
+		return name, nil
+	}
+	if !isCut {
+		return name, replace(t.own, name, t.codec.pack(nil, data))
+	}
+
+	if err := t.own.MkdirAll(piecesFolder, 0o755); err != nil {
+		return "", err
+	}
+	stored, err := t.namesIn(piecesFolder)
+	if err != nil {
+		return "", err
+	}
+	all := t.scale.Cut(data)
+	var packed []byte
+	for _, p := range all {
+		if _, isStored := slices.BinarySearch(stored, hex.EncodeToString(p.Sum[:])); isStored {
+			continue
+		}
+		packed = t.codec.pack(packed[:0], data[p.From:p.To])
+		if err := replace(t.own, pathOfPiece(p), packed); err != nil {
+			return "", err
+		}
+	}
+	return name, replace(t.own, name, seal(name, pieces.Append([]byte(listMagic), all)))
+}
+
+// seal appends a checksum to data about a content.
+func seal(name string, data []byte) []byte {
+	sum := sha256.Sum256(append([]byte(name), data...))
+	return append(data, sum[:]...)
+}
+
+// unseal is the inverse of seal.
+func unseal(name string, sealed []byte) ([]byte, error) {
+	data := sealed[:max(len(sealed)-sha256.Size, 0)]
+	if !bytes.Equal(seal(name, slices.Clone(data)), sealed) {
+		return nil, damagedError(name)
+	}
+	return data, nil
+}
+
+// loadContent returns a stored content by its name.
+func (t *Tree) loadContent(name string) ([]byte, error) {
+	all, err := t.loadPieceList(name)
+	if err != nil {
+		return nil, err
+	}
+	var data []byte
+	if all == nil {
+		data, err = t.appendUnpacked(nil, name)
+	} else {
+		data = make([]byte, 0, all[len(all)-1].To)
+	}
+	for i := 0; err == nil && i < len(all); i++ {
+		data, err = t.appendUnpacked(data, pathOfPiece(all[i]))
+	}
+	if err == nil && nameOf(data) != name {
+		err = damagedError(name)
+	}
+	return data, err
+}
+
+func (t *Tree) appendUnpacked(dst []byte, file string) ([]byte, error) {
+	packed, err := t.own.ReadFile(file)
+	if err != nil {
+		return nil, err
+	}
+	return t.codec.unpack(dst, packed)
+}
+
+// loadPieceList returns the pieces of a content, or nil if it is stored as a whole.
+func (t *Tree) loadPieceList(name string) ([]pieces.Piece, error) {
+	f, err := t.own.Open(name)
+	if err != nil {
+		return nil, err
+	}
+	defer f.Close()
+	head, err := io.ReadAll(io.LimitReader(f, int64(len(listMagic))))
+	if err != nil || string(head) != listMagic {
+		return nil, err
+	}
+	rest, err := io.ReadAll(f)
+	if err != nil {
+		return nil, err
+	}
+	list, err := unseal(name, append(head, rest...))
+	if err != nil {
+		return nil, err
+	}
+	return pieces.Decode(bytes.TrimPrefix(list, head))
+}
+
+func (t *Tree) loadPiece(p pieces.Piece) ([]byte, error) {
+	data, err := t.appendUnpacked(nil, pathOfPiece(p))
+	if err == nil && sha256.Sum256(data) != p.Sum {
+		err = damagedError(hex.EncodeToString(p.Sum[:]))
+	}
+	return data, err
+}
+
+// storeIndex stores the index of a content, given a file or an excerpt that was read from it. It needs no
+// lock and ignores failures, since without an index the content is merely read as a whole.
+func (t *Tree) storeIndex(name string, f importer.File) {
+	if !f.IsExcerpt() && !t.scale.IsWorthCutting(len(f.Data)) {
+		return
+	}
+	index := f.NewIndex(t.scale)
+	if index == nil {
+		return
+	}
+	text, _ := json.Marshal(index) // of plain data
+	sealed := seal(name, t.codec.pack(nil, text))
+	if old, _ := t.own.ReadFile(name + indexSuffix); !bytes.Equal(old, sealed) {
+		_ = replace(t.own, name+indexSuffix, sealed)
+	}
+}
+
+// loadIndex returns the index of a content, or nil if it is missing or damaged.
+func (t *Tree) loadIndex(name string) (index *importer.Index) {
+	data, err := t.own.ReadFile(name + indexSuffix)
+	if err == nil {
+		data, err = unseal(name, data)
+	}
+	if err == nil {
+		data, err = t.codec.unpack(nil, data)
+	}
+	if err != nil || json.Unmarshal(data, &index) != nil {
+		return nil
+	}
+	return index
+}
+
+// removeUnused removes the contents that are not among some names, and then the pieces that only they had.
+// A crash in between leaves no list without its pieces, and the next call removes the rest.
+func (t *Tree) removeUnused(used map[string]bool) error {
+	kept := maps.Clone(used)
+	for name := range used {
+		kept[name+indexSuffix] = true
+	}
+	if err := t.removeOthers(".", kept); err != nil {
+		return err
+	}
+	if _, err := t.own.Stat(piecesFolder); errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+
+	clear(kept)
+	for name := range used {
+		if !isOwnName(name) {
+			continue
+		}
+		all, err := t.loadPieceList(name)
+		if err != nil && !errors.Is(err, fs.ErrNotExist) && !errors.Is(err, errDamaged) { // else the content is lost anyway
+			return err
+		}
+		for _, p := range all {
+			kept[hex.EncodeToString(p.Sum[:])] = true
+		}
+	}
+	return t.removeOthers(piecesFolder, kept)
+}
+
+func (t *Tree) removeOthers(folder string, kept map[string]bool) error {
+	names, err := t.namesIn(folder)
+	for _, name := range names {
+		if kept[name] || !isOwnName(name) {
+			continue
+		}
+		if failed := t.own.Remove(path.Join(folder, name)); !errors.Is(failed, fs.ErrNotExist) { // see storeIndex
+			err = errors.Join(err, failed)
+		}
+	}
+	return err
+}
+
+// namesIn returns the sorted names in a folder of ownFolder.
+func (t *Tree) namesIn(folder string) ([]string, error) {
+	f, err := t.own.Open(folder)
+	if err != nil {
+		return nil, err
+	}
+	names, err := f.Readdirnames(-1)
+	slices.Sort(names)
+	return names, errors.Join(err, f.Close())
+}

@@ -1,0 +1,95 @@
+package worktree
+
+import (
+	"context"
+
+	"aergo/ops/importer"
+	"aergo/ops/importer/change"
+)
+
+// editsNear is like edits, but where it can it reads only excerpts of a large file and its copy (see
+// importer.Excerpts), which have the edits and some further rows. The caller must be ready for
+// importer.ErrExcerpt, and must not take the excerpts' Data for the files.
+func (t *Tree) editsNear(ctx context.Context, name string, rows change.List) (*edits, error) {
+	if e := t.found[name]; e != nil && (len(rows) == 0 || e.Copy.Rows != nil && !e.Copy.IsExcerpt()) {
+		return e, nil
+	}
+	e, err := t.compareExcerpts(ctx, name, rows)
+	if err != nil { // which the whole files show too, if it matters
+		return t.edits(ctx, name)
+	}
+	t.found[name] = e
+	return e, nil
+}
+
+// compareExcerpts is compare for excerpts. It handles edits of rows, and leaves new columns, changes of the
+// form and files that were saved over newer rows to compare.
+func (t *Tree) compareExcerpts(ctx context.Context, name string, rows change.List) (*edits, error) {
+	w, e := t.record.Files[name], &edits{}
+	now, err := t.stamp(name)
+	isTouched := now != Stamp{w.Bytes, w.Time}
+	if err != nil || !isTouched && len(rows) == 0 || len(w.Wider)+len(w.Form.Tables)+len(t.otherTables(pathOf(name))) > 0 {
+		return nil, importer.ErrExcerpt
+	}
+	index := t.loadIndex(w.Copy)
+	if index == nil {
+		return nil, importer.ErrExcerpt
+	}
+
+	t.seen[pathOf(name)] = now
+	x, err := t.cutExcerpts(name, index, rows)
+	if err != nil {
+		return nil, err
+	}
+	isSaved := x.IsEdited || isTouched && w.Ahead != ""
+	if !isSaved && len(rows) == 0 {
+		return e, nil
+	}
+	if e.Table, err = t.table(ctx, w.Table); err != nil {
+		return nil, err
+	}
+	if err := e.ReadCopyExcerpt(&w.View, x); err != nil || !isSaved {
+		return e, err
+	}
+
+	if e, err = t.compareWithCopy(ctx, name, e, x.File, false, true); err != nil {
+		return nil, err
+	}
+	if e.fault != nil || len(e.unseen) > 0 || e.hasNewForm || e.hasOldForm || len(droppedIn(e.Copy)) > 0 {
+		return nil, importer.ErrExcerpt
+	}
+	return e, e.CheckExcerpts(x)
+}
+
+func (t *Tree) cutExcerpts(name string, index *importer.Index, rows change.List) (*importer.Excerpts, error) {
+	all, err := t.loadPieceList(t.record.Files[name].Copy)
+	if err != nil || all == nil {
+		return nil, importer.ErrExcerpt
+	}
+	data, err := t.read(name)
+	if err != nil {
+		return nil, err
+	}
+	return index.CutText(importer.StoredText{Pieces: all, Load: t.loadPiece}, data, rows)
+}
+
+// expand returns the whole file for an edited version of f, which may be an excerpt. next is that version if
+// it had to be read, and else unread.
+func expand(f importer.File, data []byte) (whole []byte, next importer.File, err error) {
+	if !f.IsExcerpt() {
+		return data, next, nil
+	}
+	if next, err = f.Revise(data); err != nil {
+		return nil, next, err
+	}
+	whole, err = next.Whole()
+	return whole, next, err
+}
+
+// indexFirstCopy reads the copy of a large new working file, so that its first edit costs no more than
+// others.
+func (t *Tree) indexFirstCopy(ctx context.Context, w *fileState) {
+	if w.Rows == "" && w.Reading.CanIndex() && t.scale.IsWorthCutting(int(w.Bytes)) && t.loadIndex(w.Copy) == nil {
+		_ = t.readCopy(ctx, w, &edits{}) // the next command that needs the copy reports an error
+	}
+}

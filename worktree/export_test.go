@@ -1,0 +1,6 @@
+package worktree
+
+// HasExcerpts reports whether the last comparison of a file has read only excerpts.
+func (t *Tree) HasExcerpts(name string) bool {
+	return t.found[name] != nil && t.found[name].Copy.IsExcerpt()
+}
