@@ -180,7 +180,7 @@ func (t *Tree) loadPiece(p pieces.Piece) ([]byte, error) {
 // storeIndex stores the index of a content, given a file or an excerpt that was read from it. It needs no
 // lock and ignores failures, since without an index the content is merely read as a whole.
 func (t *Tree) storeIndex(name string, f importer.File) {
-	if !f.IsExcerpt() && !t.scale.IsWorthCutting(len(f.Data)) {
+	if !f.IsExcerpt() && !t.isLarge(f.Format, len(f.Data)) {
 		return
 	}
 	index := f.NewIndex(t.scale)

@@ -3,6 +3,7 @@ package worktree
 import (
 	"context"
 
+	"aergo/format/formats"
 	"aergo/ops/importer"
 	"aergo/ops/importer/change"
 )
@@ -62,13 +63,22 @@ func (t *Tree) compareExcerpts(ctx context.Context, name string, rows change.Lis
 }
 
 func (t *Tree) cutExcerpts(name string, index *importer.Index, rows change.List) (*importer.Excerpts, error) {
-	all, err := t.loadPieceList(t.record.Files[name].Copy)
-	if err != nil || all == nil {
-		return nil, importer.ErrExcerpt
-	}
+	w := t.record.Files[name]
 	data, err := t.read(name)
 	if err != nil {
 		return nil, err
+	}
+	if index.Book != nil {
+		copied, err := t.loadContent(w.Copy)
+		if err != nil {
+			return nil, err
+		}
+		return index.CutBook(w.Reading.Format, copied, data, rows)
+	}
+
+	all, err := t.loadPieceList(w.Copy)
+	if err != nil || all == nil {
+		return nil, importer.ErrExcerpt
 	}
 	return index.CutText(importer.StoredText{Pieces: all, Load: t.loadPiece}, data, rows)
 }
@@ -86,10 +96,19 @@ func expand(f importer.File, data []byte) (whole []byte, next importer.File, err
 	return whole, next, err
 }
 
+// isLarge reports whether excerpts are worth taking of a file with some length.
+func (t *Tree) isLarge(formatName string, length int) bool {
+	const inflation = 8
+	if formats.HasForm(formatName) {
+		length *= inflation
+	}
+	return t.scale.IsWorthCutting(length)
+}
+
 // indexFirstCopy reads the copy of a large new working file, so that its first edit costs no more than
 // others.
 func (t *Tree) indexFirstCopy(ctx context.Context, w *fileState) {
-	if w.Rows == "" && w.Reading.CanIndex() && t.scale.IsWorthCutting(int(w.Bytes)) && t.loadIndex(w.Copy) == nil {
+	if w.Rows == "" && w.Reading.CanIndex() && t.isLarge(w.Reading.Format, int(w.Bytes)) && t.loadIndex(w.Copy) == nil {
 		_ = t.readCopy(ctx, w, &edits{}) // the next command that needs the copy reports an error
 	}
 }

@@ -333,25 +333,35 @@ func (d *dialect) show(data []byte) string { return string(data) }
 
 // play gives both ledgers random edits and changes of the table, and compares them after each command.
 func (p *twins) play(r *rand.Rand, kind fileKind) {
-	good, older := p.whole.read(), p.whole.read()
-	save := func(data []byte, how string) {
+	type versions [2][]byte // of the two files; a workbook's differ in the hashes that name them
+	read := func() versions { return versions{p.short.read(), p.whole.read()} }
+	save := func(data versions, how string) {
 		p.history = append(p.history, how)
-		p.short.save(data)
-		p.whole.save(data)
+		p.short.save(data[0])
+		p.whole.save(data[1])
 		p.same("status", (*ledger).status)
 	}
+	edit := func(data versions, isMild bool) {
+		seed, how := r.Uint64(), ""
+		for i := range data {
+			data[i], how = kind.edit(rand.New(rand.NewPCG(seed, 0)), data[i], isMild)
+		}
+		save(data, how)
+	}
+
+	good, older := read(), read()
 	for range 6 {
-		data := p.whole.read()
+		data := read()
 		for range 2 {
-			save(kind.edit(r, data, false))
+			edit(data, false)
 		}
 		save(data, "back")
 		if r.IntN(12) == 0 { // a program has had the file open
 			data = older
 		}
 		for range r.IntN(3) {
-			save(kind.edit(r, data, r.IntN(8) > 0))
-			data = p.whole.read()
+			edit(data, r.IntN(8) > 0)
+			data = read()
 		}
 		if r.IntN(4) > 0 {
 			p.history = append(p.history, "add")
@@ -364,10 +374,10 @@ func (p *twins) play(r *rand.Rand, kind fileKind) {
 				save(good, "back")
 			}
 			p.same("commit", (*ledger).commitAndWrite)
-			good = p.whole.read()
+			good = read()
 		}
 
-		older = p.whole.read()
+		older = read()
 		for range r.IntN(3) {
 			spec := kind.change(r)
 			p.history = append(p.history, fmt.Sprint(spec.Code, spec.Key, spec.Fields))

@@ -170,6 +170,11 @@ func (t *Tree) applyLayout(ctx context.Context, out *WriteResult, layouts *impor
 	if !isNews && w.Layout.Shared == l.Digest() && w.Layout.Copy == out.patch.from {
 		req.Changes = out.patch.changes
 	}
+	added, _, removed := req.Changes.Count()
+	if req.Changes != nil && added+removed == 0 && isWorkbook(out.Path) && w.Layout.Order { // its layout is only the order
+		t.recordLayout(out.Path, w, l)
+		return nil
+	}
 	e, err := t.editsNear(ctx, out.Path, req.Changes)
 	switch {
 	case err != nil || e.missing:

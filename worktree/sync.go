@@ -99,6 +99,13 @@ func (s *SyncRound) withTree(fn func(t *Tree) error) error {
 
 // stageEach stages the edited files one by one, and returns the files that made transactions.
 func (s *SyncRound) stageEach(ctx context.Context, t *Tree) (staged []StageResult, err error) {
+	if len(t.Touched()) > 0 { // so that Stage need not compare the first edited file again
+		at, err := t.position(ctx)
+		if err != nil {
+			return nil, err
+		}
+		t.comparedAt = &at
+	}
 	edited, err := t.Status(ctx)
 	for i := range edited {
 		e := &edited[i]

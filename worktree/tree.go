@@ -58,6 +58,7 @@ type Tree struct {
 	Unattended bool
 
 	found        map[string]*edits   // what has been compared already, by path
+	comparedAt   *position           // of the repository before found was filled; nil unless the next update may keep it
 	seen         map[string]Stamp    // what files were like when they were read, by path
 	trackingRows map[string][]byte   // of TiesTable, by path, as they were read last
 	elsewhere    map[string]*os.Root // folders of files that do not lie below root
@@ -117,7 +118,7 @@ func (t *Tree) update(ctx context.Context, fn func() error) error {
 	}
 	defer release()
 
-	if err := t.load(); err != nil {
+	if err := t.reload(ctx); err != nil {
 		return err
 	}
 	if err := t.resolveIntents(ctx); err != nil {
@@ -130,6 +131,29 @@ func (t *Tree) update(ctx context.Context, fn func() error) error {
 		return err
 	}
 	return t.save()
+}
+
+// reload is like load, but keeps the comparisons that were made at comparedAt if neither the repository, nor
+// the record, nor the files have changed since.
+func (t *Tree) reload(ctx context.Context) error {
+	at, found, seen, text := t.comparedAt, t.found, maps.Clone(t.seen), t.text
+	t.comparedAt = nil
+	if err := t.load(); err != nil || at == nil || !bytes.Equal(text, t.text) || len(t.record.Claims) > 0 {
+		return err
+	}
+	now, err := t.position(ctx)
+	if err != nil || now != *at {
+		return err
+	}
+	for name, e := range found {
+		stamp, err := t.stamp(name)
+		w := t.record.Files[name]
+		isPlain := w != nil && w.Intent == nil && len(t.otherTables(pathOf(name))) == 0
+		if err == nil && stamp == seen[pathOf(name)] && isPlain && e.File.Rows != nil {
+			t.found[name], t.seen[pathOf(name)] = e, stamp
+		}
+	}
+	return nil
 }
 
 // releaseAfterFailure removes the markers of files that a failed command has not added after all.

@@ -28,12 +28,20 @@ type NameLister interface {
 	DefinedNames() map[string][]string
 }
 
+// FormulaFinder is a Book that can tell without reading a sheet's cells that it has no formulas.
+type FormulaFinder interface {
+	MayHaveFormulas(sheet int) bool
+}
+
 // Calculations returns the columns of a workbook's table that have formulas, from left to right. A formula
 // that reads nothing, such as =3+4, counts as a typed value. The arguments are as for Edit.
 func (f Format) Calculations(file []byte, rows *format.Table, opt format.Options) ([]Calculation, error) {
 	b, e, err := f.openTable(file, rows, opt)
 	if err != nil {
 		return nil, err
+	}
+	if finder, ok := b.(FormulaFinder); ok && !finder.MayHaveFormulas(e.Sheet) {
+		return nil, nil
 	}
 	t := &tracer{Edits: e, book: b, sheets: b.Sheets(), outside: map[int][]outsideCell{}, columns: map[int]*columnTrace{}}
 	if err := t.traceRows(rows); err != nil {

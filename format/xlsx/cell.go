@@ -104,6 +104,9 @@ func columnOf(place []byte) int {
 
 // takeFormula takes the formula out of the cell's body.
 func (c *cell) takeFormula(row int) {
+	if !mayHaveFormula(c.body) { // which is much cheaper than parsing it
+		return
+	}
 	open, inner, rest, ok := cutElement(c.body, "f")
 	if !ok {
 		return

@@ -7,6 +7,8 @@ import (
 	"io"
 	"strings"
 
+	"github.com/klauspost/compress/flate"
+
 	"aergo/format"
 	"aergo/format/formula"
 	sheets "aergo/format/workbook"
@@ -40,6 +42,7 @@ func openDocument(in *io.SectionReader) (*document, error) {
 	if err != nil {
 		return nil, damagedError(err)
 	}
+	z.RegisterDecompressor(zip.Deflate, flate.NewReader) // which is faster than the standard library's
 	b := &document{Archive: zipedit.New(z.File, damagedError), padded: map[int]string{}}
 	if b.File(bookPart) == nil {
 		what := "an archive without a workbook"

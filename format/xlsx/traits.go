@@ -15,13 +15,13 @@ import (
 
 // runsOf returns the pieces of a cell's text if they have fonts of their own.
 func (s *gridSet) runsOf(c *cell) []sheets.Run {
-	switch v := s.book.content(c); {
+	switch kind := string(xmledit.Raw(c.open, "t")); {
 	case c.isFormula():
-	case v.kind == "inlineStr":
+	case kind == "inlineStr" && bytes.Contains(c.body, []byte("rPr")):
 		_, inner, _, _ := cutElement(c.body, "is")
 		return parseRuns(inner)
-	case v.kind == "s":
-		n, _ := strconv.Atoi(strings.TrimSpace(v.raw))
+	case kind == "s" && len(s.sharedRuns()) > 0:
+		n, _ := strconv.Atoi(strings.TrimSpace(s.book.content(c).raw))
 		return s.sharedRuns()[n]
 	}
 	return nil

@@ -12,6 +12,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/klauspost/compress/flate"
+
 	"aergo/format"
 	"aergo/format/xmledit"
 )
@@ -67,12 +69,25 @@ func (a *Archive) Put(name string, text []byte) {
 	delete(a.trees, name)
 }
 
+// PutFile gives a file that is there the content that a file of another archive has been read from.
+func (a *Archive) PutFile(name string, f *zip.File) {
+	if at := slices.Index(a.order, a.files[name]); at >= 0 {
+		a.order = slices.Clone(a.order)
+		a.order[at], a.files[name] = f, f
+		delete(a.changed, name)
+		delete(a.trees, name)
+	}
+}
+
+// AllNames returns the names of all files, ascending.
+func (a *Archive) AllNames() []string { return slices.Sorted(maps.Keys(a.files)) }
+
 // Has reports whether a file is there, or has been.
 func (a *Archive) Has(name string) bool { return a.files[name] != nil || a.changed[name] != nil }
 
 // Names returns those of the files whose names begin so, ascending.
 func (a *Archive) Names(prefix string) []string {
-	return slices.DeleteFunc(slices.Sorted(maps.Keys(a.files)), func(name string) bool {
+	return slices.DeleteFunc(a.AllNames(), func(name string) bool {
 		return !strings.HasPrefix(name, prefix) || strings.HasSuffix(name, ".rels") || strings.HasSuffix(name, "/")
 	})
 }
@@ -92,12 +107,15 @@ func (a *Archive) Part(name string) []byte {
 		a.Fail(a.damaged(err))
 		return nil
 	}
-	text, err := io.ReadAll(r)
+	var text bytes.Buffer
+	const maxRatio = 100 // a damaged size reserves no more than that
+	text.Grow(int(min(f.UncompressedSize64, min(f.CompressedSize64, largeBytes)*maxRatio)) + bytes.MinRead)
+	_, err = text.ReadFrom(r)
 	if err = errors.Join(err, r.Close()); err != nil {
 		a.Fail(a.damaged(err))
 		return nil
 	}
-	return text
+	return text.Bytes()
 }
 
 // Tree returns a file of XML, nil if there is none. What is changed in it will be written.
@@ -159,7 +177,15 @@ func (a *Archive) WriteParts(w *zip.Writer) error {
 	return nil
 }
 
+// largeBytes is from which length on a file is deflated quickly, at the cost of a few per cent of its size.
+const largeBytes = 1 << 20
+
 func add(w *zip.Writer, header *zip.FileHeader, text []byte) error {
+	if len(text) >= largeBytes {
+		const level = 3
+		w.RegisterCompressor(zip.Deflate, func(out io.Writer) (io.WriteCloser, error) { return flate.NewWriter(out, level) })
+		defer w.RegisterCompressor(zip.Deflate, nil)
+	}
 	f, err := w.CreateHeader(header)
 	if err == nil {
 		_, err = f.Write(text)

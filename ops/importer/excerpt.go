@@ -108,7 +108,8 @@ func (e *Edits) CheckExcerpts(x *Excerpts) (err error) {
 		return err
 	}
 	isSamePlace := func(a, b gap) bool { return a.at == b.at }
-	if !slices.EqualFunc(e.File.excerpt.gaps, x.ofFile.gaps, isSamePlace) || len(e.Fresh) > 0 || e.CheckNeedsConfirmation() != nil {
+	if !slices.EqualFunc(e.File.excerpt.gaps, x.ofFile.gaps, isSamePlace) ||
+		len(e.Fresh)+len(e.Calculations) > 0 || e.CheckNeedsConfirmation() != nil {
 		return ErrExcerpt
 	}
 	e.File.excerpt.whole, e.File.excerpt.expand = x.ofFile.whole, x.ofFile.expand
@@ -142,6 +143,12 @@ func (f File) passGaps(next File) (File, error) {
 	if next.signature() != f.signature() || len(next.keys().odd) > 0 || !staysSorted && !hasSameRows(f, next) {
 		return next, ErrExcerpt
 	}
+	for row := 0; f.IsWorkbook() && row < f.Rows.Len(); row++ {
+		if f.Rows.Line(row) != next.Rows.Line(row) {
+			return next, ErrExcerpt
+		}
+	}
+
 	next.excerpt = &excerpt{isSorted: x.isSorted, leadRows: x.leadRows, gaps: slices.Clone(x.gaps), expand: x.expand}
 	gaps, previous, rows := next.excerpt.gaps, -1, 0
 	if len(gaps) == 0 {

@@ -6,6 +6,7 @@ import (
 	"sort"
 	"strings"
 
+	"aergo/format/workbook"
 	"aergo/internal/pieces"
 	"aergo/ops/importer/change"
 	"aergo/repo/state/key"
@@ -17,7 +18,9 @@ type Index struct {
 	Signature string `json:"signature"`
 	IsSorted  bool   `json:"sorted"` // the rows are in the order of their keys
 	// Marks divide a text into sections. The first has the header and the leading rows.
-	Marks []Mark `json:"marks"`
+	Marks []Mark `json:"marks,omitempty"`
+	// Book is nil for a text.
+	Book *workbook.ExcerptRequest `json:"book,omitempty"`
 }
 
 // Mark is the start of a section, which except for the first is the start of a row.
@@ -29,7 +32,10 @@ type Mark struct {
 }
 
 // CanIndex reports whether excerpts can be taken of a file that is read so.
-func (r *ReadSettings) CanIndex() bool { return r.IsText() }
+func (r *ReadSettings) CanIndex() bool {
+	_, cutter := excerpterOf(r.Format)
+	return r.IsText() || cutter != nil
+}
 
 // NewIndex returns the index of the whole file, also if f is an excerpt. It returns nil for a file that has
 // to be read as a whole.
@@ -39,6 +45,10 @@ func (f File) NewIndex(scale pieces.Scale) *Index {
 	if !f.Reading.CanIndex() || isKeyless(f.Options) || len(f.Reading.loose) > 0 || !hasLineFeeds || len(f.keys().odd) > 0 {
 		return nil
 	}
+	if f.IsWorkbook() {
+		return f.newBookIndex(scale)
+	}
+
 	x := &Index{Scale: scale, Signature: f.signature(), IsSorted: !dialect.Unsorted, Marks: []Mark{{}}}
 	var gaps []gap
 	if f.excerpt != nil {

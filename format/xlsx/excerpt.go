@@ -1,0 +1,464 @@
+package xlsx
+
+import (
+	"bytes"
+	"errors"
+	"io"
+	"iter"
+	"slices"
+	"strconv"
+	"strings"
+
+	sheets "aergo/format/workbook"
+	"aergo/format/xmledit"
+	"aergo/format/zipedit"
+)
+
+// Two versions of a workbook are compared row by row in their XML, which costs little more than inflating
+// it. Their excerpts lack the rows of the table that are equal, and the shared texts that only those use. All
+// rows keep their numbers.
+//
+// Much of a form refers to rows by their keys, which an excerpt has only in part, and a cell's format counts
+// by that of most others. So the excerpts cannot show every change of the form, and are refused unless the
+// versions differ in nothing but values and views.
+
+// errNoExcerpt says that two versions have to be compared as a whole.
+var errNoExcerpt = errors.New("the workbooks differ in more than some values")
+
+// version is one of the two workbooks that are compared.
+type version struct {
+	*document
+	items [][]byte // the XML of the shared texts
+	table sheetText
+}
+
+// sheetText is the XML of a sheet, taken apart at its rows.
+type sheetText struct {
+	text     []byte
+	from, to int // the content of sheetData
+	prefix   string
+	rows     []rowText
+}
+
+// rowText is where a row stands in a sheet's XML, with the space before it.
+type rowText struct{ number, from, cells, to int }
+
+// CutExcerpts implements workbook.Excerpter.
+func (Kind) CutExcerpts(old, now []byte, req sheets.ExcerptRequest) (before, after sheets.Excerpt, err error) {
+	a, err := openVersion(old, req.Sheet)
+	if err != nil {
+		return before, after, err
+	}
+	if a.calculatesRows(req) {
+		return before, after, errNoExcerpt
+	}
+	b := a
+	if !bytes.Equal(old, now) {
+		if b, err = openVersion(now, req.Sheet); err != nil {
+			return before, after, err
+		}
+	}
+	c := &versionPair{a: a, b: b, hasSameTexts: slices.EqualFunc(a.items, b.items, bytes.Equal)}
+	isKept, ok := c.selectRows(req)
+	if !ok || a != b && !c.hasSameParts(req.Sheet) {
+		return before, after, errNoExcerpt
+	}
+
+	if before, err = a.excerpt(req.Sheet, isKept); err != nil || a == b {
+		return before, before, err
+	}
+	after, err = b.excerpt(req.Sheet, isKept)
+	return before, after, err
+}
+
+func readDocument(file []byte) (*document, error) {
+	return openDocument(io.NewSectionReader(bytes.NewReader(file), 0, int64(len(file))))
+}
+
+func openVersion(file []byte, sheet int) (v *version, err error) {
+	v = &version{}
+	if v.document, err = readDocument(file); err != nil {
+		return nil, err
+	}
+	if sheet >= len(v.sheets) {
+		return nil, errNoExcerpt
+	}
+	if v.File(textsPart) != nil {
+		v.Fail(v.Elements(textsPart, "si", func(open, inner []byte) (bool, error) {
+			v.items = append(v.items, xmledit.AppendElement(nil, open, inner))
+			return true, nil
+		}))
+	}
+	if v.table, err = splitSheet(v.Part(v.sheets[sheet].file)); err != nil {
+		return nil, err
+	}
+	return v, v.Err()
+}
+
+// splitSheet finds the rows of a sheet without parsing their cells. It refuses a sheet whose rows lack
+// numbers, or in which a comment or CDATA could hide the end of a row.
+func splitSheet(text []byte) (s sheetText, err error) {
+	data, ok := xmledit.Next(text, 0)
+	for ok && !data.Opens("sheetData") {
+		data, ok = xmledit.Next(text, data.To)
+	}
+	if !ok {
+		return s, errNoExcerpt
+	}
+	s = sheetText{text: text, from: data.To, to: data.To, prefix: xmledit.Prefix(text[data.From:data.To])}
+	end, last := []byte("</"+s.prefix+"row>"), 0
+	for !data.Empty {
+		t, ok := xmledit.Next(text, s.to)
+		if ok && t.Ends && t.Is("sheetData") {
+			break
+		}
+		if !ok || !t.Opens("row") {
+			return s, errNoExcerpt
+		}
+		number, _ := strconv.Atoi(string(xmledit.Raw(text[t.From:t.To], "r")))
+		length := 0
+		if !t.Empty {
+			length = bytes.Index(text[t.To:], end) + len(end)
+		}
+		if number <= last || !t.Empty && length < len(end) {
+			return s, errNoExcerpt
+		}
+		s.rows = append(s.rows, rowText{number, s.to, t.To, t.To + length})
+		s.to, last = t.To+length, number
+	}
+	if hasMarkup(text[s.from:s.to]) {
+		return s, errNoExcerpt
+	}
+	return s, nil
+}
+
+// hasMarkup reports whether a text has CDATA, instructions, or comments other than those of this package.
+func hasMarkup(text []byte) bool {
+	for _, mark := range []byte("!?") {
+		for at := range indexes(text, []byte{mark}) {
+			if at == 0 || text[at-1] != '<' {
+				continue
+			}
+			rest := text[at-1:]
+			comment, _, _ := bytes.Cut(rest[1:], []byte("-->"))
+			isOwn := bytes.HasPrefix(rest, []byte(exactComment)) || bytes.HasPrefix(rest, []byte(wasComment))
+			if !isOwn || bytes.IndexByte(comment, '<') >= 0 {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// indexes yields the offsets of a part of a text.
+func indexes(text, part []byte) iter.Seq[int] {
+	return func(yield func(int) bool) {
+		for at := 0; ; at += len(part) {
+			i := bytes.Index(text[at:], part)
+			if i < 0 || !yield(at+i) {
+				return
+			}
+			at += i
+		}
+	}
+}
+
+func (s *sheetText) of(r rowText) []byte { return s.text[r.from:r.to] }
+
+// cellsOf parses at most the first so many cells of a row, or all for 0.
+func (s *sheetText) cellsOf(r rowText, most int, dst []cell) ([]cell, error) {
+	text := bytes.TrimSuffix(s.text[r.cells:r.to], []byte("</"+s.prefix+"row>"))
+	if most > 0 {
+		end := []byte("</" + s.prefix + "c>")
+		for at := range indexes(text, end) {
+			most--
+			if most == 0 {
+				text = text[:at+len(end)]
+				break
+			}
+		}
+	}
+	return parseCells(dst, text, r.number)
+}
+
+// mayHaveFormula reports whether some XML may have an element f, whatever its prefix is.
+func mayHaveFormula(text []byte) bool {
+	for at := range indexes(text, []byte("f")) {
+		isName := at > 0 && (text[at-1] == '<' || text[at-1] == ':')
+		if isName && at+1 < len(text) && strings.IndexByte("> /\t\r\n", text[at+1]) >= 0 {
+			return true
+		}
+	}
+	return false
+}
+
+// MayHaveFormulas implements workbook.FormulaFinder.
+func (b *document) MayHaveFormulas(sheet int) bool {
+	file := b.sheets[sheet].file
+	return b.File(file) == nil || b.File(file).UncompressedSize64 > zipedit.MaxBytes || mayHaveFormula(b.Part(file))
+}
+
+// textReferences calls fn for each cell of some rows that refers to a shared text, with the place of its
+// number. It reports false if it cannot tell them all.
+func textReferences(text []byte, prefix string, fn func(from, to, number int)) bool {
+	open := []byte("><" + prefix + "v>")
+	for at := range indexes(text, []byte(`"s"`)) {
+		tag := bytes.IndexByte(text[at:], '>')
+		if tag < 0 || !bytes.HasPrefix(text[at+tag:], open) {
+			return false
+		}
+		from := at + tag + len(open)
+		to := from + max(bytes.IndexByte(text[from:], '<'), 0)
+		number, err := strconv.Atoi(string(text[from:to]))
+		if err != nil || number < 0 || !bytes.HasSuffix(text[:at], []byte(" t=")) {
+			return false
+		}
+		fn(from, to, number)
+	}
+	return bytes.IndexByte(text, '\'') < 0 || !bytes.Contains(text, []byte("'s'"))
+}
+
+// versionPair compares two versions.
+type versionPair struct {
+	a, b         *version
+	hasSameTexts bool
+	resolved     [2][]byte
+}
+
+// isSameRow reports whether two rows are equal but for the numbers of their shared texts. Spreadsheets number
+// those anew when they save.
+func (c *versionPair) isSameRow(a, b *sheetText, i int) bool {
+	if c.hasSameTexts {
+		return bytes.Equal(a.of(a.rows[i]), b.of(b.rows[i]))
+	}
+	for side, s := range []*sheetText{a, b} {
+		row, items, out, done := s.of(s.rows[i]), []*version{c.a, c.b}[side].items, c.resolved[side][:0], 0
+		isWhole := true
+		ok := textReferences(row, s.prefix, func(from, to, number int) {
+			isWhole = isWhole && number < len(items)
+			if isWhole {
+				out = append(append(out, row[done:from]...), items[number]...)
+				done = to
+			}
+		})
+		if !ok || !isWhole {
+			return false
+		}
+		c.resolved[side] = append(out, row[done:]...)
+	}
+	return bytes.Equal(c.resolved[0], c.resolved[1])
+}
+
+// hasSameLooks reports whether two rows differ only in values and in the results of formulas.
+func hasSameLooks(a, b *sheetText, i int) bool {
+	looks := func(s *sheetText) (all []string, err error) {
+		r := s.rows[i]
+		all = append(all, string(xmledit.Without(bytes.TrimSpace(s.text[r.from:r.cells]), "spans")))
+		cells, err := s.cellsOf(r, 0, nil)
+		for _, c := range cells {
+			if c.style() != 0 || c.f != nil {
+				all = append(all, strconv.Itoa(c.column), strconv.Itoa(c.style()))
+			}
+			if c.f != nil {
+				all = append(all, string(c.f.open), c.f.text)
+			}
+		}
+		return all, err
+	}
+	before, errBefore := looks(a)
+	after, errAfter := looks(b)
+	return errBefore == nil && errAfter == nil && slices.Equal(before, after)
+}
+
+// changedRows says of each row of a sheet whether it differs. It reports false if more than values differ.
+func (c *versionPair) changedRows(a, b *sheetText) (isChanged []bool, ok bool) {
+	frame := func(s *sheetText) []byte { return slices.Concat(s.text[:s.from], s.text[s.to:]) }
+	if len(a.rows) != len(b.rows) || !isSameXML(frame(a), frame(b)) {
+		return nil, false
+	}
+	isChanged = make([]bool, len(a.rows))
+	for i := 0; i < len(a.rows) && a != b; i++ {
+		isChanged[i] = !c.isSameRow(a, b, i)
+		if isChanged[i] && !hasSameLooks(a, b, i) {
+			return nil, false
+		}
+	}
+	return isChanged, true
+}
+
+// isSameXML reports whether two parts are equal but for what a spreadsheet writes anew each time: the state
+// of its windows, and the values that charts show.
+func isSameXML(a, b []byte) bool {
+	if bytes.Equal(a, b) {
+		return true
+	}
+	passing := []string{"sheetViews", "bookViews", "revisionPtr", "numCache", "strCache"}
+	var rest [2][]byte
+	for i, text := range [][]byte{a, b} {
+		root, err := xmledit.Parse(text)
+		if err != nil || len(root.Elements()) == 0 {
+			return false
+		}
+		root.Remove(func(e *xmledit.Node, _ bool) bool { return slices.Contains(passing, e.Name) })
+		rest[i] = root.Append(nil)
+	}
+	return bytes.Equal(rest[0], rest[1])
+}
+
+// hasSameParts reports whether everything but the table's sheet differs only in values and views.
+func (c *versionPair) hasSameParts(table int) bool {
+	if !slices.Equal(c.a.sheets, c.b.sheets) {
+		return false
+	}
+	for _, name := range slices.Compact(slices.Sorted(slices.Values(slices.Concat(c.a.AllNames(), c.b.AllNames())))) {
+		sheet := slices.IndexFunc(c.a.sheets, func(s sheet) bool { return s.file == name })
+		switch {
+		case sheet == table, name == textsPart, name == chainPart, strings.HasPrefix(name, "docProps/"):
+		case sheet >= 0:
+			a, errBefore := splitSheet(c.a.Part(name))
+			b, errAfter := splitSheet(c.b.Part(name))
+			if _, ok := c.changedRows(&a, &b); !ok || errBefore != nil || errAfter != nil {
+				return false
+			}
+		case !isSameXML(c.a.Part(name), c.b.Part(name)):
+			return false
+		}
+	}
+	return c.a.Err() == nil && c.b.Err() == nil
+}
+
+// selectRows says of each row of the table's sheet whether the excerpts have it. It reports false if they
+// would have most rows.
+func (c *versionPair) selectRows(req sheets.ExcerptRequest) (isKept []bool, ok bool) {
+	s := &c.a.table
+	if isKept, ok = c.changedRows(s, &c.b.table); !ok {
+		return nil, false
+	}
+	var cells []cell
+	kept := 0
+	for i, r := range s.rows {
+		_, isListed := slices.BinarySearch(req.Rows, r.number)
+		isKept[i] = isKept[i] || isListed || r.number <= req.From || r.number >= req.To
+		if !isKept[i] && len(req.Keys) > 0 {
+			cells, _ = s.cellsOf(r, slices.Max(req.KeyColumns), cells[:0]) // a damaged row is not found
+			isKept[i] = req.Keys[c.a.keyIn(cells, req.KeyColumns)]
+		}
+		if isKept[i] && r.number > req.From && r.number < req.To {
+			kept++
+		}
+	}
+	return isKept, 2*kept <= req.To-req.From+1
+}
+
+// calculatesRows reports whether a formula calculates a cell in the rows that an excerpt may lack. It may do
+// so from above them, as an array.
+func (v *version) calculatesRows(req sheets.ExcerptRequest) bool {
+	for _, r := range v.table.rows {
+		if r.number >= req.To || !mayHaveFormula(v.table.of(r)) {
+			continue
+		}
+		cells, err := v.table.cellsOf(r, 0, nil)
+		if err != nil || slices.ContainsFunc(cells, func(c cell) bool { return c.f != nil && c.f.area.Bottom.N > req.From }) {
+			return true
+		}
+	}
+	return false
+}
+
+// keyIn returns the key of a row as workbook.ExcerptRequest has it.
+func (v *version) keyIn(cells []cell, columns []int) string {
+	texts := make([]string, len(columns))
+	for i := range cells {
+		at := slices.Index(columns, cells[i].column)
+		if at >= 0 {
+			read, _ := v.readCell(&cells[i]) // a damaged cell has no text
+			texts[at] = read.Text
+		}
+	}
+	return sheets.JoinKey(texts)
+}
+
+// excerpt returns the version with some rows of the table's sheet.
+func (v *version) excerpt(sheet int, isKept []bool) (x sheets.Excerpt, err error) {
+	s, name := &v.table, v.sheets[sheet].file
+	text := slices.Clone(s.text[:s.from])
+	for i, r := range s.rows {
+		if isKept[i] {
+			text = append(text, s.of(r)...)
+		}
+	}
+	v.Put(name, append(text, s.text[s.to:]...))
+	texts := v.usedTexts()
+	if texts != nil {
+		v.Put(textsPart, texts)
+	}
+
+	var out bytes.Buffer
+	err = v.Write(&out)
+	return sheets.Excerpt{Data: out.Bytes(), Expand: func(edited []byte) ([]byte, error) {
+		b, err := readDocument(edited)
+		if err != nil {
+			return nil, err
+		}
+		if texts != nil && !bytes.Equal(b.Part(textsPart), texts) {
+			return nil, errNoExcerpt
+		}
+		if texts != nil {
+			b.PutFile(textsPart, v.File(textsPart))
+		}
+		return s.expand(b, name, isKept)
+	}}, err
+}
+
+// usedTexts returns the part with the shared texts, in which those that no sheet uses are empty. It returns
+// nil if the part is to stay as it is.
+func (v *version) usedTexts() []byte {
+	isUsed, isKnown := make([]bool, len(v.items)), len(v.items) > 0
+	for _, s := range v.sheets {
+		isKnown = isKnown && textReferences(v.Part(s.file), v.table.prefix, func(_, _, number int) {
+			if number < len(isUsed) {
+				isUsed[number] = true
+			}
+		})
+	}
+	if !isKnown {
+		return nil
+	}
+	text := []byte(xmlHead + "<sst>")
+	for i, item := range v.items {
+		if !isUsed[i] {
+			item = []byte("<si/>")
+		}
+		text = append(text, item...)
+	}
+	return append(text, "</sst>"...)
+}
+
+// expand returns an edited excerpt with the rows that it lacks.
+func (s *sheetText) expand(excerpt *document, name string, isKept []bool) ([]byte, error) {
+	edited, err := splitSheet(excerpt.Part(name))
+	if err != nil {
+		return nil, err
+	}
+	text := append(make([]byte, 0, len(s.text)+len(edited.text)), edited.text[:edited.from]...)
+	rows := edited.rows
+	for i, r := range s.rows {
+		switch {
+		case !isKept[i]:
+			text = append(text, s.of(r)...)
+		case len(rows) == 0 || rows[0].number != r.number:
+			return nil, errNoExcerpt
+		default:
+			text = append(text, edited.of(rows[0])...)
+			rows = rows[1:]
+		}
+	}
+	if len(rows) > 0 {
+		return nil, errNoExcerpt
+	}
+	excerpt.Put(name, append(text, edited.text[edited.to:]...))
+
+	var out bytes.Buffer
+	err = excerpt.Write(&out)
+	return out.Bytes(), err
+}

@@ -1,0 +1,65 @@
+package importer
+
+import (
+	"bytes"
+
+	"aergo/format/docversion"
+	"aergo/format/formats"
+	"aergo/format/workbook"
+	"aergo/internal/pieces"
+	"aergo/ops/importer/change"
+	"aergo/repo/state/key"
+)
+
+// excerpterOf returns the format of workbooks with a name, if excerpts can be taken of them.
+func excerpterOf(formatName string) (workbook.Format, workbook.Excerpter) {
+	f, _ := formats.Workbook(formatName) // the zero format is no Excerpter
+	cutter, _ := f.Kind.(workbook.Excerpter)
+	return f, cutter
+}
+
+// newBookIndex is NewIndex for a workbook. The rows of its excerpts never come or go, since that would
+// renumber the others.
+func (f File) newBookIndex(scale pieces.Scale) *Index {
+	kind, _ := excerpterOf(f.Format)
+	req, err := kind.NewExcerptRequest(f.Data, f.Rows, f.Options, scale.LeadRows)
+	if err != nil {
+		return nil
+	}
+	return &Index{Scale: scale, Signature: f.signature(), Book: &req}
+}
+
+// CutBook is like CutText for a workbook.
+func (x *Index) CutBook(formatName string, copied, file []byte, rows change.List) (*Excerpts, error) {
+	_, cutter := excerpterOf(formatName)
+	if added, _, removed := rows.Count(); cutter == nil || added+removed > 0 {
+		return nil, ErrExcerpt
+	}
+	out := &Excerpts{IsEdited: !bytes.Equal(copied, file), index: x}
+	req := *x.Book
+	req.Keys = map[string]bool{}
+	for _, c := range rows {
+		comps, _ := key.Decode(c.Tuple) // a damaged key is not found
+		var texts []string
+		for _, comp := range comps {
+			texts = append(texts, comp.String())
+		}
+		req.Keys[workbook.JoinKey(texts)] = true
+	}
+
+	before, after, err := cutter.CutExcerpts(copied, file, req)
+	out.Copy, out.ofCopy = before.Data, excerpt{whole: copied, expand: withNewVersion(before.Expand)}
+	out.File, out.ofFile = after.Data, excerpt{whole: file, expand: withNewVersion(after.Expand)}
+	return out, err
+}
+
+// withNewVersion makes the version of an expanded workbook a hash of all its rows, and not of the excerpt's.
+func withNewVersion(expand func([]byte) ([]byte, error)) func([]byte) ([]byte, error) {
+	return func(edited []byte) ([]byte, error) {
+		whole, err := expand(edited)
+		if err != nil {
+			return nil, ErrExcerpt
+		}
+		return docversion.Renew(whole)
+	}
+}

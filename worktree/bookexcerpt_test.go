@@ -1,0 +1,168 @@
+package worktree_test
+
+import (
+	"archive/zip"
+	"bytes"
+	"fmt"
+	"io"
+	"math/rand/v2"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+
+	"github.com/xuri/excelize/v2"
+
+	"aergo/internal/test/must"
+	"aergo/internal/test/random"
+	"aergo/internal/test/tier"
+	"aergo/repo/state/key"
+	"aergo/table"
+	"aergo/table/value"
+	"aergo/worktree"
+)
+
+const bookRows = 400
+
+// largeBook makes and edits a workbook with shared texts, formats, links, and sums on a second sheet.
+type largeBook struct{ t *testing.T }
+
+func (b largeBook) bytesOf(f *excelize.File) []byte {
+	out, err := f.WriteToBuffer()
+	must.Do(b.t, err)
+	return out.Bytes()
+}
+
+func (b largeBook) file(r *rand.Rand) []byte {
+	f := excelize.NewFile()
+	bold, err := f.NewStyle(&excelize.Style{Font: &excelize.Font{Bold: true}})
+	must.Do(b.t, err)
+	must.Do(b.t, f.SetSheetRow("Sheet1", "A1", &[]any{"id", "name", "amount"}))
+	for i, n := range r.Perm(bookRows) {
+		must.Do(b.t, f.SetSheetRow("Sheet1", fmt.Sprint("A", i+2), &[]any{n + 1, fmt.Sprint("name", n), float64(n) + 0.25}))
+	}
+	must.Do(b.t, f.SetCellStyle("Sheet1", "B2", "B160", bold)) // most rows of an excerpt, and not of the table
+	for row := 210; row < 340; row += 10 {
+		name, err := f.GetCellValue("Sheet1", fmt.Sprint("B", row))
+		must.Do(b.t, err)
+		must.Do(b.t, f.SetCellHyperLink("Sheet1", fmt.Sprint("B", row), "https://example.org/"+name, "External"))
+	}
+	_, err = f.NewSheet("Sums")
+	must.Do(b.t, err)
+	must.Do(b.t, f.SetCellStr("Sums", "A1", "Total"))
+	must.Do(b.t, f.SetCellFormula("Sums", "B1", "SUM(Sheet1!C:C)"))
+	must.Do(b.t, f.SetCellFormula("Sums", "B2", "Sheet1!C250"))
+	return b.bytesOf(f)
+}
+
+func (b largeBook) edit(r *rand.Rand, data []byte, isMild bool) (edited []byte, how string) {
+	f, err := excelize.OpenReader(bytes.NewReader(data))
+	must.Do(b.t, err)
+	row := 2 + r.IntN(bookRows)
+	at := func(column string) string { return fmt.Sprint(column, row) }
+	edits := []func() error{
+		func() error { return f.SetCellStr("Sheet1", at("B"), fmt.Sprint("v", r.IntN(1000))) },
+		func() error { return f.SetCellValue("Sheet1", at("C"), float64(r.IntN(1000))+0.75) },
+		func() error { return f.SetCellValue("Sheet1", at("C"), []any{nil, "n/a", 7, true}[r.IntN(4)]) },
+
+		func() error {
+			return f.SetCellValue("Sheet1", at("A"), []any{1 + r.IntN(bookRows), 9999, nil}[r.IntN(3)])
+		},
+		func() error { return f.SetCellStyle("Sheet1", at("B"), at("B"), r.IntN(2)) },
+		func() error { return f.SetCellFormula("Sheet1", at("C"), at("A")+"*2") },
+		func() error { return f.SetCellFormula("Sums", "B2", "Sheet1!"+at("C")) },
+		func() error { return f.SetCellStr("Sums", "A1", at("Total")) },
+		func() error { return f.SetCellStr("Sheet1", at("E"), "beside") },
+		func() error { return f.SetCellHyperLink("Sheet1", at("B"), "https://example.org/other", "External") },
+		func() error {
+			return f.SetCellRichText("Sheet1", at("B"), []excelize.RichTextRun{{Text: "a", Font: &excelize.Font{Bold: true}}})
+		},
+		func() error { return f.RemoveRow("Sheet1", row) },
+		func() error { return f.SetRowVisible("Sheet1", row, false) },
+	}
+	kind := r.IntN(len(edits))
+	if isMild {
+		kind = r.IntN(3)
+	}
+	must.Do(b.t, edits[kind]())
+	if edited = b.bytesOf(f); r.IntN(2) == 0 {
+		edited = b.withTextsReversed(edited)
+	}
+	return edited, fmt.Sprintf("edit %d of row %d", kind, row)
+}
+
+func (b largeBook) parts(data []byte) (names []string, parts map[string]string) {
+	z, err := zip.NewReader(bytes.NewReader(data), int64(len(data)))
+	must.Do(b.t, err)
+	parts = map[string]string{}
+	for _, f := range z.File {
+		r, err := f.Open()
+		must.Do(b.t, err)
+		text, err := io.ReadAll(r)
+		must.Do(b.t, err)
+		names, parts[f.Name] = append(names, f.Name), string(text)
+	}
+	slices.Sort(names)
+	return names, parts
+}
+
+// withTextsReversed numbers the shared texts anew, as spreadsheets do.
+func (b largeBook) withTextsReversed(data []byte) []byte {
+	names, parts := b.parts(data)
+	item, reference := regexp.MustCompile(`<si>.*?</si>`), regexp.MustCompile(`t="s"><v>\d+`)
+	items := item.FindAllString(parts["xl/sharedStrings.xml"], -1)
+	left := len(items)
+	parts["xl/sharedStrings.xml"] = item.ReplaceAllStringFunc(parts["xl/sharedStrings.xml"], func(string) string {
+		left--
+		return items[left]
+	})
+
+	var out bytes.Buffer
+	w := zip.NewWriter(&out)
+	for _, name := range names {
+		f, err := w.CreateHeader(&zip.FileHeader{Name: name})
+		must.Do(b.t, err)
+		_, err = io.WriteString(f, reference.ReplaceAllStringFunc(parts[name], func(match string) string {
+			n, _ := strconv.Atoi(strings.TrimPrefix(match, `t="s"><v>`))
+			return fmt.Sprint(`t="s"><v>`, len(items)-1-n)
+		}))
+		must.Do(b.t, err)
+	}
+	must.Do(b.t, w.Close())
+	return out.Bytes()
+}
+
+func (b largeBook) change(r *rand.Rand) table.Spec {
+	spec := putName(key.Int(int64(1+r.IntN(bookRows+20))), fmt.Sprint("put", r.IntN(1000)))
+	switch r.IntN(10) {
+	case 0:
+		spec.Code, spec.Fields = table.Del, nil
+	case 1, 2, 3:
+		amount, _ := value.ParsePlain(nil, value.TypeDecimal, []byte("3.25"))
+		spec.Fields = []value.Field{{Name: "amount", Enc: amount}}
+	}
+	return spec
+}
+
+// show leaves out the workbook's version, which is a hash.
+func (b largeBook) show(data []byte) string {
+	_, parts := b.parts(data)
+	delete(parts, "docProps/custom.xml")
+	return fmt.Sprint(parts)
+}
+
+func TestExcerptsOfWorkbooksGiveTheResultsOfWholeFiles(t *testing.T) {
+	excerpts, rounds := 0, tier.Rounds(t, 7)
+	random.Each(t, rounds, func(t *testing.T, seed uint64) {
+		r, b := rand.New(rand.NewPCG(seed, 0)), largeBook{t}
+		data, p := b.file(r), &twins{t: t}
+		p.short, p.whole = newLedger(t, "t.xlsx", smallPieces, data, worktree.Request{}), newLedger(t, "t.xlsx", noPieces, data, worktree.Request{})
+		p.play(r, b)
+		excerpts += p.short.excerpts
+		t.Logf("%d comparisons of excerpts", p.short.excerpts)
+	})
+	if excerpts < rounds {
+		t.Errorf("only %d comparisons in %d rounds have read excerpts", excerpts, rounds)
+	}
+}
