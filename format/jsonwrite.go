@@ -61,7 +61,8 @@ func appendPlainRow(dst []byte, keyNames []string, tuple, row []byte) ([]byte, e
 	for i := 1; i < len(fields); i++ {
 		if fields[i-1].Name == fields[i].Name {
 			return dst, hint.With(
-				fmt.Errorf("key %s: field %q has the same name as a key column", inputerr.Abbreviate(keytext.Format(comps)), fields[i].Name),
+				fmt.Errorf("key %s: field %q has the same name as a key column", inputerr.Abbreviate(keytext.Format(comps)),
+					fields[i].Name),
 				"rename the column with aergo schema TABLE --rename OLD=NEW, or export in another format")
 		}
 	}

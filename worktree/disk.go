@@ -11,6 +11,7 @@ import (
 	"path/filepath"
 
 	"aergo/internal/atomicfile"
+	"aergo/internal/hint"
 	"aergo/internal/problem"
 )
 
@@ -124,7 +125,7 @@ func (t *Tree) put(name string, data []byte) error {
 	}
 	if then, wasRead := t.seen[pathOf(name)]; wasRead {
 		if now, _ := t.stamp(name); now != then {
-			return errors.New("another program is saving it")
+			return hint.With(errors.New("another program is saving it"), "wait until it is saved, and run the command again")
 		}
 	}
 	delete(t.seen, pathOf(name))

@@ -11,6 +11,7 @@ import (
 	"aergo/format"
 	"aergo/format/docversion"
 	"aergo/format/formats"
+	"aergo/internal/hint"
 	"aergo/ops/importer"
 	"aergo/repo"
 	"aergo/repo/editions"
@@ -216,7 +217,8 @@ func (t *Tree) chooseTable(ctx context.Context, path string, req *Request) (stri
 			continue
 		}
 		if req.Table != "" && i != named {
-			return "", fmt.Errorf("%w: its sheet %q already holds table %s", ErrPath, sheet, t.record.Files[name].Table)
+			return "", hint.With(fmt.Errorf("%w: its sheet %q already holds table %s", ErrPath, sheet, t.record.Files[name].Table),
+				"to use it for another table, first run aergo add --untrack FILE")
 		}
 		reading := *req.Reading
 		reading.Sheet, req.Reading = "", &reading
@@ -227,7 +229,8 @@ func (t *Tree) chooseTable(ctx context.Context, path string, req *Request) (stri
 	}
 	req.Table = cmp.Or(req.Table, tableNameOf(sheet+"."))
 	if slices.Contains(t.tablesOf(names), req.Table) {
-		return "", fmt.Errorf("%w: another of its sheets already holds table %s", ErrPath, req.Table)
+		return "", hint.With(fmt.Errorf("%w: another of its sheets already holds table %s", ErrPath, req.Table),
+			"choose another name with --table NAME")
 	}
 	return path + tableSeparator + req.Table, nil
 }
@@ -241,7 +244,9 @@ func (t *Tree) addTable(ctx context.Context, name string, req Request) ([]StageR
 		return nil, err
 	}
 	if !editions.Of(main.Edition).LongValues {
-		return nil, fmt.Errorf("%s: %w: it already holds table %s; for several tables in one file, run aergo upgrade", path, ErrPath, main.Name)
+		return nil, hint.With(
+			fmt.Errorf("%s: %w: it already holds table %s; for several tables in one file, run aergo upgrade", path, ErrPath, main.Name),
+			"run aergo upgrade, or keep each table in a file of its own")
 	}
 	if _, err := t.importFile(ctx, &StageResult{Path: name}, req, true); err != nil {
 		return nil, err

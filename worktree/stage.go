@@ -9,6 +9,7 @@ import (
 	"slices"
 
 	"aergo/format/formats"
+	"aergo/internal/hint"
 	"aergo/ops/importer"
 	"aergo/ops/importer/change"
 	"aergo/repo"
@@ -258,7 +259,8 @@ func (out *StageResult) note(done repo.PendingSummary) {
 // plan computes the plan of a working file. It changes no existing file.
 func (t *Tree) plan(ctx context.Context, p *plan, req Request) error {
 	if req.Table != "" && req.Table != p.Table {
-		return fmt.Errorf("%s: %w: it already holds table %s", p.Path, ErrPath, p.Table)
+		return hint.With(fmt.Errorf("%s: %w: it already holds table %s", p.Path, ErrPath, p.Table),
+			"to use it for another table, first run aergo add --untrack FILE")
 	}
 	if len(req.Key) > 0 {
 		schema, err := t.api.Schema(ctx, p.Table, "")

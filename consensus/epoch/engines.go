@@ -29,7 +29,8 @@ func FoundingProtocol(founded *directory.Directory, timeMillis uint64) (consensu
 	}
 	if n.Founded != founded.Height {
 		return nil, hint.With(
-			fmt.Errorf("%w: the network was founded at height %d of the Directory, not %d", directory.ErrNoNetwork, n.Founded, founded.Height),
+			fmt.Errorf("%w: the network was founded at height %d of the Directory, not %d",
+				directory.ErrNoNetwork, n.Founded, founded.Height),
 			"clone the repository again from one of its delegates")
 	}
 	g := consensus.Genesis{Lineage: founded.Lineage, ID: founded.ID, TimeMillis: timeMillis}

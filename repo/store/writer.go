@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"sync"
 
+	"aergo/internal/hint"
 	"aergo/repo/object"
 	"aergo/repo/store/compress"
 	"aergo/repo/store/packfile"
@@ -152,7 +153,8 @@ func (d *Disk) prepare(ctx context.Context) error {
 	}
 	if last.size > last.end {
 		if err := d.dir.Truncate(last.name, last.end); err != nil {
-			return fmt.Errorf("remove an interrupted write from the end of %s: %w", last.name, err)
+			return hint.With(fmt.Errorf("remove an interrupted write from the end of %s: %w", last.name, err),
+				"check the disk's free space and permissions, then run aergo fsck")
 		}
 		last.size = last.end
 	}

@@ -49,7 +49,8 @@ func (v *visit) checkOrigin() error {
 		return nil
 	}
 	if err := http.NewCrossOriginProtection().Check(v.req); err != nil {
-		return &requestError{http.StatusForbidden, "cross-origin", "the form was sent from another site", "reload the page, and send the form from there"}
+		return &requestError{http.StatusForbidden, "cross-origin", "the form was sent from another site",
+			"reload the page, and send the form from there"}
 	}
 	return nil
 }

@@ -129,7 +129,8 @@ func (v *visit) postCall() (answer, error) {
 	id := v.req.PostForm.Get("form")
 	if !v.g.sent.Take(id) {
 		return answer{}, &requestError{
-			http.StatusConflict, "changed", "this form was already sent, and sending it again would call the function twice", "the history shows the first call",
+			http.StatusConflict, "changed", "this form was already sent, and sending it again would call the function twice",
+			"the history shows the first call",
 		}
 	}
 	m, err := v.previewForm()

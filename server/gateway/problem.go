@@ -65,7 +65,8 @@ var (
 	errBadToken       = &requestError{
 		http.StatusUnauthorized, "unauthenticated", "this server does not know the token", "send it as Authorization: Bearer TOKEN",
 	}
-	errNoToken = &requestError{http.StatusUnauthorized, "unauthenticated", "this request needs a token", "send it as Authorization: Bearer TOKEN"}
+	errNoToken = &requestError{http.StatusUnauthorized, "unauthenticated", "this request needs a token",
+		"send it as Authorization: Bearer TOKEN"}
 	errTimeout = &requestError{
 		http.StatusServiceUnavailable, "timeout", "the request took too long", "ask for fewer rows, with a smaller limit",
 	}

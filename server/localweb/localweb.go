@@ -212,7 +212,8 @@ func (s *Server) signInOwner(w http.ResponseWriter, token string) {
 	}
 	s.mu.Unlock()
 	if !first {
-		writeRefusal(w, http.StatusForbidden, "This address was already used, or is not valid. Run aergo web again. If someone else used it, stop the running aergo web first.")
+		writeRefusal(w, http.StatusForbidden,
+			"This address was already used, or is not valid. Run aergo web again. If someone else used it, stop the running aergo web first.")
 		return
 	}
 	s.signIn(w, s.session, http.SameSiteStrictMode, gateway.Link(s.opts.Name, ""))

@@ -36,7 +36,8 @@ that dependent transactions can start early.
 		ValidArgsFunction: a.Complete(cli.RevisionNames),
 		RunE: func(c *cobra.Command, args []string) error {
 			if workers < 1 || workers > diagram.WorkersMax {
-				return cli.Usagef("for example: aergo dtt --svg tree.svg --workers 4", "--workers: %d is not between 1 and %d", workers, diagram.WorkersMax)
+				return cli.Usagef("for example: aergo dtt --svg tree.svg --workers 4",
+					"--workers: %d is not between 1 and %d", workers, diagram.WorkersMax)
 			}
 			return a.dtt(c.Context(), cli.Arg(args, 0), svg, workers)
 		},
@@ -84,7 +85,8 @@ func (a Commands) printSchedule(s repo.Schedule) {
 	v := diagram.NewView(s)
 	if len(v.Hot) > 0 {
 		a.UI.Printf("\n")
-		t := a.UI.Table(ui.Column{}, ui.Column{Title: "TRANSACTIONS", Right: true}, ui.Column{Title: "SHARED ROW"}, ui.Column{Title: "FIELD"})
+		t := a.UI.Table(ui.Column{}, ui.Column{Title: "TRANSACTIONS", Right: true}, ui.Column{Title: "SHARED ROW"},
+			ui.Column{Title: "FIELD"})
 		for _, row := range v.Hot {
 			t.Row(v.Letters[row.ScheduleRow], cli.Number(row.Transactions), diagram.ShortRowName(row.ScheduleRow), strings.Join(row.Fields, ", "))
 		}
@@ -112,7 +114,8 @@ func (a Commands) printFigures(s repo.Schedule) {
 		t.Row("work", cli.Count(s.Work, "unit", "")+" of cost, the same on every machine")
 	}
 	if len(s.Root.Children) > 0 {
-		t.Row("tree", fmt.Sprintf("%s of transactions, %s, depth %d", cli.Count(s.Leaves, "group", ""), cli.Count(s.Cuts, "cut", ""), s.Depth))
+		t.Row("tree",
+			fmt.Sprintf("%s of transactions, %s, depth %d", cli.Count(s.Leaves, "group", ""), cli.Count(s.Cuts, "cut", ""), s.Depth))
 		t.Row("critical path", fmt.Sprintf("%s in sequence; speed-up at most %.2fx", cli.Count(s.CriticalPath, "unit", ""), s.Bound()))
 		var list []string
 		for _, workers := range []int{2, 4, 8, 16} {

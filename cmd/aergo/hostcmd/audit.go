@@ -31,7 +31,8 @@ code is 1.`,
 		Args:    cli.ExpectArgs(0, 0),
 		RunE: func(c *cobra.Command, _ []string) (err error) {
 			if csv && a.UI.JSON || f.Limit < 0 {
-				return cli.Usagef("for example: aergo daemon audit --limit 100 --csv", "audit: choose --csv or --json, and a limit of 0 or more")
+				return cli.Usagef("for example: aergo daemon audit --limit 100 --csv",
+					"audit: choose --csv or --json, and a limit of 0 or more")
 			}
 			if f.Since, err = a.ParseTime(since); err != nil {
 				return err

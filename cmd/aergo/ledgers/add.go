@@ -54,7 +54,8 @@ func (f *policyFlags) add(c *cobra.Command) {
 // apply gives a policy what the options of a command say.
 func (f *policyFlags) apply(c *cobra.Command, p *link.Policy) error {
 	if f.depth > link.MaxDepth || f.delay < 0 || f.maxAge < 0 {
-		return cli.Usagef("use values such as --depth 6 or --delay 10m", "--depth is at most %d, and no duration is negative", link.MaxDepth)
+		return cli.Usagef("use values such as --depth 6 or --delay 10m",
+			"--depth is at most %d, and no duration is negative", link.MaxDepth)
 	}
 	if c.Flags().Changed("depth") {
 		p.Depth = f.depth
@@ -162,7 +163,8 @@ func (a Commands) fillTrust(ctx context.Context, c *links.Client, req *addOption
 		}
 		return links.DiscoverFromProof(&req.Link, wanted, p)
 	case req.Address == "":
-		return cli.Usagef("usage: aergo link add NAME ADDRESS, or aergo link add NAME --proof FILE", "the other ledger's address is missing")
+		return cli.Usagef("usage: aergo link add NAME ADDRESS, or aergo link add NAME --proof FILE",
+			"the other ledger's address is missing")
 	case wanted == link.Trust{}:
 		if req.founders, err = c.Founders(ctx, &req.Link); err != nil {
 			return err

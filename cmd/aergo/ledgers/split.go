@@ -47,7 +47,8 @@ may be omitted. Without ROWS, the folder's name is the value. Rows that match no
 				return err
 			}
 			if req.Index != "" && link.CheckName(req.Index) != nil {
-				return cli.Usagef("choose another name, as in --index ledgers", "an index name may contain only lowercase letters, digits and _")
+				return cli.Usagef("choose another name, as in --index ledgers",
+					"an index name may contain only lowercase letters, digits and _")
 			}
 			return a.WithClient(c.Context(), func(client *links.Client) error { return a.split(c.Context(), client, req) })
 		},

@@ -38,7 +38,8 @@ func (f *witnessFlags) trust() (*witness.Trust, error) {
 		weight := big.NewInt(1)
 		if hasWeight {
 			if _, ok := weight.SetString(digits, 10); !ok || weight.Sign() <= 0 {
-				return nil, cli.Usagef("write NAME=WEIGHT, as in --witness ada=2", "--witness %q: a weight must be a whole number above zero", word)
+				return nil, cli.Usagef("write NAME=WEIGHT, as in --witness ada=2",
+					"--witness %q: a weight must be a whole number above zero", word)
 			}
 		}
 		t.Witnesses = append(t.Witnesses, witness.Witness{Name: name, Weight: weight})
@@ -76,7 +77,8 @@ func (a Commands) fillWitnessTrust(ctx context.Context, c *links.Client, req *ad
 	case !isWitnessed:
 		return false, nil
 	case req.trust != trustFlags{} || req.proof != "" || req.Branch != "":
-		return false, cli.Usagef("leave them out, and name the people to trust with --witness NAME", "--key, --delegates, --proof and --branch are for repositories")
+		return false, cli.Usagef("leave them out, and name the people to trust with --witness NAME",
+			"--key, --delegates, --proof and --branch are for repositories")
 	case attestor.IsDatabase(req.Address) && !t.NeedsWitnesses():
 		return false, cli.Usagef("add --witness NAME for each person who may attest to its rows",
 			"a database cannot prove its rows, so its link needs witnesses")

@@ -235,7 +235,8 @@ func (a Commands) showDirectory(ctx context.Context) error {
 }
 
 func (a Commands) printDirectory(d repo.DirectoryInfo) {
-	a.UI.Printf("Users and permissions (the Directory) at %s, #%s; repository ID %s\n\n", d.Block.Short(), cli.Number(d.Height), d.Lineage.Short())
+	a.UI.Printf("Users and permissions (the Directory) at %s, #%s; repository ID %s\n\n", d.Block.Short(), cli.Number(d.Height),
+		d.Lineage.Short())
 	t := a.UI.Table(ui.Column{}, ui.Column{}, ui.Column{})
 	owned := false
 	for _, i := range d.Identities {
@@ -355,7 +356,8 @@ func (a Commands) rotate(ctx context.Context, name, publicKey, to string, grace 
 		req := repo.DirectoryChange{Changes: []directory.Change{{Rotate: &r}}, Message: message}
 		if name == d.Owner.Name {
 			if to == "" {
-				return cli.Usagef("run aergo directory rotate "+name+" --to IDENTITY", "the owner signs the commits here, so the new key must belong to one of your identities")
+				return cli.Usagef("run aergo directory rotate "+name+" --to IDENTITY",
+					"the owner signs the commits here, so the new key must belong to one of your identities")
 			}
 			req.Owner = to
 		}

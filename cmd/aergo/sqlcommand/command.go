@@ -45,7 +45,8 @@ It prints their connection URL, with a password, and runs until Ctrl-C.`,
 		RunE: func(c *cobra.Command, args []string) error {
 			if serves {
 				if req.At != "" || req.DryRun || format != "" || params != nil {
-					return cli.Usagef("run aergo sql --serve alone; to read a revision, a client connects to the database NAME@REV", "--serve cannot be combined with other options of aergo sql")
+					return cli.Usagef("run aergo sql --serve alone; to read a revision, a client connects to the database NAME@REV",
+						"--serve cannot be combined with other options of aergo sql")
 				}
 				return serve(c.Context(), a, cli.Arg(args, 0))
 			}

@@ -255,7 +255,8 @@ func (a Commands) showImported(o importOptions, done repo.ImportResult) error {
 	if !o.DryRun {
 		key := detectedKeyLine(done.FoundKey, "aergo undo, then import with")
 		a.UI.Printf("Imported %s into %s on %s: %s (%s)%s\n%s",
-			cli.Count(done.Rows, "row", ""), o.Table, done.Branch, changes, cli.UncommittedTotal(done.Pending), key, cli.CounterLines(done.Counters))
+			cli.Count(done.Rows, "row", ""), o.Table, done.Branch, changes, cli.UncommittedTotal(done.Pending),
+			key, cli.CounterLines(done.Counters))
 		return nil
 	}
 	columns := make([]string, len(done.Columns))
