@@ -44,7 +44,7 @@ func TestAProposalFromOpeningToMerge(t *testing.T) {
 	lea, ben := h.Hire("lea", "leads"), h.Hire("ben", "finance")
 
 	ben.Wants(403, "not-permitted", hosttest.ShopAPI+"protections", fields{"branch": "master", "approvals": 1})
-	lea.Wants(200, "master takes", "/r/shop/-/protections", url.Values{"branch": {"master"}, "approvals": {"1"}})
+	lea.Wants(200, "master requires", "/r/shop/-/protections", url.Values{"branch": {"master"}, "approvals": {"1"}})
 	ben.Wants(200, `"number":1`, proposals, fields{"from": "dearer", "title": "<b>Dearer"})
 	if shown := ben.Wants(200, "&lt;b&gt;Dearer", page, nil); strings.Contains(shown, `value="approve"`) {
 		t.Error("the author is offered to approve")
