@@ -3,6 +3,7 @@ package columns
 import (
 	"bytes"
 	"encoding/binary"
+	"hash/maphash"
 	"slices"
 )
 
@@ -121,11 +122,11 @@ func (s *splitter) dictionary(values []byte) bool {
 	if len(values) < MinSeparateBytes || !s.enter(values) {
 		return false
 	}
-	s.coded = slices.Insert(s.coded, 0, binary.AppendUvarint(nil, uint64(len(s.entries)))...)
+	s.coded = slices.Insert(s.coded, 0, binary.AppendUvarint(nil, uint64(s.entries.len()))...)
 	for _, i := range s.indexes {
 		s.coded = append(s.coded, byte(i))
 	}
-	if len(s.entries) > byteValues {
+	if s.entries.len() > byteValues {
 		for _, i := range s.indexes {
 			s.coded = append(s.coded, byte(i>>8))
 		}
@@ -135,22 +136,50 @@ func (s *splitter) dictionary(values []byte) bool {
 
 // enter sets coded to each value once and indexes to which comes where, unless there are too many.
 func (s *splitter) enter(values []byte) bool {
-	clear(s.entries)
+	s.entries.reset()
 	s.indexes, s.coded = s.indexes[:0], s.coded[:0]
 	for len(values) > 0 {
 		n := valueSize(values)
-		i, ok := s.entries[string(values[:n])]
-		if !ok {
-			if i = uint16(len(s.entries)); i == maxEntries || i >= byteValues && int(i) > len(s.indexes)*3/4 {
+		i, isNew := s.entries.intern(values[:n])
+		if isNew {
+			if i == maxEntries || i >= byteValues && int(i) > len(s.indexes)*3/4 {
 				return false
 			}
-			s.entries[string(values[:n])] = i
 			s.coded = append(s.coded, values[:n]...)
 		}
 		s.indexes = append(s.indexes, i)
 		values = values[n:]
 	}
 	return true
+}
+
+// entryTable numbers the distinct values of a column. Unlike a map, it does not copy them.
+type entryTable struct {
+	seed    maphash.Seed
+	buckets [2 * maxEntries]uint16 // 1 + an index of values, or 0; collisions go to the next bucket
+	values  [][]byte
+}
+
+func (t *entryTable) len() int { return len(t.values) }
+
+func (t *entryTable) reset() {
+	clear(t.buckets[:])
+	t.values = t.values[:0]
+}
+
+// intern returns the number of v, which it adds if it is new. The table must have at most maxEntries values.
+func (t *entryTable) intern(v []byte) (i uint16, isNew bool) {
+	for at := maphash.Bytes(t.seed, v); ; at++ {
+		bucket := &t.buckets[at%uint64(len(t.buckets))]
+		if *bucket == 0 {
+			t.values = append(t.values, v)
+			*bucket = uint16(len(t.values))
+			return *bucket - 1, true
+		}
+		if bytes.Equal(t.values[*bucket-1], v) {
+			return *bucket - 1, false
+		}
+	}
 }
 
 // expand decodes a dictionary-encoded column into at most maxBytes, which it appends to out. It returns false

@@ -2,7 +2,7 @@ package columns
 
 import (
 	"encoding/binary"
-	"slices"
+	"hash/maphash"
 	"sync"
 )
 
@@ -22,12 +22,12 @@ type splitter struct {
 	tree
 	values  [maxColumns][]byte
 	items   int
-	entries map[string]uint16 // of a dictionary
+	entries entryTable // of a dictionary
 	indexes []uint16
 	coded   []byte
 }
 
-var splitters = sync.Pool{New: func() any { return &splitter{entries: map[string]uint16{}} }}
+var splitters = sync.Pool{New: func() any { return &splitter{entries: entryTable{seed: maphash.MakeSeed()}} }}
 
 // Split appends a payload to out, column by column, and returns where in that a column begins or ends that is
 // large. It returns nothing if the payload has no columns to speak of. A payload has at most 2 MiB.
@@ -60,12 +60,12 @@ func isArray(b []byte) bool { return len(b) > 1 && b[0]>>5 == kindArray && b[0]&
 // array moves an array to column c, and to columns below what is in it. It returns its size. The array is
 // well-formed, and has at most depth arrays in each other.
 func (s *splitter) array(c column, b []byte, row bool, depth int) int {
-	_, arg, n := head(b)
-	count := int(arg)
+	count, n := arrayHead(b)
 	s.items += count
-	v := append(s.values[c], b[:n]...)
-	at := len(v)
-	s.values[c] = slices.Grow(v, count)[:at+count]
+
+	values := &s.values[c]
+	at := len(*values) + n
+	*values = append(*values, b[:n+count]...) // the head, and space for the marks
 	before := byte(0)
 	for i := range count {
 		mark, size := b[n], 1
@@ -73,10 +73,19 @@ func (s *splitter) array(c column, b []byte, row bool, depth int) int {
 			mark, size = s.element(s.below(c, i, count, row, before), b[n:], row, depth-1)
 		}
 		n += size
-		s.values[c][at+i] = mark // elements can be in the same column, which moves when it grows
+		(*values)[at+i] = mark // elements can be in the same column, which moves when it grows
 		before = mark
 	}
 	return n
+}
+
+// arrayHead returns the number of elements of the array that b begins with, and the size of its head.
+func arrayHead(b []byte) (count, n int) {
+	if b[0]&31 < 24 {
+		return int(b[0] & 31), 1
+	}
+	_, arg, n := head(b)
+	return int(arg), n
 }
 
 // element moves an element to column e. It returns what stands for it in the column of its array, and its
@@ -100,9 +109,13 @@ func (s *splitter) element(e column, b []byte, row bool, depth int) (mark byte, 
 	return elsewhere, n
 }
 
-// itemSize returns the size of the item that b begins with, and 0 if it is none of those that are split.
+// itemSize returns the size of the item that b begins with, and 0 if it is none of those that are split. b is
+// not empty.
 func itemSize(b []byte, depth int) int {
-	kind, arg, n := head(b)
+	kind, arg, n := b[0]>>5, uint64(b[0]&31), 1
+	if arg >= 24 || kind > kindArray {
+		kind, arg, n = head(b)
+	}
 	switch {
 	case n == 0 || kind <= kindNegative:
 		return n

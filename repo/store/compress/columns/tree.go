@@ -71,11 +71,6 @@ func (t *tree) below(c column, i, n int, row bool, mark byte) column {
 	return b
 }
 
-// isByte reports whether an item that begins so is of one byte: a small integer, or something empty.
-func isByte(first byte) bool {
-	return first&31 < 24 && first>>5 <= kindNegative || first&31 == 0 && first>>5 <= kindArray
-}
-
 // head reads the head of an item, which is n bytes long; 0 if it is not the shortest, or the item none of
 // those that are split.
 func head(b []byte) (kind byte, arg uint64, n int) {
@@ -98,21 +93,27 @@ func head(b []byte) (kind byte, arg uint64, n int) {
 	return 0, 0, 0
 }
 
-// shortSize returns the size of an item by its first byte, if it is an integer or a string of less than 24
-// bytes, and else 0.
-func shortSize(first byte) int {
-	arg := int(first & 31)
-	switch {
-	case first >= kindArray<<5 || arg >= 24:
-		return 0
-	case first < kindBytes<<5:
-		return 1
-	}
-	return 1 + arg
+// shortSizes holds, by its first byte, the size of an item that is an integer below 24 or a string of less
+// than 24 bytes. For other items it holds 0.
+var shortSizes = [256]uint8{
+	0x00: 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1,
+	0x20: 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1,
+	0x40: 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21, 22, 23, 24,
+	0x60: 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21, 22, 23, 24,
 }
+
+func shortSize(first byte) int { return int(shortSizes[first]) }
+
+// isByte reports whether an item that begins so is of one byte: a small integer, or something empty.
+func isByte(first byte) bool { return shortSizes[first] == 1 || first == kindArray<<5 }
 
 // valueSize returns the size of the value that a column goes on with, and 0 if there is none.
 func valueSize(b []byte) int {
+	if len(b) > 0 {
+		if n := shortSize(b[0]); n > 0 && n <= len(b) {
+			return n
+		}
+	}
 	kind, arg, n := head(b)
 	if n == 0 || kind <= kindNegative {
 		return n
