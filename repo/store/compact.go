@@ -12,9 +12,9 @@ import (
 )
 
 // Compact removes the objects for which keep returns false, and frees their space. It rewrites the packs that
-// hold garbage, used fast compression, are unsealed or are small into new sealed packs, and removes the old
-// packs once the new ones are durable. A crash loses nothing: at worst some objects are stored twice until
-// the next Compact. It does nothing if there is nothing to gain.
+// hold garbage, used fast or light compression, are unsealed or are small into new sealed packs, and removes
+// the old packs once the new ones are durable. A crash loses nothing: at worst some objects are stored twice
+// until the next Compact. It does nothing if there is nothing to gain.
 //
 // The caller must hold the repository's lock, and keep must be deterministic. Every copied object is
 // verified; on the first damage Compact returns a *CorruptError and removes nothing.
@@ -39,7 +39,7 @@ func (d *Disk) compact(ctx context.Context, keep func(object.Hash) bool, asTheyL
 	}
 	keep = d.withReplacements(keep)
 	packs := d.allPacks()
-	kept, rewritten := d.planCompaction(packs, keep)
+	kept, rewritten := d.planCompaction(packs, keep, asTheyLie)
 	// Other processes look at the last pack to see whether something has changed: else they would take what
 	// is gone for stored.
 	if last := len(packs) - 1; len(rewritten) > 0 && slices.Contains(kept, packs[last]) {
@@ -75,10 +75,10 @@ func (d *Disk) compact(ctx context.Context, keep func(object.Hash) bool, asTheyL
 // planCompaction divides packs in those that stay as they are and those to be rewritten.
 // A pack stays if it is sealed, was compressed well, and every object in it lives and lies in no other pack
 // that stays. Small packs stay only if there is no more than one, and nothing else to rewrite.
-func (d *Disk) planCompaction(packs []*pack, keep func(object.Hash) bool) (kept, rewritten []*pack) {
+func (d *Disk) planCompaction(packs []*pack, keep func(object.Hash) bool, asTheyLie bool) (kept, rewritten []*pack) {
 	small := 0
 	for _, p := range packs {
-		if !p.sealed || !allLive(p, kept, keep) || d.wasCompressedFast(p) {
+		if !p.sealed || !allLive(p, kept, keep) || d.wasCompressedFast(p) || !asTheyLie && d.wasCompressedLightly(p) {
 			rewritten = append(rewritten, p)
 			continue
 		}

@@ -1,6 +1,12 @@
 package store
 
-import "aergo/repo/store/packfile"
+import (
+	"slices"
+
+	"aergo/repo/object"
+	"aergo/repo/store/compress"
+	"aergo/repo/store/packfile"
+)
 
 // fastAfterFrames is the number of frames that a writer compresses normally even after UseFastCompression, so
 // that ordinary small changes stay compact.
@@ -34,7 +40,7 @@ func (d *Disk) wasCompressedFast(p *pack) bool {
 	}
 	quickly := 0
 	for _, i := range [...]int{n / 4, n / 2, 3 * n / 4} {
-		frame, err := d.header(p, i)
+		frame, _, err := d.header(p, i)
 		if err != nil {
 			return false
 		}
@@ -45,19 +51,58 @@ func (d *Disk) wasCompressedFast(p *pack) bool {
 	return quickly > 1
 }
 
-// header reads the header of a pack's frame i.
-func (d *Disk) header(p *pack, i int) (packfile.FrameHeader, error) {
+// lightAfterChunks is the number of large chunks that a writer compresses thoroughly. Further ones belong to
+// a bulk job, of which that would be the largest part. They stay light until Compact rewrites them.
+const lightAfterChunks = 4
+
+func isLargeChunk(kind object.Kind, size uint32) bool {
+	return kind == object.KindChunk && size >= compress.ThoroughBytes
+}
+
+// useLightCompression counts an object that has a frame of its own, and reports whether to compress it
+// lightly. The caller holds mu.
+func (w *diskWriter) useLightCompression(e packfile.DirEntry) bool {
+	if w.compacting || !isLargeChunk(e.Kind, e.Size) {
+		return false
+	}
+	w.largeChunks++
+	return w.largeChunks > lightAfterChunks
+}
+
+// wasCompressedLightly reports whether the last or the middle one of a sealed pack's large chunks is
+// compressed lightly. Like wasCompressedFast, it reads no others and ignores damage.
+func (d *Disk) wasCompressedLightly(p *pack) bool {
+	var frames []int
+	p.each(func(_ object.Hash, e packfile.Entry) bool {
+		if isLargeChunk(e.Kind, e.Size) {
+			frames = append(frames, int(e.Frame))
+		}
+		return true
+	})
+	slices.Sort(frames)
+
+	isLight := func(i int) bool {
+		frame, payload, err := d.header(p, frames[i])
+		return err == nil && compress.IsLight(frame.Codec, payload)
+	}
+	return len(frames) > 0 && (isLight(len(frames)-1) || isLight(len(frames)/2))
+}
+
+// header reads the header of a pack's frame i. If the frame has a single object, it also returns the first
+// bytes of the stored payload.
+func (d *Disk) header(p *pack, i int) (frame packfile.FrameHeader, payload []byte, err error) {
 	at := p.slots.at(i)
 	if at == nil {
-		return packfile.FrameHeader{}, p.noFrame(i)
+		return frame, nil, p.noFrame(i)
 	}
 	f, err := p.open(&d.dir)
 	if err != nil {
-		return packfile.FrameHeader{}, err
+		return frame, nil, err
 	}
-	head := make([]byte, packfile.FrameHeaderBytes)
+	head := make([]byte, min(at.bytes, packfile.FrameHeaderBytes+packfile.DirEntryBytes+compress.LightPrefixBytes))
 	if err := d.dir.ReadAt(f, head, at.offset); err != nil {
-		return packfile.FrameHeader{}, err
+		return frame, nil, err
 	}
-	return packfile.DecodeFrameHeader(head)
+	frame, err = packfile.DecodeFrameHeader(head)
+	return frame, head[min(frame.HeadBytes(), len(head)):], err
 }

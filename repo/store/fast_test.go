@@ -8,6 +8,7 @@ import (
 	"aergo/internal/test/faultfs"
 	"aergo/internal/test/must"
 	"aergo/repo/object"
+	"aergo/repo/store/compress"
 	"aergo/repo/store/packfile"
 )
 
@@ -27,7 +28,7 @@ func codecs(t *testing.T, d *Disk) map[byte]int {
 	counts := map[byte]int{}
 	for _, p := range d.packs {
 		for i := range p.slots.len() {
-			frame, err := d.header(p, i)
+			frame, _, err := d.header(p, i)
 			must.Do(t, err)
 			counts[frame.Codec]++
 		}
@@ -60,5 +61,48 @@ func TestHurryIsMadeUpForByCompaction(t *testing.T) {
 	all.check(t, d)
 	if got := codecs(t, d); got[packfile.CodecS2] > 0 {
 		t.Errorf("frames by codec after a compaction: %v", got)
+	}
+}
+
+// lightFrames counts the frames of a store that are compressed lightly.
+func lightFrames(t *testing.T, d *Disk) (n int) {
+	t.Helper()
+	for _, p := range d.packs {
+		for i := range p.slots.len() {
+			frame, payload, err := d.header(p, i)
+			must.Do(t, err)
+			if compress.IsLight(frame.Codec, payload) {
+				n++
+			}
+		}
+	}
+	return n
+}
+
+func TestCompactionRewritesLightChunks(t *testing.T) {
+	for _, inColumns := range []bool{false, true} {
+		// Each pack is full with one frame, so that only its compression is a reason to rewrite it.
+		d := mustOpen(t, faultfs.New(), Options{Columns: inColumns, SealPackBytes: 1 << 10})
+		w, all := begin(t, d), sample{}
+		for i := range uint64(lightAfterChunks + 2) {
+			var data []byte
+			for n := i; len(data) < compress.ThoroughBytes; n++ {
+				data = object.AppendUint(object.AppendText(object.AppendArray(data, 2), "row"), n*n)
+			}
+			all[object.Sum(data)] = sampleObject{kind: object.KindChunk, data: data}
+			put(t, w, all[object.Sum(data)])
+		}
+		must.Do(t, w.Commit(t.Context()))
+		must.Do(t, d.Join(t.Context()))
+		all.check(t, d)
+		if got := lightFrames(t, d); got != 2 || (codecs(t, d)[packfile.CodecColumns] > 0) != inColumns {
+			t.Errorf("%d frames are light, want 2; frames by codec: %v", got, codecs(t, d))
+		}
+
+		must.Do(t, d.Compact(t.Context(), func(object.Hash) bool { return true }))
+		all.check(t, d)
+		if got := lightFrames(t, d); got > 0 {
+			t.Errorf("%d frames are light after a compaction", got)
+		}
 	}
 }

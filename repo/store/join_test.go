@@ -38,7 +38,7 @@ func storedFrames(t *testing.T, d *Disk, plainBytes int) map[string]bool {
 	frames := map[string]bool{}
 	for _, p := range d.packs {
 		for i := range p.slots.len() {
-			head, err := d.header(p, i)
+			head, _, err := d.header(p, i)
 			must.Do(t, err)
 			b, err := d.readWhole(p, p.slots.at(i))
 			must.Do(t, err)

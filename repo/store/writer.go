@@ -29,16 +29,17 @@ type diskWriter struct {
 
 	endMu sync.Mutex // held by Commit and Rollback
 
-	mu       sync.Mutex
-	ended    bool
-	failed   error // the first failure of a write
-	filling  *pendingFrame
-	pending  map[object.Hash]pendingLocation // what was put, but for what is in complete packs
-	frames   []*pendingFrame                 // nil for those of complete packs
-	linked   []*packAppend                   // packs of another store that have a name here, and are not put yet
-	after    uint32                          // no pack is made with this number or one below
-	grown    []*packAppend                   // packs appended to, in order; only the last one still grows
-	fastFrom uint32                          // the frame from which on small ones are compressed quickly; 0 for none
+	mu          sync.Mutex
+	ended       bool
+	failed      error // the first failure of a write
+	filling     *pendingFrame
+	pending     map[object.Hash]pendingLocation // what was put, but for what is in complete packs
+	frames      []*pendingFrame                 // nil for those of complete packs
+	linked      []*packAppend                   // packs of another store that have a name here, and are not put yet
+	after       uint32                          // no pack is made with this number or one below
+	grown       []*packAppend                   // packs appended to, in order; only the last one still grows
+	fastFrom    uint32                          // the frame from which on small ones are compressed quickly; 0 for none
+	largeChunks int                             // how many were put
 
 	jobs    chan *pendingFrame // nil until the first frame is full
 	sending sync.WaitGroup     // goroutines that send to jobs
@@ -57,6 +58,7 @@ type pendingFrame struct {
 	seals   []byte
 	stored  []byte // plain as it is stored, if it came so
 	codec   byte   // of stored
+	isLight bool   // to be compressed lightly
 	entries []packfile.DirEntry
 	id      uint32      // among the frames of the writer
 	grown   *packAppend // where it was appended; then plain and seals are gone
@@ -211,6 +213,7 @@ func (w *diskWriter) add(e packfile.DirEntry, data, seal, packed []byte) (full *
 		// A large object has a frame of its own, and the one being filled goes on.
 		alone := w.newFrame()
 		alone.codec, alone.stored = compress.HowPacked(packed), packed
+		alone.isLight = w.useLightCompression(e)
 		w.addToFrame(alone, e, data, seal)
 		return w.finishFrame(alone), nil
 	}
@@ -303,9 +306,12 @@ func (w *diskWriter) store(f *pendingFrame, scratch []byte, turn <-chan struct{}
 	var err error
 	how, stored := f.codec, f.stored
 	if stored == nil {
-		if fast {
+		switch {
+		case fast:
 			how, stored = w.d.codec.CompressFast(f.plain, scratch)
-		} else {
+		case f.isLight:
+			how, stored, err = w.d.codec.CompressLightly(f.plain, scratch)
+		default:
 			how, stored, err = w.d.codec.Compress(f.plain, scratch)
 		}
 		if how != packfile.CodecRaw {

@@ -41,16 +41,17 @@ func HowPacked(stored []byte) byte {
 type Codec struct {
 	encoder  *encoders // of small frames
 	thorough *encoders // of large ones
+	light    *encoders // of large ones, for CompressLightly
 	decoder  func() (*zstd.Decoder, error)
 	quick    bool         // S2 instead of any
 	columns  bool         // for large payloads that have some
 	dense    *atomic.Bool // whether the last payload that S2 was given did not become smaller
 }
 
-// thoroughBytes is the plain size from which a frame is compressed at a higher level. Such a frame is a
+// ThoroughBytes is the plain size from which a frame is compressed at a higher level. Such a frame is a
 // single large object, like the chunks of an import: it is written once, seldom read, and half of an import's
 // size.
-const thoroughBytes = 64 << 10
+const ThoroughBytes = 64 << 10
 
 // Concurrency is the number of payloads that can be compressed at the same time.
 const Concurrency = 2
@@ -64,7 +65,9 @@ const Concurrency = 2
 func New(quick, columns bool, maxBytes uint64) Codec {
 	return Codec{
 		quick: quick, columns: columns, dense: new(atomic.Bool),
-		encoder: newEncoders(zstd.SpeedFastest), thorough: newEncoders(zstd.SpeedBetterCompression),
+		encoder:  newEncoders(zstd.SpeedFastest, false),
+		thorough: newEncoders(zstd.SpeedBetterCompression, false),
+		light:    newEncoders(zstd.SpeedFastest, true),
 		decoder: sync.OnceValues(func() (*zstd.Decoder, error) {
 			return zstd.NewReader(nil, zstd.WithDecoderConcurrency(0), zstd.WithDecoderMaxMemory(maxBytes),
 				zstd.WithDecodeAllCapLimit(true))
@@ -79,13 +82,14 @@ type encoders [Concurrency]struct {
 	get  func() (*zstd.Encoder, error)
 }
 
-func newEncoders(level zstd.EncoderLevel) *encoders {
+func newEncoders(level zstd.EncoderLevel, withChecksum bool) *encoders {
 	all := &encoders{}
 	for i := range all {
 		all[i].get = sync.OnceValues(func() (*zstd.Encoder, error) {
 			// With less memory means buffers that grow.
 			return zstd.NewWriter(nil, zstd.WithEncoderLevel(level), zstd.WithEncoderConcurrency(1), zstd.WithLowerEncoderMem(true),
-				zstd.WithEncoderCRC(false), zstd.WithSingleSegment(true), zstd.WithAllLitEntropyCompression(true), zstd.WithWindowSize(1<<20))
+				zstd.WithEncoderCRC(withChecksum), zstd.WithSingleSegment(true), zstd.WithAllLitEntropyCompression(true),
+				zstd.WithWindowSize(1<<20))
 		})
 	}
 	return all
@@ -111,15 +115,42 @@ func (all *encoders) encode(plain, out []byte) ([]byte, error) {
 // Compress returns the payload as it is to be stored: compressed into scratch, or plain
 // itself if that is not smaller.
 func (c Codec) Compress(plain, scratch []byte) (byte, []byte, error) {
+	return c.compress(c.thorough, plain, scratch)
+}
+
+// CompressLightly is like Compress, but uses the fastest level for large payloads too. That takes a third of
+// the time, and 4 to 8% more space. IsLight recognizes the result.
+func (c Codec) CompressLightly(plain, scratch []byte) (byte, []byte, error) {
+	return c.compress(c.light, plain, scratch)
+}
+
+// LightPrefixBytes is how much of a stored payload IsLight needs.
+const LightPrefixBytes = 6
+
+// IsLight reports whether a payload that begins with stored would become smaller with Compress. A zstd frame
+// does not record its level, so CompressLightly marks its frames by giving them a checksum.
+func IsLight(how byte, stored []byte) bool {
+	const descriptorAt, checksumFlag = 4, 1 << 2 // RFC 8878, section 3.1.1.1.1
+	if how != Zstd && how != Columns || len(stored) < LightPrefixBytes {
+		return false
+	}
+	if how == Columns {
+		stored = stored[1:]
+	}
+	return stored[descriptorAt]&checksumFlag != 0
+}
+
+// compress is Compress with the given encoders for large payloads.
+func (c Codec) compress(large *encoders, plain, scratch []byte) (byte, []byte, error) {
 	if c.quick {
 		how, stored := c.CompressFast(plain, scratch)
 		return how, stored, nil
 	}
 	with := c.encoder
-	if len(plain) >= thoroughBytes {
-		with = c.thorough
+	if len(plain) >= ThoroughBytes {
+		with = large
 		if c.columns {
-			if stored, err := c.compressColumns(plain, scratch[:0]); stored != nil || err != nil {
+			if stored, err := large.encodeColumns(plain, scratch[:0]); stored != nil || err != nil {
 				return Columns, stored, err
 			}
 		}
@@ -134,9 +165,9 @@ func (c Codec) Compress(plain, scratch []byte) (byte, []byte, error) {
 	return Raw, plain, nil
 }
 
-// compressColumns appends the payload to out, compressed column by column. It returns nil if it has none, or
+// encodeColumns appends the payload to out, compressed column by column. It returns nil if it has none, or
 // does not become smaller.
-func (c Codec) compressColumns(plain, out []byte) ([]byte, error) {
+func (all *encoders) encodeColumns(plain, out []byte) ([]byte, error) {
 	memory := splits.Get().(*[]byte)
 	defer splits.Put(memory)
 	split, cuts := columns.Split((*memory)[:0], plain)
@@ -151,7 +182,7 @@ func (c Codec) compressColumns(plain, out []byte) ([]byte, error) {
 			continue
 		}
 		var err error
-		if out, err = c.thorough.encode(split[at:to], out); err != nil {
+		if out, err = all.encode(split[at:to], out); err != nil {
 			return nil, err
 		}
 		at = to
