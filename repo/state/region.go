@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"context"
 	"math"
+	"sort"
 )
 
 // region is a run of adjacent nodes of one level, together with the edits that fall into them. The planner
@@ -170,20 +171,26 @@ func compareNodes(a, b *nodePath) int {
 // editsOf returns the range of the edits that fall into node s. The index near must be within that range or
 // at one of its ends.
 func (p *planner) editsOf(s *nodePath, near int) (lo, hi int) {
-	lo, hi = near, near
-	if !s.hasNext() {
-		hi = len(p.edits)
-	} else {
-		for hi < len(p.edits) && s.compareEnd(p.edits[hi].Key) >= 0 {
-			hi++
-		}
+	hi = len(p.edits)
+	if s.hasNext() {
+		hi = near + countWhile(len(p.edits)-near, func(i int) bool { return s.compareEnd(p.edits[near+i].Key) >= 0 })
 	}
 	var buf [256]byte
-	before, ok := s.keyBefore(buf[:0])
-	for lo > 0 && (!ok || bytes.Compare(p.edits[lo-1].Key, before) > 0) {
-		lo--
+	if before, ok := s.keyBefore(buf[:0]); ok {
+		lo = near - countWhile(near, func(i int) bool { return bytes.Compare(p.edits[near-1-i].Key, before) > 0 })
 	}
-	return lo, max(lo, hi)
+	return lo, hi
+}
+
+// countWhile returns the first i below n for which holds is false, or n. holds must be false from there on.
+// The search takes time logarithmic in the result, which is usually tiny, but large when rows are appended.
+func countWhile(n int, holds func(i int) bool) int {
+	low, step := 0, 1
+	for low+step <= n && holds(low+step-1) {
+		low += step
+		step *= 2
+	}
+	return low + sort.Search(min(step-1, n-low), func(i int) bool { return !holds(low + i) })
 }
 
 // add adds node s and its edits to the front or the end of r.

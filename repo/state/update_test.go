@@ -211,3 +211,19 @@ func TestUpdateRefusesBadEdits(t *testing.T) {
 		t.Errorf("largest row: %v %v", ok, err)
 	}
 }
+
+func TestCountWhile(t *testing.T) {
+	for n := range 40 {
+		for want := range n + 1 {
+			got := countWhile(n, func(i int) bool {
+				if i < 0 || i >= n {
+					t.Fatalf("asked about %d of %d", i, n)
+				}
+				return i < want
+			})
+			if got != want {
+				t.Fatalf("counted %d of %d, want %d", got, n, want)
+			}
+		}
+	}
+}
