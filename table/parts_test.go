@@ -85,7 +85,7 @@ func TestDefineChecksParts(t *testing.T) {
 		for _, edition := range []uint64{editions.Edition2, editions.Edition3} {
 			r := NewRunner()
 			r.schemas.setEdition(edition)
-			got := r.checkArg(&Op{Code: Define}, nil, &Arg{Name: test.field, Value: test.enc}) == object.ReasonNone
+			got := r.checkArg(&Op{Code: Define, Fields: []Arg{{Name: test.field, Value: test.enc}}}, nil, 0) == object.ReasonNone
 			if want := test.isValid && editions.Of(edition).SchemaCells; got != want {
 				t.Errorf("edition %d accepts %s=%x: %t, want %t", edition, test.field, test.enc, got, want)
 			}
@@ -111,7 +111,7 @@ func TestOnlyForcedOperationsOfEdition3RestoreMisfits(t *testing.T) {
 			for _, field := range []string{"integer", "dropped", "wasInteger", "wasText", "unknown"} {
 				r := NewRunner()
 				r.schemas.setEdition(edition)
-				if r.checkArg(&Op{Code: Put, Flags: flags}, s, &Arg{Name: field, Value: value.AppendText(nil, "x")}) == object.ReasonNone {
+				if r.checkArg(&Op{Code: Put, Flags: flags, Fields: []Arg{{Name: field, Value: value.AppendText(nil, "x")}}}, s, 0) == object.ReasonNone {
 					accepted = append(accepted, fmt.Sprint(edition, flags == Force, " ", field))
 				}
 			}

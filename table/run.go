@@ -12,6 +12,7 @@ import (
 // which never affects a result. It is not safe for concurrent use.
 type Runner struct {
 	schemas  schemaCache
+	columns  columnCache
 	base     viewSource
 	overlay  overlay
 	steps    execution.Outcome       // the effects of single operations, for the overlay

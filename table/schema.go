@@ -247,21 +247,55 @@ func (s *Schema) FitsIn(edition uint64, field string, v []byte) object.Reason {
 // checkValue returns the reason why a field cannot hold v, or ReasonNone. An absent v unsets the field and
 // always fits. Unless s is strict, a text column also accepts numbers and bools, which are shown as texts.
 func (s *Schema) checkValue(name string, v []byte) object.Reason {
-	if s == nil || len(s.byID) == 0 || value.Absent(v) {
+	if s == nil {
 		return object.ReasonNone
 	}
 	info, ok := s.byID[name]
+	return s.checkColumnValue(info, ok, v)
+}
+
+// checkColumnValue is checkValue for the result of a lookup in s.byID.
+func (s *Schema) checkColumnValue(info columnInfo, ok bool, v []byte) object.Reason {
 	switch {
+	case len(s.byID) == 0 || value.Absent(v):
+		return object.ReasonNone
 	case s.open && !info.dropped:
 		return object.ReasonNone
 	case !ok || info.inKey || info.dropped:
 		return object.ReasonNoColumn
-	case info.lenient && editions.Of(s.edition).ExtendedTypes && value.NatureOf(v) == value.KindText:
+	case info.lenient && value.NatureOf(v) == value.KindText && editions.Of(s.edition).ExtendedTypes:
 		return object.ReasonNone
 	case !info.typ.Fits(v) && (s.strict || info.typ != value.TypeText || !isScalar(v)):
 		return object.ReasonType
 	}
 	return object.ReasonNone
+}
+
+// columnCache holds the columns of the fields of the last operations, by position. The operations of an
+// import all have the same fields, so comparing names is cheaper than looking them up.
+type columnCache []cachedColumn
+
+type cachedColumn struct {
+	schema *Schema
+	field  string
+	info   columnInfo
+	exists bool
+}
+
+// checkValue is s.checkValue for the field at position i of an operation.
+func (c *columnCache) checkValue(s *Schema, i int, arg *Arg) object.Reason {
+	if s == nil {
+		return object.ReasonNone
+	}
+	for len(*c) <= i {
+		*c = append(*c, cachedColumn{})
+	}
+	column := &(*c)[i]
+	if column.schema != s || column.field != arg.Name {
+		column.schema, column.field = s, arg.Name
+		column.info, column.exists = s.byID[arg.Name]
+	}
+	return s.checkColumnValue(column.info, column.exists, arg.Value)
 }
 
 // checkIncrement is like checkValue for a number that is added to a field.

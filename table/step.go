@@ -68,7 +68,7 @@ func (r *Runner) stepFieldwise(op *Op, schema *Schema, src source, m checkMode, 
 	var resolved []resolvedArg
 	for i := range op.Fields {
 		arg := &op.Fields[i]
-		if reason := r.checkArg(op, schema, arg); reason != object.ReasonNone {
+		if reason := r.checkArg(op, schema, i); reason != object.ReasonNone {
 			return failure{reason: reason, field: arg.Name}, nil
 		}
 		if !guarded {
@@ -116,11 +116,12 @@ func (r *Runner) stepFieldwise(op *Op, schema *Schema, src source, m checkMode, 
 	return failure{}, nil
 }
 
-// checkArg returns the reason why op may not write arg, or ReasonNone.
-func (r *Runner) checkArg(op *Op, schema *Schema, arg *Arg) object.Reason {
+// checkArg returns the reason why op may not write its field i, or ReasonNone.
+func (r *Runner) checkArg(op *Op, schema *Schema, i int) object.Reason {
 	if op.Code != Define {
-		return r.checkValue(op, schema, arg)
+		return r.checkValue(op, schema, i)
 	}
+	arg := &op.Fields[i]
 	if r.hasSchemaCells() && isPartField(arg.Name) {
 		r.hasRules = r.hasRules || IsDropField(arg.Name)
 		if !value.Absent(arg.Value) && !isValidPart(arg.Name, arg.Value) {
@@ -146,14 +147,15 @@ func (r *Runner) checkArg(op *Op, schema *Schema, arg *Arg) object.Reason {
 
 func (r *Runner) hasSchemaCells() bool { return editions.Of(r.schemas.edition).SchemaCells }
 
-// checkValue returns the reason why op may not write arg to a row, or ReasonNone. From edition 3 on, merges
-// leave values in rows that no longer fit their columns. A forced operation may write such values too, so
-// that they can be chosen, and their rows restored.
-func (r *Runner) checkValue(op *Op, schema *Schema, arg *Arg) object.Reason {
+// checkValue is checkArg for an operation on a row. From edition 3 on, merges leave values in rows that no
+// longer fit their columns. A forced operation may write such values too, so that they can be chosen, and
+// their rows restored.
+func (r *Runner) checkValue(op *Op, schema *Schema, i int) object.Reason {
+	arg := &op.Fields[i]
 	if op.Flags&Force != 0 && r.hasSchemaCells() && schema.onceAccepted(arg.Name, arg.Value) {
 		return object.ReasonNone
 	}
-	return schema.checkValue(arg.Name, arg.Value)
+	return r.columns.checkValue(schema, i, arg)
 }
 
 func (r *Runner) stepWholeRow(op *Op, schema *Schema, src source, m checkMode, out *execution.Outcome) (failure, error) {
@@ -186,9 +188,8 @@ func (r *Runner) stepWholeRow(op *Op, schema *Schema, src source, m checkMode, o
 		return failure{}, nil
 	}
 	for i := range op.Fields {
-		arg := &op.Fields[i]
-		if reason := r.checkValue(op, schema, arg); reason != object.ReasonNone {
-			return failure{reason: reason, field: arg.Name}, nil
+		if reason := r.checkValue(op, schema, i); reason != object.ReasonNone {
+			return failure{reason: reason, field: op.Fields[i].Name}, nil
 		}
 	}
 

@@ -1,6 +1,7 @@
 package object
 
 import (
+	"bytes"
 	"encoding/binary"
 	"fmt"
 	"unicode/utf8"
@@ -175,8 +176,22 @@ func (r *Reader) Peek() ItemType {
 	return ItemNone
 }
 
+// shortHead returns the argument of the next head, if that is a single byte and of the given major type, as
+// most heads are. It reads nothing.
+func (r *Reader) shortHead(major byte) (n int, ok bool) {
+	if uint(r.pos) >= uint(len(r.buf)) || r.err != nil {
+		return 0, false
+	}
+	n = int(r.buf[r.pos] - major)
+	return n, n < 24
+}
+
 // head reads the head of an item of the given major type and returns its argument.
 func (r *Reader) head(major byte) uint64 {
+	if n, ok := r.shortHead(major); ok {
+		r.pos++
+		return uint64(n)
+	}
 	if r.err != nil {
 		return 0
 	}
@@ -190,10 +205,6 @@ func (r *Reader) head(major byte) uint64 {
 		return 0
 	}
 	info := first & 0x1f
-	if info < 24 {
-		r.pos++
-		return uint64(info)
-	}
 	if info > 27 {
 		r.Fail("head 0x%02x is reserved or indefinite", first)
 		return 0
@@ -220,6 +231,10 @@ func (r *Reader) Uint() uint64 { return r.head(majorUint) }
 
 // UintMax reads an unsigned integer of at most max.
 func (r *Reader) UintMax(max uint64) uint64 {
+	if n, ok := r.shortHead(majorUint); ok && uint64(n) <= max {
+		r.pos++
+		return uint64(n)
+	}
 	n := r.Uint()
 	if n > max {
 		r.Fail("%d is above the limit of %d", n, max)
@@ -229,6 +244,10 @@ func (r *Reader) UintMax(max uint64) uint64 {
 }
 
 func (r *Reader) str(major byte, maxBytes int) []byte {
+	if n, ok := r.shortHead(major); ok && n <= maxBytes && n < len(r.buf)-r.pos {
+		r.pos += 1 + n
+		return r.buf[r.pos-n : r.pos : r.pos]
+	}
 	n := r.head(major)
 	if r.err != nil {
 		return nil
@@ -277,6 +296,10 @@ func (r *Reader) Hash() Hash {
 // Array reads the head of an array of at most max elements and returns their number. The number never exceeds
 // the remaining bytes of input, so it is a safe allocation size.
 func (r *Reader) Array(max int) int {
+	if n, ok := r.shortHead(majorArray); ok && n <= max && n < len(r.buf)-r.pos {
+		r.pos++
+		return n
+	}
 	n := r.head(majorArray)
 	if r.err != nil {
 		return 0
@@ -308,6 +331,16 @@ func (r *Reader) Skip(maxDepth int) []byte {
 		return nil
 	}
 	return r.buf[start:r.pos:r.pos]
+}
+
+// SkipKnown reports whether the input continues with known, and if so skips it. It saves decoding items again
+// that the caller has read before.
+func (r *Reader) SkipKnown(known []byte) bool {
+	if r.err != nil || !bytes.HasPrefix(r.Rest(), known) {
+		return false
+	}
+	r.pos += len(known)
+	return true
 }
 
 // sizedArray is like Array for elements of at least minBytes each. The tighter bound keeps the caller's

@@ -218,3 +218,14 @@ func TestHashText(t *testing.T) {
 		t.Errorf("from 31 bytes: %v", err)
 	}
 }
+
+func TestSkipKnown(t *testing.T) {
+	r := object.NewReader([]byte{1, 2, 3})
+	if r.SkipKnown([]byte{1, 3}) || r.SkipKnown([]byte{1, 2, 3, 4}) || !r.SkipKnown([]byte{1, 2}) || r.Pos() != 2 {
+		t.Errorf("the reader is at byte %d, want 2", r.Pos())
+	}
+	r.Fail("enough")
+	if r.SkipKnown([]byte{3}) {
+		t.Error("the reader goes on after an error")
+	}
+}

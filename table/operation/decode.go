@@ -27,6 +27,16 @@ type Decoder struct {
 	ops  []Op
 	args []Arg
 	keys []byte
+	last fieldList
+}
+
+// fieldList is the decoded list of an operation's field names. The operations of an import or a bulk edit all
+// have the same list, so a Decoder remembers the last one.
+type fieldList struct {
+	dict      *Dict // nil if the list is not valid
+	encoding  []byte
+	args      []Arg // without values
+	nameBytes int   // size of the names in a row
 }
 
 // NewDecoder returns a decoder of payloads that refer to dict.
@@ -164,17 +174,45 @@ func isTerminatedASCII(b []byte) bool {
 }
 
 func (d *Decoder) readFields(r *object.Reader, op *Op) {
-	n := r.Array(d.dict.rules.Fields)
-	if r.Err() != nil {
-		return
+	names := &d.last
+	if names.dict != d.dict || !r.SkipKnown(names.encoding) {
+		d.readNames(r)
 	}
+	n := len(names.args)
 	switch {
 	case op.Code == Del && n > 0:
 		r.Fail("del with fields")
 	case op.Code.IsDelta() && n == 0:
 		r.Fail("%v without fields", op.Code)
 	}
+	r.ArrayOf(n)
+	if r.Err() != nil {
+		return
+	}
+
 	from := len(d.args)
+	d.args = append(d.args, names.args...)
+	op.Fields = d.args[from : from+n : from+n]
+	sizeBytes := object.HeadSize(uint64(2*n)) + names.nameBytes
+	for i := 0; i < n && r.Err() == nil; i++ {
+		v := readValue(r, op.Code)
+		if kind := value.KindOf(v); kind == value.KindLong || kind == value.KindFile {
+			d.dict.checkLong(r, v)
+		}
+		op.Fields[i].Value = v
+		sizeBytes += len(v)
+	}
+	if most := d.dict.rules.RowBytes; sizeBytes > most {
+		r.Fail("row of %d bytes is above the limit of %d", sizeBytes, most)
+	}
+}
+
+// readNames reads a list of field names into d.last.
+func (d *Decoder) readNames(r *object.Reader) {
+	names := &d.last
+	*names = fieldList{encoding: names.encoding[:0], args: names.args[:0]}
+	rest, from := r.Rest(), r.Pos()
+	n := r.Array(d.dict.rules.Fields)
 	for i := 0; i < n && r.Err() == nil; i++ {
 		e := d.readName(r)
 		if e == nil {
@@ -183,25 +221,15 @@ func (d *Decoder) readFields(r *object.Reader, op *Op) {
 		if e.fieldErr != nil {
 			r.Fail("%v", e.fieldErr)
 		}
-		if i > 0 && d.args[from+i-1].Name >= e.name {
+		if i > 0 && names.args[i-1].Name >= e.name {
 			r.Fail("fields do not ascend")
 		}
-		d.args = append(d.args, Arg{Name: e.name, entry: e})
+		names.args = append(names.args, Arg{Name: e.name, entry: e})
+		names.nameBytes += len(e.text)
 	}
-	r.ArrayOf(n)
-	if r.Err() != nil {
-		return
-	}
-	op.Fields = d.args[from : from+n : from+n]
-	sizeBytes := object.HeadSize(uint64(2 * n))
-	for i := 0; i < n && r.Err() == nil; i++ {
-		arg := &op.Fields[i]
-		arg.Value = readValue(r, op.Code)
-		d.dict.checkLong(r, arg.Value)
-		sizeBytes += len(arg.entry.text) + len(arg.Value)
-	}
-	if most := d.dict.rules.RowBytes; sizeBytes > most {
-		r.Fail("row of %d bytes is above the limit of %d", sizeBytes, most)
+	if r.Err() == nil {
+		names.dict = d.dict
+		names.encoding = append(names.encoding, rest[:r.Pos()-from]...)
 	}
 }
 

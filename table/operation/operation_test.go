@@ -3,11 +3,14 @@ package operation
 import (
 	"errors"
 	"fmt"
+	"math/rand/v2"
+	"reflect"
 	"slices"
 	"strings"
 	"testing"
 
 	"aergo/internal/test/must"
+	"aergo/internal/test/random"
 	"aergo/repo/object"
 	"aergo/repo/state/key"
 	"aergo/table/value"
@@ -171,4 +174,47 @@ func TestLongValuesNeedAName(t *testing.T) {
 	if err := b.Add(&op); err == nil {
 		t.Error("a long value joins a list")
 	}
+}
+
+// A decoder remembers the last list of fields. That must not show, whichever payloads and dictionaries follow
+// each other, and whatever the caller does with the operations.
+func TestUsedDecoderEqualsANewOne(t *testing.T) {
+	rng := random.New(t)
+	dicts := []*Dict{NewDict(names), NewDict([]string{"t", "c", "b", "x", "y"})}
+	used := NewDecoder(nil)
+	for range 3000 {
+		payload, dict := randomPayload(t, rng), dicts[rng.IntN(8)/7]
+		if rng.IntN(4) == 0 {
+			payload[rng.IntN(len(payload))] = byte(rng.IntN(6))
+		}
+		used.Reset(dict)
+		got, err := used.Decode(payload)
+		want, wantErr := NewDecoder(dict).Decode(payload)
+		if fmt.Sprint(err) != fmt.Sprint(wantErr) || !reflect.DeepEqual(got, want) {
+			t.Fatalf("%x gives %v, %v; a new decoder gives %v, %v", payload, got, err, want, wantErr)
+		}
+
+		k, schemaKey := dict.AppendRowKey(nil, payload)
+		if err == nil && (schemaKey != nil) != (len(got) == 1) {
+			t.Fatalf("%x has %d operations, and the schema %x", payload, len(got), schemaKey)
+		}
+		if err == nil && schemaKey != nil && (!slices.Equal(k, got[0].Key) || !slices.Equal(schemaKey, got[0].SchemaKey())) {
+			t.Fatalf("%x names the row %x and the schema %x", payload, k, schemaKey)
+		}
+		for i := range got {
+			clear(got[i].Fields)
+		}
+	}
+}
+
+func randomPayload(t *testing.T, rng *rand.Rand) []byte {
+	b := NewBuilder(indexNamer(names))
+	for range 1 + rng.IntN(2) {
+		op := Op{Code: []Code{Put, Insert, Incr}[rng.IntN(3)], Table: "t", Tuple: key.Append(nil, key.Int(rng.Int64N(9))), SawRow: true}
+		for _, name := range []string{"a", "b"}[:1+rng.IntN(2)] {
+			op.Fields = append(op.Fields, Arg{Name: name, Value: []byte{byte(rng.IntN(9))}, Seen: SeenHash([]byte{byte(rng.IntN(9))})})
+		}
+		must.Do(t, b.Add(&op))
+	}
+	return b.AppendPayload(nil)
 }

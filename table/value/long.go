@@ -61,6 +61,9 @@ func AsLong(enc []byte) (Kind, object.BlobRef, bool) {
 
 // NatureOf is KindOf, but of a long value it returns what that is: text, bytes or list.
 func NatureOf(enc []byte) Kind {
+	if !IsLong(enc) {
+		return KindOf(enc)
+	}
 	if kind, _, ok := AsLong(enc); ok {
 		return kind
 	}
