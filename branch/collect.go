@@ -12,11 +12,12 @@ import (
 // collector fills an executor's stage from a feed, and runs the stage whenever it is full. It decides which
 // transactions are declared, and which take the short path (see plain.go).
 type collector struct {
-	x       *Executor
-	in      *feed
-	treeFor func(stage int) (*dtt.Tree, error) // see Executor.run
-	stages  int                                // number of stages that have run
-	left    int                                // expected number of transactions that have not been collected
+	x        *Executor
+	in       *feed
+	treeFor  func(stage int) (*dtt.Tree, error) // see Executor.run
+	stages   int                                // number of stages that have run
+	left     int                                // expected number of transactions that have not been collected
+	portions int                                // number of portions that were completed since the last flush
 	// checksUnseen is set if declarations may depend on rows that a stored result has changed; see
 	// dependencies.go.
 	checksUnseen bool
@@ -35,20 +36,34 @@ func (c *collector) collectAll(ctx context.Context) error {
 			return c.flush(ctx)
 		}
 
+		if c.x.resumed != nil && (len(p.txs) >= minParallelTransactions || len(c.in.ahead) > 0) {
+			c.checksUnseen = true // a single small portion runs serially anyway
+		}
 		taken, err := c.addPlain(ctx, p)
 		if err == nil && taken < len(p.txs) {
 			err = c.addDeclared(ctx, p, taken)
 		}
+		c.left -= len(p.txs)
+		c.portions++
+		if err == nil && c.canFlushEarly() {
+			err = c.flush(ctx)
+		}
 		if err != nil {
 			return err
 		}
-		c.left -= len(p.txs)
 	}
 }
 
-// expected returns the number of transactions to allocate for, if p is the first portion of a stage.
-func (c *collector) expected(p *portion) int {
-	return max(len(p.txs), min(c.left, c.x.stageTransactions))
+// canFlushEarly reports whether to run the stage now, beside the author of a stream. If the keys ascend, the
+// following transactions touch other nodes, so nothing is gained by waiting for them.
+func (c *collector) canFlushEarly() bool {
+	s := c.x.stage
+	return c.in.isStream && c.portions >= ingestChunks && (c.x.isSorted || len(s.txs) == 0 && s.tail.isAscending())
+}
+
+// expected returns the number of transactions to allocate for from p on, in a stage that has so many already.
+func (c *collector) expected(p *portion, has int) int {
+	return max(len(p.txs), min(c.left, c.x.stageTransactions-has))
 }
 
 // addPlain appends transactions of p to the tail for as long as they qualify, and returns their number. Once
@@ -59,8 +74,8 @@ func (c *collector) addPlain(ctx context.Context, p *portion) (taken int, err er
 	}
 	t := &c.x.stage.tail
 	if len(t.txs) == 0 {
-		t.txs = slices.Grow(t.txs, c.expected(p))
-		t.rows = slices.Grow(t.rows, c.expected(p))
+		t.txs = slices.Grow(t.txs, c.expected(p, 0))
+		t.rows = slices.Grow(t.rows, c.expected(p, 0))
 	}
 
 	for i := range p.txs {
@@ -109,8 +124,8 @@ func (c *collector) addDeclared(ctx context.Context, p *portion, from int) error
 			return err
 		}
 	}
-	if len(s.txs) == 0 {
-		s.reserve(c.expected(p), p)
+	if c.in.plain == nil || len(s.txs) > 0 { // often only the first portion is declared, as it defines a table
+		s.reserve(c.expected(p, len(s.txs)), p)
 	}
 	if err := c.declareTail(ctx, len(s.tail.txs)); err != nil {
 		return err
@@ -182,6 +197,7 @@ func (c *collector) flush(ctx context.Context) error {
 		return err
 	}
 	c.stages++
+	c.portions = 0
 	defer s.tail.reset()
 	defer s.reset()
 

@@ -72,6 +72,7 @@ type Executor struct {
 	cutTransactions   int                             // cutTransactions, except in tests
 	discoveryCalls    int                             // discoveryCalls, except in tests
 	declaresAll       bool                            // see Ledger.DeclaresAll
+	isSorted          bool                            // the transactions are expected in key order; see NewIngest
 
 	published  accesslist.Lists // access lists of the block being validated
 	discovered accesslist.Lists // access lists found for the block being produced
@@ -263,11 +264,11 @@ func (x *Executor) run(
 	s.published = &x.published
 	if ranges != nil {
 		in.nextRange = ranges
+		in.isStream = true
 	}
 	in.plain = x.plainDeclarer()
 
 	c := collector{x: x, in: in, treeFor: treeFor, left: CountTransactions(spans)}
-	c.checksUnseen = x.resumed != nil && c.left >= minParallelTransactions // fewer run serially anyway
 	if err := c.collectAll(ctx); err != nil {
 		return err
 	}

@@ -27,6 +27,8 @@ type feed struct {
 	last      *portion   // returned by the last call of next
 	free      []*portion // for reuse
 	workers   int
+	// isStream is set if an author is still adding the chunks. Each is then a portion, to bound memory.
+	isStream bool
 }
 
 // chunkRange is the part of one chunk that one span covers.
@@ -181,6 +183,9 @@ func (f *feed) newPortion() (*portion, error) {
 		}
 		p.ranges = append(p.ranges, next)
 		f.assigned += int(next.count)
+		if f.isStream {
+			break
+		}
 	}
 	if len(p.ranges) == 0 {
 		return nil, nil

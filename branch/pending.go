@@ -8,6 +8,7 @@ import (
 
 	"aergo/branch/accesslist"
 	"aergo/branch/conflictsv1"
+	"aergo/branch/runset"
 	"aergo/dtt"
 	"aergo/internal/problem"
 	"aergo/repo/editions"
@@ -197,6 +198,22 @@ func (p *PendingBatch) storeResult(x *Executor, l *Ledger) error {
 		p.Calls = &Callers{p.Calls.Key, l.Directory.ID}
 	}
 	return x.checkAllApplied()
+}
+
+// pendingResult returns the result of the pending transactions so far. It is empty if execution cannot safely
+// resume from it; see dependencies.go.
+func (x *Executor) pendingResult() PendingResult {
+	if x.resumed.isReverted {
+		return PendingResult{}
+	}
+	d := PendingResult{
+		Count: uint64(x.count), State: x.tree.Root(), Tree: x.Tree(), Access: x.Access(), Receipts: x.receipts, IsOpaque: x.isOpaque,
+	}
+	for i := range x.entries {
+		d.Runs = append(d.Runs, x.entries[i].Runs...)
+	}
+	d.Runs = runset.Join(d.Runs)
+	return d
 }
 
 // ExcludedError lists the pending transactions that do not apply, with the reasons.

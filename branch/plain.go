@@ -85,6 +85,9 @@ func (t *plainTail) drop(n int) {
 	t.rows = slices.Delete(t.rows, 0, n)
 }
 
+// isAscending reports whether the transactions have come in the order of their keys.
+func (t *plainTail) isAscending() bool { return len(t.hashes) == 0 }
+
 // findSchema returns the schema with state key k, or nil if no transaction of the tail has its table.
 func (t *plainTail) findSchema(k []byte) *schemaRow {
 	if t.last == nil || !bytes.Equal(t.last.key, k) {
@@ -97,7 +100,7 @@ func (t *plainTail) findSchema(k []byte) *schemaRow {
 // that row already.
 func (t *plainTail) add(it *stageTx, k []byte, schema *schemaRow) bool {
 	n := len(t.rows)
-	if len(t.hashes) == 0 && n > 0 && bytes.Compare(t.rows[n-1].key, k) >= 0 {
+	if t.isAscending() && n > 0 && bytes.Compare(t.rows[n-1].key, k) >= 0 {
 		for i := range t.rows {
 			t.hashes[maphash.Bytes(t.seed, t.rows[i].key)] = struct{}{}
 		}
@@ -126,7 +129,7 @@ func (t *plainTail) load(ctx context.Context, tree state.Tree, workers int) (err
 	for i := range t.rows {
 		t.order = append(t.order, int32(i))
 	}
-	if len(t.hashes) > 0 {
+	if !t.isAscending() {
 		parallel.Sort(workers, t.order, func(a, b int32) int { return bytes.Compare(t.rows[a].key, t.rows[b].key) })
 	}
 	t.sorted = slices.Grow(t.sorted[:0], len(t.rows))

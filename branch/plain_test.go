@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -362,22 +363,47 @@ func TestValidatorSplitsThePublishedTree(t *testing.T) {
 	}
 }
 
-// A rule that pending transactions have added and removed again makes the validator run later rows alone.
+// After a pending transaction has dropped a table's last rule, a validator runs the table's rows alone. A
+// producer that resumes from the stored result must notice, also if the rows come in small chunks.
 func TestShortPathSeesTheRulesOfAStoredResult(t *testing.T) {
 	w := newTwoPaths(t, editions.Edition2)
+	to, p := w.scratch(), NewPendingBatch(w.head)
 	drop := table.Spec{Code: table.Define, Table: "parent", Unset: []string{table.RuleField("referenced")}}
-	spans := w.batchOf(append([][]table.Spec{{drop}}, insertRows("parent", 0, 2*minParallelTransactions)...))
-	first, rest := spans[0], spans[0]
-	first.Count = 1
-	rest.First, rest.Count = 1, rest.Count-1
+	w.ingest(to, p, [][]table.Spec{{drop}}, 1)
+	w.ingest(to, p, insertRows("parent", 0, 2*minParallelTransactions), minParallelTransactions/2)
+	w.checkPending(to, p)
+}
 
-	x := w.newExecutor(false)
-	x.resume(PendingResult{}, first.Batch)
-	must.Do(t, x.Propose(t.Context(), []Span{first}))
-	resumed := w.NewExecutor(x.chain.Objects.(store.Writer), After(w.head, 0))
-	resumed.resume(x.pendingResult(), first.Batch)
-	must.Do(t, resumed.Propose(t.Context(), []Span{rest}))
-	must.Do(t, w.newExecutor(true).Follow(t.Context(), spans, resumed.Tree()))
+// ingest adds transactions to p in chunks of the given size, and returns the number of updates of the state.
+func (w *twoPaths) ingest(to store.Writer, p *PendingBatch, txs [][]table.Spec, perChunk int) int {
+	ctx := w.t.Context()
+	in, err := w.NewScatteredIngest(ctx, to, p, w.head, len(txs))
+	must.Do(w.t, err)
+	author, view := table.NewAuthor(in.Names()).Follow(w.Edition), NewOverlay(ctx, w.Runtime, in.State())
+	for _, specs := range txs {
+		payload, err := author.AppendUntried(nil, view, specs)
+		must.Do(w.t, err)
+		_, err = in.Add(ctx, &object.Transaction{Payload: payload})
+		must.Do(w.t, err)
+		if in.Names().Count() == perChunk {
+			must.Do(w.t, in.CloseChunk(ctx))
+		}
+	}
+	must.Do(w.t, in.Finish(ctx))
+	return len(in.x.stageTrees)
+}
+
+// checkPending validates the stored result of p on the general path.
+func (w *twoPaths) checkPending(to store.Writer, p *PendingBatch) {
+	w.t.Helper()
+	general := *w.Ledger
+	general.DeclaresAll = true
+	x := general.NewExecutor(to, After(w.head, 0))
+	batch, _ := p.unsignedBatch()
+	must.Do(w.t, x.Follow(w.t.Context(), []Span{{Batch: batch, Count: batch.Count}}, p.Done.Tree))
+	if x.State().Root() != p.Done.State || !slices.Equal(x.Receipts().Runs, p.Done.Receipts.Runs) {
+		w.t.Error("the general path gives another result")
+	}
 }
 
 func TestShortPathExcludesARowThatGrowsTooLarge(t *testing.T) {
@@ -419,5 +445,20 @@ func TestShortPathConfinesTransactions(t *testing.T) {
 		if err := w.newExecutor(false).Propose(t.Context(), spans); !errors.Is(err, execution.ErrUndeclared) {
 			t.Errorf("%s: the error is %v", name, err)
 		}
+	}
+}
+
+// An Ingest runs rows in key order beside their author, and waits for a whole stage of other rows.
+func TestIngestRunsAscendingRowsEarly(t *testing.T) {
+	const perChunk = 20
+	w := newTwoPaths(t, editions.Edition2)
+	rows := insertRows("typed", 0, (ingestChunks+1)*perChunk)
+	for _, want := range []int{2, 1} {
+		to, p := w.scratch(), NewPendingBatch(w.head)
+		if got := w.ingest(to, p, rows, perChunk); got != want {
+			t.Errorf("%d updates of the state, want %d", got, want)
+		}
+		w.checkPending(to, p)
+		slices.Reverse(rows)
 	}
 }

@@ -174,13 +174,13 @@ func TestAheadIsMaterialise(t *testing.T) {
 			for _, p := range []*PendingBatch{p, q} {
 				b.author(p, NewOverlay(t.Context(), b.Runtime, b.State(head)), put("before", num("n", 1)))
 			}
-			a, err := b.NewAsyncExecutor(t.Context(), w, p, head, n/2) // more come than were expected
+			a, err := b.NewScatteredIngest(t.Context(), w, p, head, n/2) // more come than were expected
 			must.Do(t, err)
 			if row, ok, err := a.State().Get(t.Context(), rowKey(t, "before")); err != nil || !ok {
 				t.Errorf("the state before has no row of what was pending: %x, %v", row, err)
 			}
-			b.write1by1(p, n, a.Advance)
-			must.Do(t, a.Finish())
+			b.feed(a, n)
+			must.Do(t, a.Finish(t.Context()))
 			a.Abort() // which is too late
 			b.write1by1(q, n, func() error { return q.CloseChunk(w, false) })
 			must.Do(t, b.Materialise(t.Context(), w, q, head))
@@ -209,12 +209,12 @@ func TestAheadReportsWhatDoesNotApply(t *testing.T) {
 	head := b.commit(b.root, put("count", num("n", 0)), put("imported 0000005", num("n", 0)))
 	b.write(func(w store.Writer) {
 		p := NewPendingBatch(head)
-		a, err := b.NewAsyncExecutor(t.Context(), w, p, head, 3000)
+		a, err := b.NewScatteredIngest(t.Context(), w, p, head, 3000)
 		must.Do(t, err)
 		defer a.Abort()
-		b.write1by1(p, 3000, a.Advance)
+		b.feed(a, 3000)
 		why := new(ExcludedError)
-		if err := a.Finish(); !errors.As(err, &why) || len(why.Exclusions) != 1 || why.Exclusions[0].Index != 5 {
+		if err := a.Finish(t.Context()); !errors.As(err, &why) || len(why.Exclusions) != 1 || why.Exclusions[0].Index != 5 {
 			t.Errorf("error is %v", err)
 		}
 	})
@@ -226,9 +226,9 @@ func TestAheadCanBeAborted(t *testing.T) {
 	w, err := b.mem.Begin(t.Context())
 	must.Do(t, err)
 	p := NewPendingBatch(head)
-	a, err := b.NewAsyncExecutor(t.Context(), w, p, head, 8000)
+	a, err := b.NewScatteredIngest(t.Context(), w, p, head, 8000)
 	must.Do(t, err)
-	b.write1by1(p, 4000, a.Advance)
+	b.feed(a, 4000)
 	a.Abort()
 	if a.x.Count() != 0 {
 		t.Errorf("%d transactions were executed all the same", a.x.Count())
@@ -304,7 +304,9 @@ func TestIngestCanBeAborted(t *testing.T) {
 	in.Abort()
 	in.Abort()
 	must.Do(t, w.Rollback())
-	if in.running != nil {
+	select {
+	case <-in.done:
+	default:
 		t.Error("something runs still")
 	}
 	after := b.commit(head, put("count", num("n", 1)))
@@ -408,10 +410,10 @@ func TestWhatIsExecutedAheadIsNotReadBack(t *testing.T) {
 	must.Do(t, err)
 	w := &chunkReads{Writer: inner}
 
-	a, err := b.NewAsyncExecutor(t.Context(), w, NewPendingBatch(head), head, 6000)
+	a, err := b.NewScatteredIngest(t.Context(), w, NewPendingBatch(head), head, 6000)
 	must.Do(t, err)
-	b.write1by1(a.pending, 6000, a.Advance)
-	must.Do(t, a.Finish())
+	b.feed(a, 6000)
+	must.Do(t, a.Finish(t.Context()))
 
 	p := NewPendingBatch(head)
 	in, err := b.NewIngest(t.Context(), w, p, head)

@@ -120,9 +120,12 @@ func (s *stage) reset() {
 
 func (s *stage) slot(id uint32) *slot { return s.table.slots[id] }
 
-// reserve preallocates for the given number of transactions, estimating their accesses from the first portion
-// p. Growing the slices by append would take three times the memory.
+// reserve preallocates for the given number of further transactions, estimating their accesses from the
+// portion p. Growing the slices by append would take three times the memory.
 func (s *stage) reserve(transactions int, p *portion) {
+	if len(s.txs)+transactions <= cap(s.txs) {
+		return
+	}
 	s.txs = slices.Grow(s.txs, transactions)
 	s.starts = slices.Grow(s.starts, transactions)
 	s.accesses = slices.Grow(s.accesses, transactions*min(len(p.accesses)/len(p.txs)+1, usualAccesses))

@@ -177,7 +177,7 @@ func AddTransactions(ctx context.Context, c *plumbing.Change, on Base, transacti
 		return err
 	}
 	store.UseFastCompression(w)
-	ahead, err := l.NewAsyncExecutor(ctx, w, p, head, len(transactions))
+	ahead, err := l.NewScatteredIngest(ctx, w, p, head, len(transactions))
 	if err != nil {
 		return err
 	}
@@ -190,7 +190,7 @@ func AddTransactions(ctx context.Context, c *plumbing.Change, on Base, transacti
 	if err := a.addAll(transactions, r.Workers.Workers()); err != nil {
 		return err
 	}
-	return ahead.Finish()
+	return ahead.Finish(ctx)
 }
 
 func isCall(specs []table.Spec) bool { return len(specs) == 1 && specs[0].Call != nil }
@@ -268,7 +268,7 @@ type specWriter struct {
 	conflicts   *openConflicts
 	largeValues LargeValueWriter
 
-	ahead   *branch.AsyncExecutor // executes closed chunks early; nil for small requests
+	ahead   *branch.Ingest // executes closed chunks early; nil for small requests
 	author  *table.Author
 	names   int // number of names in the chunk when dict was built
 	dict    any
@@ -369,7 +369,7 @@ func (w *specWriter) closeFullChunk() error {
 	}
 	w.author = nil
 	if w.ahead != nil {
-		return w.ahead.Advance()
+		return w.ahead.CloseChunk(w.ctx)
 	}
 	_, sw, err := w.change.Begin(w.ctx)
 	if err != nil {
