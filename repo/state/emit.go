@@ -12,6 +12,10 @@ import (
 // largeRegion is the number of edits from which a single region is written by all workers together.
 const largeRegion = 2048
 
+// uncachedRegion is the number of edits from which the new nodes of a region are not cached. They come from
+// an import, and later updates read few of them.
+const uncachedRegion = 1 << 15
+
 // writeRegions writes the new nodes of the regions and appends one outcome per region to outcomes.
 func (u *updater) writeRegions(ctx context.Context, p *planner, outcomes []outcome, regions []*region) ([]outcome, error) {
 	base := len(outcomes)
@@ -47,7 +51,11 @@ func (u *updater) writeRegions(ctx context.Context, p *planner, outcomes []outco
 	})
 	for i, r := range regions {
 		if err == nil && r.reshaped && r.isLarge() {
-			outcomes[base+i].above, err = u.writeRegion(ctx, p, r, buffers)
+			writer := *u
+			if r.hi-r.lo >= uncachedRegion {
+				writer.cache = nil
+			}
+			outcomes[base+i].above, err = writer.writeRegion(ctx, p, r, buffers)
 		}
 	}
 	return outcomes, err
