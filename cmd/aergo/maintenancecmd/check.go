@@ -58,7 +58,6 @@ and the rows are checked by proofs.`,
 }
 
 func (a Commands) verify(ctx context.Context, req repo.VerifyRequest) error {
-	a.CollectAt(cli.ThriftyGCPercent)
 	return a.WithRepository(ctx, func(r repo.API) error { return a.verifyIn(ctx, r, req) })
 }
 
