@@ -5,7 +5,11 @@ import (
 
 	"aergo/repo/object"
 	"aergo/table/cellmerge"
+	"aergo/table/execution"
 	"aergo/table/operation"
+	"aergo/table/rowcodec"
+	"aergo/table/roweffect"
+	"aergo/table/value"
 )
 
 // A value that is put after a call may include what the call did. The revert of a payment is such a put:
@@ -17,19 +21,30 @@ import (
 // If t1 waits on the target, t3 would take 52 from c and give them to nobody. If t1 ran after t3, it would
 // take them twice. And if t3 ran after a call that followed it, it would undo a part of that call. So from
 // edition 3 on, a put into a table that calls write keeps its place among the calls, or waits.
+//
+// It waits, too, if a call gives another result on the target than its author saw. Had the target paid 10
+// to a, t2 would leave 116 there, and t3 would take back 16. The cells of the two sides do not show that,
+// since the call has not run yet, so the trial compares the values as it goes.
+//
+// A contract keeps invariants between rows, such as their sum, and a transaction that puts several of them
+// is only right for the values that its author saw. So it is *strict*: it waits after any other change.
 
 // callOrder records where the incoming transactions stand among the calls, during one trial.
 type callOrder struct {
 	followsWaiting map[cellmerge.Tx]bool // an earlier call does not run in its place
 	precedesCall   map[cellmerge.Tx]bool // a later call runs
+	lastCalled     map[rowField]bool     // a call is the last to have changed the cell so far
 }
+
+// rowField names a cell by its row's state key and its field.
+type rowField struct{ row, field string }
 
 // findCallOrder returns the order for the transactions that the merge currently includes.
 func (t *trial) findCallOrder() callOrder {
 	if !t.rules.WritesAfterCalls || !t.hasCalls || t.isReplay() {
 		return callOrder{}
 	}
-	order := callOrder{followsWaiting: map[cellmerge.Tx]bool{}, precedesCall: map[cellmerge.Tx]bool{}}
+	order := callOrder{followsWaiting: map[cellmerge.Tx]bool{}, precedesCall: map[cellmerge.Tx]bool{}, lastCalled: map[rowField]bool{}}
 	isWaiting := false
 	for i := range t.txs {
 		in := &t.txs[i]
@@ -45,10 +60,31 @@ func (t *trial) findCallOrder() callOrder {
 	return order
 }
 
-// checkWaitingCalls returns an exclusion if the transaction follows a waiting call, and overwrites a value
-// other than its author saw in a table that calls write. Otherwise it returns nil.
-func (t *trial) checkWaitingCalls(in *incomingTx) *object.Exclusion {
-	if !t.order.followsWaiting[in.Tx] || t.merge.Forced[in.Tx] {
+// recordEffects updates lastCalled for a transaction that has run.
+func (o callOrder) recordEffects(in *incomingTx, effects []execution.Effect) {
+	if o.lastCalled == nil {
+		return
+	}
+	for _, e := range effects {
+		for name := range rowcodec.Fields(e.Row) {
+			o.lastCalled[rowField{string(e.Key), string(name)}] = in.isCall()
+		}
+		for _, f := range e.Fields {
+			if in.isCall() || f.Kind <= execution.FieldUnset {
+				o.lastCalled[rowField{string(e.Key), f.Name}] = in.isCall()
+			}
+		}
+	}
+}
+
+// checkCalledPuts returns an exclusion if the transaction would replace a value other than its author saw in
+// a table that calls write, and must not. Otherwise it returns nil.
+func (t *trial) checkCalledPuts(in *incomingTx) *object.Exclusion {
+	if !t.rules.WritesAfterCalls || t.isReplay() || t.merge.Forced[in.Tx] {
+		return nil
+	}
+	isStrict := t.isStrict(in) && !t.isInPlace(in)
+	if !isStrict && !in.followsCall {
 		return nil
 	}
 	for i, op := range in.ops {
@@ -56,6 +92,12 @@ func (t *trial) checkWaitingCalls(in *incomingTx) *object.Exclusion {
 			continue
 		}
 		for _, f := range op.Fields {
+			cell := rowField{string(op.Key), f.Name}
+			missesCall := t.order.followsWaiting[in.Tx] && t.hasShare(in.Tx, cell)
+			meetsCall := t.order.lastCalled[cell] && !t.listsValueOf(in.Tx, cell)
+			if !isStrict && !missesCall && !meetsCall {
+				continue
+			}
 			now, _, err := t.overlay.Field(op.Key, f.Name)
 			if !t.fail(err) && !operation.SeenMatches(f.Seen, now) {
 				return &object.Exclusion{
@@ -67,6 +109,37 @@ func (t *trial) checkWaitingCalls(in *incomingTx) *object.Exclusion {
 	return nil
 }
 
+// isStrict reports whether the transaction has several operations, and replaces a value that a call may have
+// written. A merge's choices are independent of each other.
+func (t *trial) isStrict(in *incomingTx) bool {
+	return t.rules.WritesAfterCalls && len(in.ops) > 1 && !in.span.Batch.ByMerge() && slices.ContainsFunc(in.ops, t.overwritesCalled)
+}
+
+// isInPlace reports whether the values of all the transaction's puts are there already, as they are after
+// another revert of the same call.
+func (t *trial) isInPlace(in *incomingTx) bool {
+	return !slices.ContainsFunc(in.ops, func(op operation.Op) bool {
+		return op.Code == operation.Put && slices.ContainsFunc(op.Fields, func(f operation.Arg) bool {
+			now, _, err := t.overlay.Field(op.Key, f.Name)
+			return t.fail(err) || !value.Same(now, f.Value)
+		})
+	})
+}
+
+// hasShare reports whether the ruling of tx changes the cell.
+func (t *trial) hasShare(tx cellmerge.Tx, cell rowField) bool {
+	ruling := t.found.Rulings[tx]
+	return ruling != nil && slices.ContainsFunc(ruling.Effects, func(e execution.Effect) bool {
+		return string(e.Key) == cell.row && slices.ContainsFunc(e.Fields, func(f execution.FieldEffect) bool { return f.Name == cell.field })
+	})
+}
+
+// listsValueOf reports whether the merged cell is open, and lists the value that tx wrote.
+func (t *trial) listsValueOf(tx cellmerge.Tx, cell rowField) bool {
+	open := t.merge.Row(cell.row).Open[cell.field]
+	return open != nil && slices.ContainsFunc(open.Listed(), func(a cellmerge.Alternative) bool { return a.By == tx })
+}
+
 // mayRunLate reports whether the transaction may be tried again after all others.
 func (t *trial) mayRunLate(in *incomingTx) bool {
 	return !t.order.precedesCall[in.Tx] && !t.order.followsWaiting[in.Tx] || !slices.ContainsFunc(in.ops, t.overwritesCalled)
@@ -76,4 +149,19 @@ func (t *trial) mayRunLate(in *incomingTx) bool {
 func (t *trial) overwritesCalled(op operation.Op) bool {
 	hadValue := func(f operation.Arg) bool { return len(f.Seen) > 0 }
 	return op.Code == operation.Put && slices.ContainsFunc(op.Fields, hadValue) && t.mayBeCalled(string(op.Key))
+}
+
+// isUnderCall reports whether a call on the target may have changed a value since tx put it. To undo tx would
+// undo that part of the call as well.
+func (p *planner) isUnderCall(tx cellmerge.Tx, ops []operation.Op) bool {
+	if !p.rules.WritesAfterCalls {
+		return false
+	}
+	return slices.ContainsFunc(ops, func(op operation.Op) bool {
+		row := string(op.Key)
+		hasChanged := func(f operation.Arg) bool {
+			return !value.Same(roweffect.Value(p.shownRow(p.ours, row), f.Name), f.Value)
+		}
+		return op.Code == operation.Put && slices.ContainsFunc(op.Fields, hasChanged) && p.Call(p.ours.ID, p.Before(tx), row) != cellmerge.Tx{}
+	})
 }

@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"strconv"
 	"sync/atomic"
 	"testing"
 
@@ -130,47 +129,4 @@ func TestAMergeWithACallCostsWhatHasChanged(t *testing.T) {
 	if many > 3*few/2 {
 		t.Errorf("%d objects are read with 300 rows in each table, %d with 5,000", few, many)
 	}
-}
-
-// The revert of a payment puts balances that include an earlier payment, which the target cannot afford.
-func TestAPutBehindAWaitingCallKeepsTheSum(t *testing.T) {
-	const bank = `CREATE TABLE accounts (id TEXT PRIMARY KEY, balance INTEGER CHECK (balance >= 0));
-CREATE FUNCTION pay(payer TEXT, payee TEXT, amount INTEGER) AS
-  UPDATE accounts SET balance = balance - amount WHERE id = payer;
-  UPDATE accounts SET balance = balance + amount WHERE id = payee;
-END;`
-	r, ctx := newProduct(t).r, t.Context()
-	commit := func(lines ...string) repo.CommitResult {
-		repotest.Apply(t, r, lines...)
-		return repotest.Commit(t, r, "work")
-	}
-	_, err := r.SetContract(ctx, "bank", []byte(bank))
-	must.Do(t, err)
-	const account = `{"op":"insert","table":"accounts","key":%q,"fields":{"balance":100}}`
-	commit(fmt.Sprintf(account, "a"), fmt.Sprintf(account, "b"), fmt.Sprintf(account, "c"))
-	_, err = r.CreateBranch(ctx, "other", "")
-	must.Do(t, err)
-
-	const pay = `{"call":"bank.pay","args":[%q,%q,%d]}`
-	commit(fmt.Sprintf(pay, "c", "b", 52), fmt.Sprintf(pay, "b", "c", 54))
-	_, err = r.Revert(ctx, commit(fmt.Sprintf(pay, "c", "a", 56)).Batch.String(), "")
-	must.Do(t, err)
-
-	repotest.Checkout(t, r, "other")
-	commit(`{"tx":[{"op":"incr","table":"accounts","key":"c","fields":{"balance":-50}},` +
-		`{"op":"incr","table":"accounts","key":"b","fields":{"balance":50}}]}`)
-	for range 2 { // the second merge tries the waiting transactions again
-		_, err = r.Merge(ctx, repo.MergeRequest{Source: "master"})
-		must.Do(t, err)
-		sum := 0
-		for _, name := range []string{"a", "b", "c"} {
-			balance, err := strconv.Atoi(repotest.Field(t, r, "accounts", name, "balance"))
-			must.Do(t, err)
-			sum += balance
-		}
-		if sum != 300 {
-			t.Fatalf("the balances come to %d, want 300", sum)
-		}
-	}
-	repotest.Verify(t, r)
 }

@@ -29,6 +29,9 @@ type rowSplit struct {
 	rest *execution.Effect
 	// carrier, if not nil, gets the part that would otherwise go to rest.
 	carrier *incomingTx
+	// mustRun reports whether a transaction's writes have to run in their place, because calls or strict
+	// transactions depend on the values in between: see callorder.go.
+	mustRun func(*incomingTx) bool
 }
 
 // step is the effect of one operation on one field.
@@ -198,7 +201,7 @@ func undoAdditions(v, guess []byte, steps []step) ([]byte, bool) {
 // shareField divides the change of one field.
 func (s *rowSplit) shareField(name string, from, to []byte, steps []step) {
 	additions := slices.DeleteFunc(slices.Clone(steps), func(x step) bool { return !x.adds() })
-	mustWrite := s.overwritesCall(name, to, steps)
+	mustWrite := s.needsWrites(name, to, steps)
 	if sum, fits := applyAdditions(from, additions); fits && value.Same(sum, to) && !mustWrite {
 		s.assignSteps(from, additions)
 		return
@@ -225,15 +228,15 @@ func (s *rowSplit) shareField(name string, from, to []byte, steps []step) {
 	}
 }
 
-// overwritesCall reports whether the field's merged value comes from a write that follows a call. That write
-// must run even if the target has the value already, because the call runs again and may change it first. So
-// it is with the revert of a payment.
-func (s *rowSplit) overwritesCall(name string, to []byte, steps []step) bool {
-	if !slices.ContainsFunc(steps, func(x step) bool { return x.tx.followsCall }) {
+// needsWrites reports whether the field's merged value comes from an incoming write, and a write must run.
+// The writes then run even if the target has the value already, because a call runs again and may change it
+// first. So it is with the revert of a payment.
+func (s *rowSplit) needsWrites(name string, to []byte, steps []step) bool {
+	if !slices.ContainsFunc(steps, func(x step) bool { return !x.adds() && s.mustRun(x.tx) }) {
 		return false
 	}
 	last := s.lastWrite(name, steps)
-	if last < 0 || !steps[last].tx.followsCall {
+	if last < 0 {
 		return false
 	}
 	isShown := func(a cellmerge.Alternative) bool { return a.By == steps[last].tx.Tx && value.Equal(a.Value, to) }
@@ -263,11 +266,11 @@ func (s *rowSplit) lastWrite(name string, steps []step) int {
 
 // consistentSteps returns the steps that apply in sequence from the value now: additions that fit, and writes
 // that find what their authors saw. A later write replaces them, but rules and calls may need the
-// intermediate values.
+// intermediate values. A write that must run is always among them, and the trial checks it.
 func (s *rowSplit) consistentSteps(name string, now []byte, steps []step) (out []step) {
 	for _, x := range steps {
 		isListed := slices.ContainsFunc(s.merged.Cells[name], func(a cellmerge.Alternative) bool { return a.By == x.tx.Tx })
-		if !x.adds() && !isListed && operation.SeenMatches(x.seen, now) {
+		if !x.adds() && !isListed && (operation.SeenMatches(x.seen, now) || s.mustRun(x.tx)) {
 			now, out = nilIfAbsent(x.effect.Value), append(out, x)
 		} else if x.adds() {
 			if sum, fits := cellmerge.ApplyAddition(now, x.effect); fits {

@@ -90,6 +90,7 @@ func (t *trial) makeRulings() (rest []execution.Effect) {
 func (t *trial) addShares(s *rowSplit) {
 	// A row that a call has created is created by that call, or not at all.
 	isKnown := func(b cellmerge.Block) bool { return t.Row(b, s.key).Fields != nil }
+	s.mustRun = func(in *incomingTx) bool { return (in.followsCall || t.isStrict(in)) && t.mayBeCalled(s.key) }
 	s.divide(s.from != nil || !t.hasCalls || !t.mayBeCalled(s.key) || isKnown(t.ours.ID) ||
 		slices.ContainsFunc(t.Bases(t.ours.ID, t.theirs.ID), isKnown))
 	for _, in := range s.txs {
@@ -184,7 +185,7 @@ func (t *trial) run(in *incomingTx, keep bool) bool {
 		t.refusals[in.Tx] = x
 		return false
 	}
-	if x := t.checkWaitingCalls(in); x != nil {
+	if x := t.checkCalledPuts(in); x != nil {
 		t.refusals[in.Tx] = x
 		return false
 	}
@@ -198,7 +199,12 @@ func (t *trial) run(in *incomingTx, keep bool) bool {
 	switch {
 	case errors.Is(err, table.ErrNoRow):
 		t.refusals[in.Tx] = &object.Exclusion{Reason: object.ReasonRowGone, Key: in.ops[0].Key}
-	case t.fail(err) || out.Exclusion == nil:
+	case t.fail(err):
+		return true
+	case out.Exclusion == nil:
+		if keep {
+			t.order.recordEffects(in, out.Effects)
+		}
 		return true
 	default:
 		t.refusals[in.Tx] = out.Exclusion

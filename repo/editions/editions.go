@@ -100,7 +100,8 @@ type Rules struct {
 	// MarkedReverts lets a revert name the transaction whose additions it takes back, so that a merge of two
 	// such reverts counts only one.
 	MarkedReverts bool
-	// WritesAfterCalls makes a merge run a write that follows a call, even if the target has its value.
+	// WritesAfterCalls keeps a put into a table that contracts write in its place among the calls, or makes
+	// it wait.
 	WritesAfterCalls bool
 	// ListMoves makes a merge of lists recognize elements that have moved.
 	ListMoves bool

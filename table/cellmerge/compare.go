@@ -51,7 +51,7 @@ func (c *cellMerge) mergeByValue() Cell {
 
 	base := c.findBase()
 	ours, theirs := c.loadSide(0, ops[0], base), c.loadSide(1, ops[1], base)
-	if (!theirs.isExplained || c.field == Existence) && c.lastCall(c.Theirs, c.Ours) != (Tx{}) {
+	if (!theirs.isExplained || c.field == Existence || c.hasLostWrite(theirs)) && c.lastCall(c.Theirs, c.Ours) != (Tx{}) {
 		return nil
 	}
 
@@ -77,6 +77,16 @@ func (c *cellMerge) mergeByValue() Cell {
 		}
 	}
 	return kept
+}
+
+// hasLostWrite reports whether the source has written the cell, and shows a value that none of its writes
+// explains. If that is the base value, a call has restored it by chance, and the write must not be skipped.
+func (c *cellMerge) hasLostWrite(theirs *cellSide) bool {
+	if !c.Options(c.key).KeepsWritesAfterCalls || c.lastCall(c.Theirs, c.Ours) == (Tx{}) {
+		return false
+	}
+	written := c.writtenValues(c.Theirs, theirs.ops)
+	return len(written) > 0 && !written.Has(theirs.cell.Shown())
 }
 
 // withCoauthors returns cell, which belongs to block of, extended by the alternatives of other that have an

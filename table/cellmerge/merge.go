@@ -49,7 +49,7 @@ type RowOptions struct {
 	HasLogic bool
 	// TracksMoves merges lists by value.MergeListsWithMoves.
 	TracksMoves bool
-	// KeepsWritesAfterCalls makes a write of the source that follows a call a change, whatever its value.
+	// KeepsWritesAfterCalls keeps writes and calls from undoing each other where their values coincide.
 	KeepsWritesAfterCalls bool
 	// ReplaysUnseenWrites keeps the target's writes to a row that it has deleted, if the source has calls and
 	// has made the row anew without having seen these writes.

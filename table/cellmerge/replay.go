@@ -275,7 +275,7 @@ func (c *cellMerge) findStart() (b Block, isKnown bool) {
 
 	usable := slices.DeleteFunc(candidates, func(b Block) bool { return !knows(b) || c.firstSurplus(b) != nil })
 	if slices.Contains(usable, c.Ours) { // the effects of our calls cannot be replayed
-		usable = slices.DeleteFunc(usable, func(b Block) bool { return c.lastCall(c.Ours, b) != Tx{} })
+		usable = slices.DeleteFunc(usable, func(b Block) bool { return c.lastCall(c.Ours, b) != Tx{} || c.wouldOverwriteCall(b) })
 	}
 	if len(usable) > 0 { // replay as little as possible, to preserve the results of earlier merges
 		return slices.MinFunc(usable, func(a, b Block) int {
@@ -307,6 +307,14 @@ func (c *cellMerge) findStart() (b Block, isKnown bool) {
 		b = c.Ours
 	}
 	return b, true
+}
+
+// wouldOverwriteCall reports whether b is missing a write of the target, and has a call that the write's
+// author had not seen. The target may have run that call after the write, which a replay cannot repeat.
+func (c *cellMerge) wouldOverwriteCall(b Block) bool {
+	return c.Options(c.key).KeepsWritesAfterCalls && slices.ContainsFunc(c.missingOps(b), func(w *CellOp) bool {
+		return !w.isAddition() && c.Has(c.Ours, w.Tx) && c.lastCall(b, c.Before(w.Tx)) != Tx{}
+	})
 }
 
 // blocksBeforeCalls returns blocks that may have had the row before the target lost it and before the

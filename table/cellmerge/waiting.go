@@ -230,8 +230,13 @@ func (r *RowResult) blockingField(a *CellOp) (field string, blocked bool) {
 	// Equal values normally merge, but not as parts of different atomic transactions. If both sides take the
 	// last item out of stock for different orders, both write stock=0, and only one order may go through.
 	return a.Field, slices.ContainsFunc(cell, func(x Alternative) bool {
-		others := r.opsOf(x.By)
-		return value.Equal(x.Value, cell.Shown()) && len(others) > 0 && !m.Has(m.Theirs, x.By) && others[0].Whole != a.Whole
+		if !value.Equal(x.Value, cell.Shown()) || x.By == (Tx{}) {
+			return false
+		}
+		if others := r.opsOf(x.By); len(others) > 0 {
+			return !m.Has(m.Theirs, x.By) && others[0].Whole != a.Whole
+		}
+		return a.Field != Existence && m.Options(m.key).KeepsWritesAfterCalls && x.By == m.lastCall(m.Ours, m.Theirs)
 	})
 }
 

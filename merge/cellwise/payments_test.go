@@ -1,0 +1,194 @@
+package cellwise_test
+
+import (
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"strconv"
+	"strings"
+	"testing"
+
+	"aergo/internal/test/must"
+	"aergo/internal/test/random"
+	"aergo/internal/test/repotest"
+	"aergo/repo"
+	"aergo/repo/ref"
+)
+
+const bankSource = `CREATE TABLE accounts (id TEXT PRIMARY KEY, balance INTEGER CHECK (balance >= 0));
+CREATE FUNCTION pay(payer TEXT, payee TEXT, amount INTEGER) AS
+  UPDATE accounts SET balance = balance - amount WHERE id = payer;
+  UPDATE accounts SET balance = balance + amount WHERE id = payee;
+END;`
+
+var (
+	accounts     = []string{"a", "b", "c"}
+	bankBranches = []string{"ann", "ben", "cyd"}
+)
+
+// bank is a repository whose branches begin with three accounts of 100.
+type bank struct {
+	t      *testing.T
+	r      *repo.Repo
+	played []string
+}
+
+func newBank(t *testing.T) *bank {
+	r := newProduct(t).r
+	_, err := r.SetContract(t.Context(), "bank", []byte(bankSource))
+	must.Do(t, err)
+	for _, name := range accounts {
+		repotest.Apply(t, r, fmt.Sprintf(`{"op":"insert","table":"accounts","key":%q,"fields":{"balance":100}}`, name))
+	}
+	repotest.Commit(t, r, "start")
+	for _, name := range bankBranches {
+		_, err = r.CreateBranch(t.Context(), ref.Name(name), "")
+		must.Do(t, err)
+	}
+	return &bank{t: t, r: r}
+}
+
+// play carries out a step such as "ann pay a b 50" or "ben merge ann", and returns the branch's balances. A
+// step that the product refuses has no effect.
+func (b *bank) play(step string) (balances [3]int) {
+	b.played = append(b.played, step)
+	words, ctx := strings.Fields(step), b.t.Context()
+	repotest.Checkout(b.t, b.r, ref.Name(words[0]))
+
+	var err error
+	switch args := words[2:]; words[1] {
+	case "pay":
+		err = b.commit(fmt.Sprintf(`{"call":"bank.pay","args":[%q,%q,%s]}`, args[0], args[1], args[2]))
+	case "move":
+		const incr = `{"op":"incr","table":"accounts","key":%q,"fields":{"balance":%s}}`
+		err = b.commit(fmt.Sprintf(`{"tx":[`+incr+","+incr+"]}", args[0], "-"+args[2], args[1], args[2]))
+	case "put":
+		err = b.commit(fmt.Sprintf(`{"op":"put","table":"accounts","key":%q,"fields":{"balance":%s}}`, args[0], args[1]))
+	case "revert":
+		_, err = b.r.Revert(ctx, "HEAD", "")
+	case "merge":
+		_, err = b.r.Merge(ctx, repo.MergeRequest{Source: args[0]})
+	case "drop":
+		_, err = b.r.DropExcluded(ctx, "", "")
+	}
+	if err != nil && !errors.Is(err, repo.ErrRefused) && !errors.Is(err, repo.ErrConflict) && !errors.Is(err, repo.ErrNothing) {
+		b.t.Fatalf("%s: %v", b, err)
+	}
+
+	for i, name := range accounts {
+		balances[i], err = strconv.Atoi(repotest.Field(b.t, b.r, "accounts", name, "balance"))
+		must.Do(b.t, err)
+	}
+	return balances
+}
+
+func (b *bank) commit(line string) error {
+	_, err := b.r.ApplyLines(b.t.Context(), repotest.Lines(line))
+	if err == nil {
+		repotest.Commit(b.t, b.r, "work")
+	}
+	return err
+}
+
+func (b *bank) String() string { return strings.Join(b.played, "; ") }
+
+func TestPutsKeepTheirPlaceAmongCalls(t *testing.T) {
+	for _, c := range []struct {
+		name, steps string
+		want        [3]int
+	}{
+		{
+			"a revert behind a call that waits",
+			"ann pay c b 52; ann pay b c 54; ann pay c a 56; ann revert; ben move c b 50; ben merge ann",
+			[3]int{156, 96, 48},
+		},
+		{
+			"a revert of a call that gives another result",
+			"ann pay a b 50; ann revert; ben pay c b 52; ann merge ben; ben pay a c 1; ben merge ann",
+			[3]int{49, 202, 49},
+		},
+		{
+			"a put that a call takes back by chance",
+			"ann pay c a 1; ann put b 120; ann pay b c 20; ben move a c 5; ben merge ann",
+			[3]int{96, 100, 124},
+		},
+		{
+			"a revert whose value a call has reached by chance",
+			"ann pay a b 20; ben merge ann; ben pay b c 20; ann revert; ben merge ann",
+			[3]int{80, 100, 120},
+		},
+		{
+			"a revert that is given up after a call has built on it",
+			"ann pay a b 20; ann revert; ben pay b c 10; ben merge ann; ben drop; ann pay c a 30; ann merge ben",
+			[3]int{130, 90, 80},
+		},
+		{
+			"a revert whose values include an addition that waits",
+			"ann move c b 60; ann pay b a 70; ben move c a 60; ben merge ann; ann revert; ben merge ann",
+			[3]int{230, 30, 40},
+		},
+		{
+			"a revert that waits on the source, and that a call has built on",
+			"ann pay a b 60; ann revert; ann pay c b 10; ben move b c 5; ben move b c 7; ben merge ann; ann merge ben",
+			[3]int{100, 98, 102},
+		},
+		{
+			"a put whose value includes a call that waits",
+			"ann pay a b 60; ann put b 161; ben move a c 50; ben merge ann",
+			[3]int{50, 100, 150},
+		},
+		{
+			"a put after a call that gives another result",
+			"ann pay a b 50; ann put b 100; ben pay c b 52; ann merge ben; ben pay a c 1; ben merge ann",
+			[3]int{49, 202, 49},
+		},
+		{
+			"two reverts of one call",
+			"ann pay a b 20; ben merge ann; ann revert; ben revert; ben merge ann",
+			[3]int{100, 100, 100},
+		},
+		{
+			"puts between calls",
+			"ann pay a b 10; ann put b 7; ann pay b c 5; ann put b 9; ben move a c 1; ben merge ann",
+			[3]int{89, 9, 106},
+		},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			b := newBank(t)
+			var got [3]int
+			for step := range strings.SplitSeq(c.steps, "; ") {
+				got = b.play(step)
+			}
+			if got != c.want {
+				t.Errorf("the balances are %v, want %v", got, c.want)
+			}
+			repotest.Verify(t, b.r)
+		})
+	}
+}
+
+// Amounts are drawn from a few, so that balances often coincide.
+func TestPaymentsAndTheirRevertsKeepTheSum(t *testing.T) {
+	first := random.Seed(t)
+	for seed := first; seed < first+uint64(histories.For(t)/4); seed++ {
+		b, draw := newBank(t), rand.New(rand.NewPCG(seed, 0))
+		mayRevert := map[string]bool{}
+		for range 16 {
+			order, parties := draw.Perm(3), draw.Perm(3)
+			who := bankBranches[order[0]]
+			payment := fmt.Sprint(accounts[parties[0]], " ", accounts[parties[1]], " ", []int{10, 20, 50, 60}[draw.IntN(4)])
+			pay, merge := "pay "+payment, "merge "+bankBranches[order[1]]
+			step := []string{pay, pay, "move " + payment, "drop", merge, merge, merge}[draw.IntN(7)]
+			if mayRevert[who] && draw.IntN(2) == 0 {
+				step = "revert"
+			}
+			before := repotest.Branch(t, b.r, ref.Name(who))
+			got := b.play(who + " " + step)
+			mayRevert[who] = repotest.Head(t, b.r) != before.Head && step != "drop" && !strings.HasPrefix(step, "merge")
+			if got[0]+got[1]+got[2] != 300 {
+				t.Errorf("seed %d: %s: the balances are %v", seed, b, got)
+				break
+			}
+		}
+	}
+}
