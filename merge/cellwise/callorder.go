@@ -26,8 +26,12 @@ import (
 // to a, t2 would leave 116 there, and t3 would take back 16. The cells of the two sides do not show that,
 // since the call has not run yet, so the trial compares the values as it goes.
 //
-// A contract keeps invariants between rows, such as their sum, and a transaction that puts several of them
-// is only right for the values that its author saw. So it is *strict*: it waits after any other change.
+// A contract keeps invariants between rows, such as their sum, so a revert that puts several rows is only
+// right for the values that its author saw. Such a revert is marked as strict. It waits after any other
+// change of these values, and nobody can force it: that would destroy the money of the other payments.
+
+// overtakenRevert is the text of the exclusion for a strict transaction.
+const overtakenRevert = "it reverts a call whose rows have changed since; drop it, and reverse the call by another call"
 
 // callOrder records where the incoming transactions stand among the calls, during one trial.
 type callOrder struct {
@@ -80,22 +84,29 @@ func (o callOrder) recordEffects(in *incomingTx, effects []execution.Effect) {
 // checkCalledPuts returns an exclusion if the transaction would replace a value other than its author saw in
 // a table that calls write, and must not. Otherwise it returns nil.
 func (t *trial) checkCalledPuts(in *incomingTx) *object.Exclusion {
-	if !t.rules.WritesAfterCalls || t.isReplay() || t.merge.Forced[in.Tx] {
-		return nil
-	}
-	isStrict := t.isStrict(in) && !t.isInPlace(in)
-	if !isStrict && !in.followsCall {
-		return nil
-	}
-	for i, op := range in.ops {
-		if !t.overwritesCalled(op) {
-			continue
+	if t.isStrict(in) && !t.isInPlace(in) {
+		x := t.findChangedCell(in, func(rowField) bool { return true })
+		if x != nil {
+			x.Reason, x.Found = object.ReasonContract, []byte(overtakenRevert)
 		}
+		return x
+	}
+	if !in.followsCall || t.merge.Forced[in.Tx] {
+		return nil
+	}
+	return t.findChangedCell(in, func(cell rowField) bool {
+		missesCall := t.order.followsWaiting[in.Tx] && t.hasShare(in.Tx, cell)
+		meetsCall := t.order.lastCalled[cell] && !t.listsValueOf(in.Tx, cell)
+		return missesCall || meetsCall
+	})
+}
+
+// findChangedCell returns an exclusion for the first cell of a called table that passes isChecked, and in
+// which a put of the transaction does not find the value that its author saw. It returns nil if there is none.
+func (t *trial) findChangedCell(in *incomingTx, isChecked func(rowField) bool) *object.Exclusion {
+	for i, op := range in.ops {
 		for _, f := range op.Fields {
-			cell := rowField{string(op.Key), f.Name}
-			missesCall := t.order.followsWaiting[in.Tx] && t.hasShare(in.Tx, cell)
-			meetsCall := t.order.lastCalled[cell] && !t.listsValueOf(in.Tx, cell)
-			if !isStrict && !missesCall && !meetsCall {
+			if !isChecked(rowField{string(op.Key), f.Name}) || !t.overwritesCalled(op) {
 				continue
 			}
 			now, _, err := t.overlay.Field(op.Key, f.Name)
@@ -109,20 +120,23 @@ func (t *trial) checkCalledPuts(in *incomingTx) *object.Exclusion {
 	return nil
 }
 
-// isStrict reports whether the transaction has several operations, and replaces a value that a call may have
-// written. A merge's choices are independent of each other.
-func (t *trial) isStrict(in *incomingTx) bool {
-	return t.rules.WritesAfterCalls && len(in.ops) > 1 && !in.span.Batch.ByMerge() && slices.ContainsFunc(in.ops, t.overwritesCalled)
-}
+func (p *planner) isStrict(in *incomingTx) bool { return p.rules.WritesAfterCalls && in.tx.IsStrict() }
 
-// isInPlace reports whether the values of all the transaction's puts are there already, as they are after
+// isInPlace reports whether the transaction's values are there already and its ruling changes none, as after
 // another revert of the same call.
 func (t *trial) isInPlace(in *incomingTx) bool {
-	return !slices.ContainsFunc(in.ops, func(op operation.Op) bool {
-		return op.Code == operation.Put && slices.ContainsFunc(op.Fields, func(f operation.Arg) bool {
-			now, _, err := t.overlay.Field(op.Key, f.Name)
-			return t.fail(err) || !value.Same(now, f.Value)
-		})
+	isThere := func(row []byte, field string, v []byte) bool {
+		now, _, err := t.overlay.Field(row, field)
+		return !t.fail(err) && value.Same(now, v)
+	}
+	for _, op := range in.ops {
+		if slices.ContainsFunc(op.Fields, func(f operation.Arg) bool { return !isThere(op.Key, f.Name, f.Value) }) {
+			return false
+		}
+	}
+	ruling := t.found.Rulings[in.Tx]
+	return ruling == nil || !slices.ContainsFunc(ruling.Effects, func(e execution.Effect) bool {
+		return slices.ContainsFunc(e.Fields, func(f execution.FieldEffect) bool { return !isThere(e.Key, f.Name, f.Value) })
 	})
 }
 

@@ -12,6 +12,7 @@ import (
 	"aergo/internal/test/random"
 	"aergo/internal/test/repotest"
 	"aergo/repo"
+	"aergo/repo/object"
 	"aergo/repo/ref"
 )
 
@@ -68,6 +69,10 @@ func (b *bank) play(step string) (balances [3]int) {
 		_, err = b.r.Revert(ctx, "HEAD", "")
 	case "merge":
 		_, err = b.r.Merge(ctx, repo.MergeRequest{Source: args[0]})
+	case "theirs":
+		_, err = b.r.Merge(ctx, repo.MergeRequest{Source: args[0], Mode: object.ModeTheirs})
+	case "replay":
+		_, err = b.r.ReplayExcluded(ctx, "", "")
 	case "drop":
 		_, err = b.r.DropExcluded(ctx, "", "")
 	}
@@ -143,6 +148,21 @@ func TestPutsKeepTheirPlaceAmongCalls(t *testing.T) {
 			[3]int{49, 202, 49},
 		},
 		{
+			"a revert that is forced by the merge",
+			"ann pay a b 50; ben merge ann; ann revert; ben pay c b 52; ben theirs ann",
+			[3]int{50, 202, 48},
+		},
+		{
+			"a revert that is forced afterwards",
+			"ann pay a b 50; ben merge ann; ann revert; ben pay c b 52; ben merge ann; ben replay",
+			[3]int{50, 202, 48},
+		},
+		{
+			"a forced revert whose values are there by chance",
+			"ann pay a c 20; ben merge ann; ann revert; ben move b a 20; ben pay c b 20; ben merge ann; ben replay",
+			[3]int{100, 100, 100},
+		},
+		{
 			"two reverts of one call",
 			"ann pay a b 20; ben merge ann; ann revert; ben revert; ben merge ann",
 			[3]int{100, 100, 100},
@@ -178,13 +198,13 @@ func TestPaymentsAndTheirRevertsKeepTheSum(t *testing.T) {
 			who := bankBranches[order[0]]
 			payment := fmt.Sprint(accounts[parties[0]], " ", accounts[parties[1]], " ", []int{10, 20, 50, 60}[draw.IntN(4)])
 			pay, merge := "pay "+payment, "merge "+bankBranches[order[1]]
-			step := []string{pay, pay, "move " + payment, "drop", merge, merge, merge}[draw.IntN(7)]
+			step := []string{pay, pay, "move " + payment, "drop", "replay", merge, merge, merge}[draw.IntN(8)]
 			if mayRevert[who] && draw.IntN(2) == 0 {
 				step = "revert"
 			}
 			before := repotest.Branch(t, b.r, ref.Name(who))
 			got := b.play(who + " " + step)
-			mayRevert[who] = repotest.Head(t, b.r) != before.Head && step != "drop" && !strings.HasPrefix(step, "merge")
+			mayRevert[who] = repotest.Head(t, b.r) != before.Head && step != "drop" && step != "replay" && step != merge
 			if got[0]+got[1]+got[2] != 300 {
 				t.Errorf("seed %d: %s: the balances are %v", seed, b, got)
 				break

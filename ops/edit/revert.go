@@ -14,6 +14,7 @@ import (
 	"aergo/ops/explain"
 	"aergo/ops/plumbing"
 	"aergo/ops/query"
+	"aergo/repo/editions"
 	"aergo/repo/object"
 	rowkey "aergo/repo/state/key"
 	"aergo/table"
@@ -252,6 +253,9 @@ func (u *reverter) revert(t *branch.TxTrace) error {
 	tx := object.Transaction{Payload: builder.AppendPayload(nil)}
 	if isMarked {
 		tx.Extensions = []object.Extension{mark.Extension()}
+	}
+	if t.IsOfContract && builder.Count() > 1 && editions.Of(u.ledger.Edition).WritesAfterCalls {
+		tx.Extensions = append(tx.Extensions, object.Extension{ID: object.ExtensionStrict})
 	}
 	_, excluded, err := u.overlay.Try(&tx, u.ledger.Runtime.Prepare(u.pending.Open.Names()))
 	if err != nil {

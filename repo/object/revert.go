@@ -1,7 +1,18 @@
 package object
 
-// ExtensionRevert marks a transaction that takes back the additions of another one. It is not critical.
-const ExtensionRevert = 1
+// Extensions of transactions. They are not critical.
+const (
+	// ExtensionRevert marks a transaction that takes back the additions of another one.
+	ExtensionRevert = 1
+	// ExtensionStrict marks the revert of a call, or of such a revert. It has no data.
+	ExtensionStrict = 2
+)
+
+// IsStrict reports whether t has ExtensionStrict.
+func (t *Transaction) IsStrict() bool {
+	_, found := FindExtension(t.Extensions, ExtensionStrict)
+	return found && t.Kind == TransactionOperations
+}
 
 // Revert says which transaction a revert is about. Reverts of reverts name the same transaction as the first.
 type Revert struct {
