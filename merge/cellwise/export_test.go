@@ -34,3 +34,18 @@ func PlainRows(ctx context.Context, l *branch.Ledger, target, source branch.Bloc
 	}
 	return plain, p.err
 }
+
+// WithoutShortPath returns a Merger that leaves all contested rows to cellmerge.
+func WithoutShortPath(rules editions.Rules) Merger { return Merger{Rules: rules, hasNoShortPath: true} }
+
+// CountClashes returns the number of rows that a merge decides by the short path.
+func CountClashes(ctx context.Context, l *branch.Ledger, sides branch.Sides) (int, error) {
+	p, err := newPlanner(ctx, l, editions.Of(l.Edition), sides)
+	if err != nil {
+		return 0, err
+	}
+	p.readIncoming(p.findIncoming())
+	p.findContested()
+	p.findClashes()
+	return len(p.clashes), p.err
+}

@@ -183,6 +183,7 @@ func (p *product) checkPlain(merge object.Hash) error {
 		return b
 	}
 	b := block(merge)
+	p.comparePaths(block(b.Parent), block(b.Absorbed))
 	rows, err := cellwise.PlainRows(ctx, p.ledger, block(b.Parent), block(b.Absorbed))
 	p.must(err)
 	for row, want := range rows {

@@ -47,6 +47,7 @@ type touchedRow struct {
 	was []byte // value on the target
 	now []byte // value after the operations so far, while the row is plain
 	ops int    // number of operations still to be examined
+	all int    // number of operations in all
 	// needsBase is set if one of the transactions was made before the source had the merge base, or deletes
 	// the row. Such a row is plain only if the target has not changed it.
 	needsBase bool
@@ -150,6 +151,7 @@ func (p *planner) readIncoming(spans []branch.Span) {
 						p.touched[row.key], p.sortedRows = row, append(p.sortedRows, row)
 					}
 					row.ops++
+					row.all++
 					row.noteAdditions(&ops[j])
 					t.rows[j] = row
 				}

@@ -222,13 +222,19 @@ func (row *touchedRow) applyIfPlain(op *operation.Op) bool {
 	if row.ops--; row.ops == 0 && !row.needsBase {
 		return true
 	}
+	var err error
+	row.now, err = applyOp(op, row.now)
+	return err == nil
+}
+
+// applyOp returns a row, which may be nil, after the effects of op on its fields.
+func applyOp(op *operation.Op, row []byte) ([]byte, error) {
 	e := execution.Effect{Ensure: true}
 	for _, f := range op.Fields {
 		e.Fields = append(e.Fields, fieldEffect(op, &f))
 	}
-	var err error
-	row.now, _, err = roweffect.Apply(nil, row.now, row.now != nil, &e)
-	return err == nil
+	row, _, err := roweffect.Apply(nil, row, row != nil, &e)
+	return row, err
 }
 
 // deleteIfPlain is applyIfPlain for a deletion. That conflicts with any edit of the target, so it is plain

@@ -17,14 +17,19 @@ import (
 )
 
 // Merger computes the merges and replays of one edition.
-type Merger struct{ Rules editions.Rules }
+type Merger struct {
+	Rules editions.Rules
+
+	hasNoShortPath bool // for tests: cellmerge merges the clashes too
+}
 
 // planner computes one merge. The target is called ours and the source theirs. It works in five steps:
 //
 //  1. Find the incoming transactions, which the source has and the target lacks (incoming.go).
 //  2. Classify their rows. On a plain row each transaction finds the values that its author saw, and needs no
 //     special treatment. All other rows are contested (plain.go). From edition 3 on, so are the rows
-//     that a change of a schema conflicts with (schemareview.go).
+//     that a change of a schema conflicts with (schemareview.go). The simplest conflicts are recorded at
+//     once (clashes.go).
 //  3. Have package cellmerge merge the contested rows cell by cell, and divide each row's change among its
 //     transactions as rulings (rulings.go).
 //  4. Run the result in memory, since a rule or contract may reject a transaction (trial.go). A rejected
@@ -66,6 +71,8 @@ type planner struct {
 	touched        map[string]*touchedRow
 	sortedRows     []*touchedRow
 	contested      map[string]bool
+	clashes        map[branch.TxID]*execution.Ruling
+	hasNoShortPath bool
 
 	decided   []cellmerge.DecidedTx
 	decisions map[cellmerge.Tx]cellmerge.Decision
@@ -100,6 +107,8 @@ func (merger Merger) Reconcile(ctx context.Context, l *branch.Ledger, m branch.S
 			p.contestRowsOfCalls()
 			p.reviewSchemas()
 		}
+		p.hasNoShortPath = merger.hasNoShortPath
+		p.findClashes()
 	}
 
 	t := &trial{planner: p, includesPlain: p.mayBeRefused() || p.mayNeedMisfits(), frozen: map[string]bool{}, mustRestart: true}
@@ -123,6 +132,7 @@ func newPlanner(ctx context.Context, l *branch.Ledger, rules editions.Rules, m b
 	p := &planner{
 		history: newHistory(ctx, l, m.Nodes, m.Target, m.Source), Sides: m, contested: map[string]bool{}, kept: map[cellmerge.Tx]bool{},
 		rules: rules, found: &branch.Reconciliation{Source: m.Source, Rulings: map[branch.TxID]*execution.Ruling{}},
+		clashes: map[branch.TxID]*execution.Ruling{},
 	}
 	p.ours, p.theirs = p.view(m.Target.ID), p.view(m.Source.ID)
 	var err error

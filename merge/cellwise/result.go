@@ -34,6 +34,7 @@ func (p *planner) buildResult(t *trial) {
 	for i := range p.txs {
 		p.addExclusion(t, &p.txs[i])
 	}
+	maps.Copy(p.found.Rulings, p.clashes)
 	p.recordStatuses(t)
 	p.orderSpans(t)
 

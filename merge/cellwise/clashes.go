@@ -1,0 +1,195 @@
+package cellwise
+
+import (
+	"bytes"
+	"maps"
+	"slices"
+
+	"aergo/branch"
+	"aergo/branch/ancestry"
+	"aergo/repo/object"
+	"aergo/repo/state/key"
+	"aergo/table/cellmerge"
+	"aergo/table/derived"
+	"aergo/table/execution"
+	"aergo/table/operation"
+	"aergo/table/rowcodec"
+	"aergo/table/value"
+)
+
+// The short path for conflicts. When two people update the same column of a large table, nearly every
+// contested row is a clash: each side has one transaction on the row, a single put, and gives each of its
+// fields a new value of its own.
+//
+//	base:   ada {city: Oslo}
+//	ours:   t1: put ada city=Bergen
+//	theirs: t2: put ada city=Paris
+//
+// The outcome is known without cellmerge: the row stays as it is, each field is open with the two values, and
+// t2 is excluded. So clashes leave p.contested before the rows are merged. Anything that could change that
+// outcome, such as a rule, a call or a list, leaves the row to cellmerge. The tests compare the two paths.
+
+// clash is a row that may be one, with the target's put.
+type clash struct {
+	row    *touchedRow
+	in     *incomingTx
+	ours   cellmerge.Tx
+	values [][]byte // that ours has put, in the order of its fields; nil if the target has done anything else
+	fields []string
+}
+
+// findClashes moves the rows that are clashes from p.contested to p.clashes.
+func (p *planner) findClashes() {
+	if len(p.contested) == 0 || !p.mayHaveClashes() {
+		return
+	}
+	byRow := p.findSinglePuts()
+	if len(byRow) == 0 || !p.readTargetPuts(byRow) {
+		return
+	}
+
+	var candidates []*clash
+	var rows []*touchedRow
+	for _, row := range p.sortedRows {
+		if c := byRow[row.key]; c != nil && c.values != nil {
+			candidates, rows = append(candidates, c), append(rows, row)
+		}
+	}
+	base := p.rowsAt(p.view(p.common[0].ID), rows)
+	var theirs [][]byte // without merges, the source's rows follow from its transactions
+	if slices.ContainsFunc(slices.Collect(maps.Values(p.sourceOnly)), func(b ancestry.Block) bool { return !b.Absorbed.IsZero() }) {
+		theirs = p.rowsAt(p.theirs, rows)
+	}
+
+	results := [...]*derived.Records{derived.NewRecords(p.ctx, p.ours.state), derived.NewRecords(p.ctx, p.theirs.state)}
+	for i := 0; i < len(candidates) && p.err == nil; i++ {
+		c := candidates[i]
+		p.ledger.Runtime.Operations(c.in.tx, c.in.dict, func(ops []operation.Op) {
+			if c.isConfirmed(&ops[0], base[i], results) && (theirs == nil || leadsTo(&ops[0], base[i], theirs[i])) {
+				p.addClash(c, &ops[0])
+			}
+		})
+	}
+	p.fail(results[0].Err())
+	p.fail(results[1].Err())
+	p.Bases(p.ours.ID, p.theirs.ID) // extends the horizon as cellmerge would
+}
+
+// mayHaveClashes reports whether the merge is free of everything that decides conflicts or makes
+// transactions wait.
+func (p *planner) mayHaveClashes() bool {
+	if p.hasNoShortPath || p.Mode != object.ModeExclude || p.Resolving != nil || len(p.common) != 1 || len(p.reviews) > 0 {
+		return false
+	}
+	base := p.view(p.common[0].ID)
+	for _, b := range [...]*blockView{p.ours, p.theirs, base} {
+		if b.hasIndex || len(b.statuses)+len(b.converted) > 0 || b.anyOpen && b != p.ours {
+			return false
+		}
+	}
+	return len(p.decided) == 0 && !p.mayBeRefused() && !p.mayNeedMisfits()
+}
+
+// findSinglePuts returns the contested rows to which the source has done nothing but one put, by an author
+// who had seen the merge base.
+func (p *planner) findSinglePuts() map[string]*clash {
+	byRow := make(map[string]*clash, len(p.contested))
+	var slab []clash
+	for i := range p.txs {
+		in := &p.txs[i]
+		if len(in.rows) != 1 || in.rows[0].all != 1 || in.isOut || in.span.Verdict != object.VerdictApplied {
+			continue
+		}
+		row := in.rows[0]
+		isOpen := p.ours.anyOpen && p.conflicts.Row(row.key).Open != nil
+		if p.contested[row.key] && !row.needsBase && !isOpen && key.Kind(row.key[0]) == key.KindRow && p.isEdit(in.Tx, row.key) {
+			c := &allocate(&slab, 1)[0]
+			c.row, c.in, byRow[row.key] = row, in, c
+		}
+	}
+	return byRow
+}
+
+// isEdit reports whether tx was applied as its author's own work, and not as a choice in an open cell of row.
+func (p *planner) isEdit(tx cellmerge.Tx, row string) bool {
+	_, isDone := p.origin(tx)
+	return isDone && !p.batch(tx.Batch).ByMerge() && p.Open(p.Before(tx), row) == nil
+}
+
+// readTargetPuts fills in the target's put of each row that has no other transaction there. It returns false
+// if the target has a call.
+func (p *planner) readTargetPuts(byRow map[string]*clash) bool {
+	hasCall, chunks := false, &branch.ChunkReader{Chain: p.ledger.Chain}
+	p.eachRunOnlyIn(p.ours, p.theirs, func(id object.Hash, run object.Run) {
+		batch := p.batch(id)
+		p.extendHorizon(p.header(batch.Mark.Block).TimeMillis)
+		p.eachTransaction(chunks, batch, run.First, run.Count, func(id cellmerge.Tx, tx *object.Transaction, dict any) {
+			hasCall = hasCall || tx.Kind == object.TransactionCall
+			p.ledger.Runtime.Operations(tx, dict, func(ops []operation.Op) {
+				for i := range ops {
+					if c := byRow[string(ops[i].Key)]; c != nil {
+						c.recordTargetOp(id, &ops[i], len(ops) == 1 && p.isEdit(id, c.row.key))
+					}
+				}
+			})
+		})
+	})
+	p.eachRunOnlyIn(p.theirs, p.ours, func(id object.Hash, _ object.Run) {
+		p.extendHorizon(p.header(p.batch(id).Mark.Block).TimeMillis)
+	})
+	return !hasCall && p.err == nil
+}
+
+func (c *clash) recordTargetOp(tx cellmerge.Tx, op *operation.Op, isSingleEdit bool) {
+	isFirst := c.ours == cellmerge.Tx{}
+	c.ours, c.fields, c.values = tx, nil, nil
+	if !isFirst || !isSingleEdit || !isPlainPut(op) {
+		return
+	}
+	for _, f := range op.Fields {
+		c.fields, c.values = append(c.fields, f.Name), append(c.values, f.Value)
+	}
+}
+
+func isPlainPut(op *operation.Op) bool {
+	return op.Code == operation.Put && op.Flags == 0 && op.SawRow && len(op.Fields) > 0
+}
+
+// isConfirmed reports whether the base and the two puts have three different values in each field of the
+// source's put, which no merge would join. results are the formula results of the target and the source.
+func (c *clash) isConfirmed(put *operation.Op, base []byte, results [2]*derived.Records) bool {
+	if base == nil || !isPlainPut(put) {
+		return false
+	}
+	isScalar := func(v []byte) bool { return !value.Absent(v) && value.KindOf(v) != value.KindList && !value.IsLong(v) }
+	return !slices.ContainsFunc(put.Fields, func(f operation.Arg) bool {
+		at := slices.Index(c.fields, f.Name)
+		was, _ := rowcodec.Lookup(base, f.Name)
+		ours, _ := rowcodec.Lookup(c.row.was, f.Name)
+		return at < 0 || !bytes.Equal(ours, c.values[at]) || !isScalar(ours) || !isScalar(f.Value) ||
+			value.Equal(ours, f.Value) || value.Equal(ours, was) || value.Equal(f.Value, was) ||
+			results[0].IsResult(put.Key, f.Name, ours) || results[1].IsResult(put.Key, f.Name, f.Value)
+	})
+}
+
+// leadsTo reports whether put turns the row before into the row after.
+func leadsTo(put *operation.Op, before, after []byte) bool {
+	row, err := applyOp(put, before)
+	return err == nil && bytes.Equal(row, after)
+}
+
+// addClash opens the cells of a clash, and records the ruling of the source's put.
+func (p *planner) addClash(c *clash, put *operation.Op) {
+	open := make(map[string]cellmerge.Cell, len(put.Fields))
+	for _, f := range put.Fields {
+		open[f.Name] = cellmerge.Cell{{Value: c.values[slices.Index(c.fields, f.Name)], By: c.ours}, {Value: f.Value, By: c.in.Tx}}
+	}
+	p.conflicts.SetRow(c.row.key, cellmerge.Row{Open: open})
+	delete(p.contested, c.row.key)
+
+	first := put.Fields[0].Name
+	x := &object.Exclusion{
+		Reason: object.ReasonFieldChanged, Key: []byte(c.row.key), Field: first, Found: operation.SeenHash(open[first].Shown()),
+	}
+	p.clashes[branch.TxID(c.in.Tx)] = &execution.Ruling{Wide: true, AllowsMisfits: p.allowsMisfits(), Exclusion: x}
+}

@@ -1,0 +1,100 @@
+package cellwise_test
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"reflect"
+	"testing"
+
+	"aergo/branch"
+	"aergo/internal/test/random"
+	"aergo/internal/test/repotest"
+	"aergo/merge/cellwise"
+	"aergo/repo"
+	"aergo/repo/editions"
+	"aergo/repo/ref"
+)
+
+func (p *product) sides(target, source branch.Block) branch.Sides {
+	return branch.Sides{Target: target, Source: source, Nodes: p.ledger.Objects, Directory: p.ledger.Directory}
+}
+
+// comparePaths checks that a merge has the same result with the short path for conflicts and without.
+func (p *product) comparePaths(target, source branch.Block) {
+	p.t.Helper()
+	rules := editions.Of(p.ledger.Edition)
+	var found []branch.Reconciliation
+	for _, merger := range []cellwise.Merger{{Rules: rules}, cellwise.WithoutShortPath(rules)} {
+		r, err := merger.Reconcile(p.t.Context(), p.ledger, p.sides(target, source))
+		p.must(err)
+		for i := range r.Spans {
+			r.Spans[i].Reconciled = nil
+		}
+		found = append(found, *r)
+	}
+	if !reflect.DeepEqual(found[0], found[1]) {
+		p.t.Fatalf("the short path gives\n%+v\nand cellmerge gives\n%+v", found[0], found[1])
+	}
+}
+
+// randomEdit returns an edit that is a clash more often than not, if the other side makes one too.
+func randomEdit(draw *rand.Rand, row int) string {
+	values := []string{`1`, `2`, `3`, `4`, `5`, `6`, `7`, `1.0`, `2.00`, `"x"`, `null`, `[1,2]`, `[0,1]`, `[1]`}
+	value := func() string { return values[draw.IntN(len(values))] }
+	op := func(text string) string { return fmt.Sprintf(`{"table":"t","key":"k%d","op":%s}`, row, text) }
+	switch draw.IntN(14) {
+	case 0:
+		return op(`"del"`)
+	case 1:
+		return op(`"incr","fields":{"a":2}`)
+	case 2:
+		return op(`"put","unset":["a"]`)
+	case 3:
+		return op(`"put","exact":true,"fields":{"a":` + value() + `}`)
+	case 4:
+		return `{"tx":[` + op(`"put","fields":{"a":`+value()+`}`) + "," + op(`"put","fields":{"b":`+value()+`}`) + `]}`
+	case 5, 6, 7:
+		return op(`"put","fields":{"a":` + value() + `,"b":` + value() + `}`)
+	}
+	return op(`"put","fields":{"a":` + value() + `}`)
+}
+
+func TestTheShortPathForConflictsAgreesWithCellmerge(t *testing.T) {
+	const rows = 40
+	first, clashes := random.Seed(t), 0
+	for seed := first; seed < first+uint64(histories.For(t)/4); seed++ {
+		p, draw, ctx := newProductOf(t, editions.Edition2+seed%2), rand.New(rand.NewPCG(seed, 0)), t.Context()
+		for row := range rows {
+			repotest.Apply(t, p.r, fmt.Sprintf(`{"table":"t","key":"k%d","op":"put","fields":{"a":%s,"b":1}}`, row, []string{"1", "[1]"}[row%8/7]))
+		}
+		start := repotest.Commit(t, p.r, "start").Block
+
+		// Each side is one branch or two that are merged, which work on different halves of the table.
+		var heads [2]branch.Block
+		for side := range heads {
+			for half := range 2 {
+				name := ref.Name(fmt.Sprintf("b%d%d", side, half))
+				if half == 0 || draw.IntN(2) == 0 {
+					_, err := p.r.CheckoutNew(ctx, name, start.String())
+					p.must(err)
+				}
+				for range rows / 2 {
+					_, _ = p.r.ApplyLines(ctx, repotest.Lines(randomEdit(draw, half*rows/2+draw.IntN(rows/2)))) // some do not apply
+				}
+				repotest.Commit(t, p.r, "work")
+			}
+			_, err := p.r.Merge(ctx, repo.MergeRequest{Source: fmt.Sprintf("b%d0", side)})
+			p.must(err)
+			heads[side], err = p.r.Resolve(ctx, "HEAD")
+			p.must(err)
+		}
+
+		p.comparePaths(heads[0], heads[1])
+		count, err := cellwise.CountClashes(ctx, p.ledger, p.sides(heads[0], heads[1]))
+		p.must(err)
+		clashes += count
+	}
+	if clashes == 0 {
+		t.Error("no merge took the short path")
+	}
+}
