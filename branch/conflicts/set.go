@@ -42,6 +42,8 @@ const (
 	maxEagerRecords = 256
 	// cacheBytes is the size of the cache for the nodes that lookups of many rows share.
 	cacheBytes = 64 << 20
+	// recordsPerSearch is the number of records that can be read in order in the time of one search.
+	recordsPerSearch = 4
 )
 
 // Open returns the conflict records of a state. The Set reads with ctx.
@@ -131,6 +133,23 @@ func (k *Set) readAll() {
 		}
 		k.rows[row] = r
 	}
+}
+
+// RecordedRows is RecordedRow for many rows. If they are a good part of the rows with open cells, it reads
+// all records in order, which is cheaper than searching for each.
+func RecordedRows(ctx context.Context, tree state.Tree, rows []string) (map[string]cellmerge.Row, error) {
+	records, err := countRecords(ctx, tree, cellPrefix)
+	if err != nil {
+		return nil, err
+	}
+	k := &Set{ctx: ctx, tree: tree, rows: map[string]cellmerge.Row{}}
+	if records <= recordsPerSearch*uint64(len(rows)) {
+		k.readAll()
+	}
+	for i := 0; i < len(rows) && !k.isComplete; i++ {
+		k.Row(rows[i])
+	}
+	return k.rows, k.Err()
 }
 
 // Rows returns the state keys of the rows with open cells, ascending. It reads all records.

@@ -54,8 +54,10 @@ func (g MergeBlocks) Report(ctx context.Context, l *branch.Ledger, m *exchange.M
 		return u, err
 	}
 	rows = slices.Concat(rows, blocking, rowsOf(m.Excluded), rowsOf(m.Overruled))
+	slices.Sort(rows)
+	rows = slices.Compact(rows)
 
-	after, err := RecordsOf(ctx, l, g.After, rows...)
+	after, err := readRecordsOf(ctx, l, g.After, rows, true)
 	if err != nil {
 		return u, err
 	}
@@ -67,11 +69,11 @@ func (g MergeBlocks) Report(ctx context.Context, l *branch.Ledger, m *exchange.M
 	if len(after.Cells)+len(after.Standings)+len(changed) == 0 {
 		return u, nil
 	}
-	before, err := RecordsOf(ctx, l, g.Before, rows...)
+	before, err := readRecordsOf(ctx, l, g.Before, rows, true)
 	if err != nil {
 		return u, err
 	}
-	source, err := RecordsOf(ctx, l, g.Source, rows...)
+	source, err := readRecordsOf(ctx, l, g.Source, rows, true)
 	if err != nil {
 		return u, err
 	}
@@ -97,10 +99,27 @@ func (g MergeBlocks) Report(ctx context.Context, l *branch.Ledger, m *exchange.M
 		return u, err
 	}
 	m.CellCount = uint64(len(cells))
-	if m.Cells, err = Describe(ctx, l, g.After, cells[:min(len(cells), maxMergedCells)]); err != nil {
+	if m.Cells, err = describeWithRows(ctx, l, g.After, cells[:min(len(cells), maxMergedCells)]); err != nil {
 		return u, err
 	}
 	return u, g.reportGivenUp(ctx, l, changed, m)
+}
+
+// describeWithRows is Describe for cells that were read without their rows.
+func describeWithRows(ctx context.Context, l *branch.Ledger, b branch.Block, cells []*OpenRecord) ([]exchange.OpenCell, error) {
+	var rows []string
+	for _, o := range cells {
+		rows = append(rows, o.Row)
+	}
+	records, err := RecordsOf(ctx, l, b, rows...)
+	if err != nil {
+		return nil, err
+	}
+	var complete []*OpenRecord
+	for _, o := range cells {
+		complete = append(complete, records.Cell(o.Row, o.Field))
+	}
+	return Describe(ctx, l, b, complete)
 }
 
 // rowsOf returns the state keys of the rows that exclusions name.

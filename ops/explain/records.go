@@ -12,6 +12,7 @@ import (
 	"aergo/ops/exchange"
 	"aergo/repo/object"
 	"aergo/repo/state"
+	rowkey "aergo/repo/state/key"
 	"aergo/table"
 	"aergo/table/cellmerge"
 	"aergo/table/value"
@@ -64,6 +65,10 @@ func (o *OpenRecord) reason() object.Reason {
 		return object.ReasonRowGone
 	}
 	return object.ReasonRowChanged
+}
+
+func (o *OpenRecord) isFieldOfRow() bool {
+	return o.Field != cellmerge.Existence && o.Row != "" && rowkey.Kind(o.Row[0]) == rowkey.KindRow
 }
 
 // Compare orders cells by their rows and fields.
@@ -119,6 +124,12 @@ func RecordsAt(ctx context.Context, l *branch.Ledger, b branch.Block) (*Records,
 // RecordsOf is like RecordsAt for some rows, by state key. The result has all conflicts of edition 1, and may
 // have transactions that wait because of other rows.
 func RecordsOf(ctx context.Context, l *branch.Ledger, b branch.Block, rows ...string) (*Records, error) {
+	return readRecordsOf(ctx, l, b, rows, false)
+}
+
+// readRecordsOf is RecordsOf. With skipsShown it does not read the rows of tables for the sake of their open
+// fields, which then lack Fields and their shown value.
+func readRecordsOf(ctx context.Context, l *branch.Ledger, b branch.Block, rows []string, skipsShown bool) (*Records, error) {
 	isIndexed, err := conflicts.IsIndexed(ctx, l.State(b))
 	if err != nil {
 		return nil, err
@@ -127,6 +138,7 @@ func RecordsOf(ctx context.Context, l *branch.Ledger, b branch.Block, rows ...st
 	if err != nil {
 		return nil, err
 	}
+	reader.skipsShown = skipsShown
 	rows = reader.withBlockingRows(rows)
 	for i := 0; i < len(rows) && isIndexed; i++ {
 		if err := reader.loadWaiting(ctx, rows[i]); err != nil {
@@ -165,6 +177,7 @@ type recordReader struct {
 	excluded   map[exchange.TxID]bool           // nil unless there are earlier disputes
 	// allowsUnknown makes a value that is not here an Option with IsUnknown, instead of an error.
 	allowsUnknown bool
+	skipsShown    bool // see readRecordsOf
 }
 
 // newRecordReader reads all statuses, unless isLazy is set: the caller then uses loadWaiting.
@@ -230,12 +243,11 @@ func (r *recordReader) withBlockingRows(rows []string) []string {
 // no row is in their way.
 func (r *recordReader) read(ctx context.Context, rows []string) (*Records, error) {
 	out := &Records{Standings: r.statuses, byCell: map[conflictsv1.Cell]*OpenRecord{}, byTx: map[exchange.TxID][]*OpenRecord{}}
-	recorded := make(map[string]cellmerge.Row, len(rows))
+	recorded, err := conflicts.RecordedRows(ctx, r.tree, rows)
+	if err != nil {
+		return nil, err
+	}
 	for _, row := range rows {
-		var err error
-		if recorded[row], err = conflicts.RecordedRow(ctx, r.tree, row); err != nil {
-			return nil, err
-		}
 		out.addOpenCells(row, recorded[row])
 		for _, tx := range r.waiting[row] {
 			o := out.cell(row, r.statuses[tx].Field)
@@ -247,7 +259,11 @@ func (r *recordReader) read(ctx context.Context, rows []string) (*Records, error
 	}
 
 	out.Cells = slices.SortedFunc(maps.Values(out.byCell), (*OpenRecord).Compare)
-	shown, err := readCellRows(ctx, r.ledger, r.block, out.Cells)
+	withRows := out.Cells
+	if r.skipsShown {
+		withRows = slices.DeleteFunc(slices.Clone(withRows), (*OpenRecord).isFieldOfRow)
+	}
+	shown, err := readCellRows(ctx, r.ledger, r.block, withRows)
 	if err != nil {
 		return nil, err
 	}
