@@ -1,6 +1,7 @@
 package cellwise
 
 import (
+	"cmp"
 	"slices"
 
 	"aergo/repo/object"
@@ -27,8 +28,8 @@ import (
 // since the call has not run yet, so the trial compares the values as it goes.
 //
 // A contract keeps invariants between rows, such as their sum, so a revert that puts several rows is only
-// right for the values that its author saw. Such a revert is marked as strict. It waits after any other
-// change of these values, and nobody can force it: that would destroy the money of the other payments.
+// right for the values that its author saw. Such a revert is marked as strict. It waits after any change
+// of these values other than an addition, and nobody can force it: that would destroy other payments.
 
 // overtakenRevert is the text of the exclusion for a strict transaction.
 const overtakenRevert = "it reverts a call whose rows have changed since; drop it, and reverse the call by another call"
@@ -95,14 +96,16 @@ func (t *trial) checkCalledPuts(in *incomingTx) *object.Exclusion {
 		return nil
 	}
 	return t.findChangedCell(in, func(cell rowField) bool {
-		missesCall := t.order.followsWaiting[in.Tx] && t.hasShare(in.Tx, cell)
+		_, hasShare := t.shareOf(in.Tx, cell)
+		missesCall := t.order.followsWaiting[in.Tx] && hasShare
 		meetsCall := t.order.lastCalled[cell] && !t.listsValueOf(in.Tx, cell)
 		return missesCall || meetsCall
 	})
 }
 
 // findChangedCell returns an exclusion for the first cell of a called table that passes isChecked, and in
-// which a put of the transaction does not find the value that its author saw. It returns nil if there is none.
+// which a put of the transaction would not make the change that its author made. It returns nil if there is
+// none.
 func (t *trial) findChangedCell(in *incomingTx, isChecked func(rowField) bool) *object.Exclusion {
 	for i, op := range in.ops {
 		for _, f := range op.Fields {
@@ -110,7 +113,7 @@ func (t *trial) findChangedCell(in *incomingTx, isChecked func(rowField) bool) *
 				continue
 			}
 			now, _, err := t.overlay.Field(op.Key, f.Name)
-			if !t.fail(err) && !operation.SeenMatches(f.Seen, now) {
+			if !t.fail(err) && !t.changesAlike(in, op.Key, f, now) {
 				return &object.Exclusion{
 					Reason: object.ReasonFieldChanged, Op: uint64(i), Key: op.Key, Field: f.Name, Found: operation.SeenHash(now),
 				}
@@ -118,6 +121,28 @@ func (t *trial) findChangedCell(in *incomingTx, isChecked func(rowField) bool) *
 		}
 	}
 	return nil
+}
+
+// changesAlike reports whether the transaction's share turns now into the value f, and now is the value that
+// its author saw. Both may be greater by the same amount, which the target has added.
+func (t *trial) changesAlike(in *incomingTx, row []byte, f operation.Arg, now []byte) bool {
+	share, hasShare := t.shareOf(in.Tx, rowField{string(row), f.Name})
+	if !hasShare {
+		return operation.SeenMatches(f.Seen, now) && (t.found.Rulings[in.Tx] == nil || !t.isStrict(in))
+	}
+	if value.Same(share, f.Value) || !value.IsNumber(share) || !value.IsNumber(f.Value) || !value.IsNumber(now) {
+		return operation.SeenMatches(f.Seen, now)
+	}
+	negated, err := value.AppendNegated(nil, share)
+	if err != nil {
+		return false
+	}
+	decrease, err := value.Add(now, negated)
+	if err != nil {
+		return false
+	}
+	seen, err := value.Add(f.Value, decrease)
+	return err == nil && operation.SeenMatches(f.Seen, seen)
 }
 
 func (p *planner) isStrict(in *incomingTx) bool { return p.rules.WritesAfterCalls && in.tx.IsStrict() }
@@ -140,12 +165,16 @@ func (t *trial) isInPlace(in *incomingTx) bool {
 	})
 }
 
-// hasShare reports whether the ruling of tx changes the cell.
-func (t *trial) hasShare(tx cellmerge.Tx, cell rowField) bool {
-	ruling := t.found.Rulings[tx]
-	return ruling != nil && slices.ContainsFunc(ruling.Effects, func(e execution.Effect) bool {
-		return string(e.Key) == cell.row && slices.ContainsFunc(e.Fields, func(f execution.FieldEffect) bool { return f.Name == cell.field })
-	})
+// shareOf returns the value that the ruling of tx gives a cell, and whether it changes the cell.
+func (t *trial) shareOf(tx cellmerge.Tx, cell rowField) ([]byte, bool) {
+	ruling := cmp.Or(t.found.Rulings[tx], &execution.Ruling{})
+	for _, e := range ruling.Effects {
+		at := slices.IndexFunc(e.Fields, func(f execution.FieldEffect) bool { return f.Name == cell.field })
+		if string(e.Key) == cell.row && at >= 0 {
+			return e.Fields[at].Value, true
+		}
+	}
+	return nil, false
 }
 
 // listsValueOf reports whether the merged cell is open, and lists the value that tx wrote.

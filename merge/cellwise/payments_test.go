@@ -163,6 +163,11 @@ func TestPutsKeepTheirPlaceAmongCalls(t *testing.T) {
 			[3]int{100, 100, 100},
 		},
 		{
+			"a revert beside additions",
+			"ann pay a b 20; ann revert; ben move a c 5; ben merge ann",
+			[3]int{95, 100, 105},
+		},
+		{
 			"two reverts of one call",
 			"ann pay a b 20; ben merge ann; ann revert; ben revert; ben merge ann",
 			[3]int{100, 100, 100},
