@@ -60,15 +60,26 @@ func (s *Schema) Show(row []byte) []byte {
 
 // altersRow reports whether Show changes row.
 func (s *Schema) altersRow(row []byte) bool {
-	for c, columns := rowcodec.CursorOf(row), s.altered; len(columns) > 0 && c.Next(); {
-		for len(columns) > 0 && columns[0].id < string(c.Name) {
-			columns = columns[1:]
+	c := rowcodec.CursorOf(row)
+	more := len(s.altered) > 0 && c.Next()
+	for i := 0; more && i < len(s.altered); i++ {
+		column := &s.altered[i]
+		for more && isBefore(c.Name, column.id) {
+			more = c.Next()
 		}
-		if len(columns) > 0 && columns[0].id == string(c.Name) && columns[0].altersField(c.Value) {
+		if more && string(c.Name) == column.id && column.altersField(c.Value) {
 			return true
 		}
 	}
 	return false
+}
+
+// isBefore reports whether a name sorts before another. Their first bytes mostly decide, without a call.
+func isBefore(name []byte, other string) bool {
+	if len(name) > 0 && len(other) > 0 && name[0] != other[0] {
+		return name[0] < other[0]
+	}
+	return string(name) != other && string(name) < other
 }
 
 // For returns the column that a write to the field name goes to, and false if there is none. If name is the

@@ -27,6 +27,10 @@ func ItemSize(b []byte) (head, size int) {
 	case major == 4:
 		size = head
 		for ; n > 0; n-- {
+			if size < len(b) && b[size] < 24 { // a small integer, as are a decimal's tag, scale and sign
+				size++
+				continue
+			}
 			_, s := ItemSize(b[size:])
 			if s == 0 {
 				return 0, 0

@@ -28,6 +28,7 @@ type Disk struct {
 	buffers sync.Pool // of *[]byte: frames being filled
 
 	hint     atomic.Pointer[pack]                        // where the last object was found
+	oldHint  atomic.Pointer[pack]                        // the hint before that; it may be no pack of the store any more
 	replaced atomic.Pointer[map[object.Hash]object.Hash] // see SetReplaced
 
 	mu      sync.RWMutex
@@ -276,9 +277,10 @@ func (d *Disk) find(h object.Hash) (location, bool, error) {
 	return at, ok, nil
 }
 
-// findLocked looks first where the last object was found, and in the pack before, where a walk back through
-// history goes on. Next come the two newest packs and the first one: what all commands need lies there, the
-// newest blocks and the Directory. Then it goes from the newest pack back.
+// findLocked looks first in the two packs where objects were found last, since a diff alternates between two.
+// Then it tries the pack before, where a walk back through history goes on. Next come the two newest packs
+// and the first one: what all commands need lies there, the newest blocks and the Directory. Then it goes
+// from the newest pack back.
 func (d *Disk) findLocked(h object.Hash) (location, bool) {
 	hint := d.hint.Load()
 	if hint != nil {
@@ -286,12 +288,19 @@ func (d *Disk) findLocked(h object.Hash) (location, bool) {
 			return at, true
 		}
 	}
+	other := d.oldHint.Load()
+	if other != hint && slices.Contains(d.packs, other) {
+		if at, ok := other.find(h); ok {
+			return at, true
+		}
+	}
+
 	var older *pack
 	i := slices.Index(d.packs, hint)
 	if i > 0 {
 		older = d.packs[i-1]
 		if at, ok := older.find(h); ok {
-			d.hint.Store(older)
+			d.moveHint(older)
 			return at, true
 		}
 	}
@@ -306,16 +315,18 @@ func (d *Disk) findLocked(h object.Hash) (location, bool) {
 			i = n - k
 		}
 		p := d.packs[i]
-		if p == hint || p == older {
+		if p == hint || p == other || p == older {
 			continue
 		}
 		if at, ok := p.find(h); ok {
-			d.hint.Store(p)
+			d.moveHint(p)
 			return at, true
 		}
 	}
 	return location{}, false
 }
+
+func (d *Disk) moveHint(p *pack) { d.oldHint.Store(d.hint.Swap(p)) }
 
 // frame returns the frame that holds at, and has checked that h is where it should be.
 func (d *Disk) frame(at location, h object.Hash) (*packfile.Frame, error) {

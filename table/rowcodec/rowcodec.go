@@ -121,6 +121,9 @@ func CursorOf(row []byte) Cursor {
 	if len(row) == 0 { // a reader would make an error of it, which takes long
 		return Cursor{}
 	}
+	if n := int(row[0] - 0x80); n < 24 && n < len(row) { // up to 11 fields
+		return Cursor{rest: row[1:], left: n / 2}
+	}
 	r := object.ReaderOf(row)
 	n := r.Array(MaxBytes) / 2
 	return Cursor{rest: r.Rest(), left: n}
@@ -132,21 +135,36 @@ func (c *Cursor) Next() bool {
 		return false
 	}
 	c.left--
-	head, size := object.ItemSize(c.rest)
+	head, size := shortItemSize(c.rest)
 	if size == 0 {
-		c.left = 0
-		return false
+		head, size = object.ItemSize(c.rest)
 	}
-	_, valueSize := object.ItemSize(c.rest[size:])
+	_, valueSize := shortItemSize(c.rest[size:])
 	if valueSize == 0 {
+		_, valueSize = object.ItemSize(c.rest[size:])
+	}
+	if size == 0 || valueSize == 0 {
 		c.left = 0
 		return false
 	}
+
 	end := size + valueSize
 	c.Entry = c.rest[:end:end]
 	c.Name, c.Value = c.rest[head:size:size], c.rest[size:end:end]
 	c.rest = c.rest[end:]
 	return true
+}
+
+// shortItemSize is object.ItemSize for texts of up to 23 bytes, and returns zeros for other items. It is
+// small enough to be inlined.
+func shortItemSize(b []byte) (head, size int) {
+	if len(b) == 0 {
+		return 0, 0
+	}
+	if n := int(b[0] - 0x60); n < 24 && n < len(b) {
+		return 1, 1 + n
+	}
+	return 0, 0
 }
 
 // VersionOf is Version as a slice.

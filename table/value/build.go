@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"math/big"
 	"math/bits"
+	"unicode/utf8"
 
 	"aergo/repo/object"
 )
@@ -110,8 +111,11 @@ func AppendEmptyRecord(dst []byte) []byte { return append(dst, 0x81, tagRecord) 
 
 // AsText returns the content of a text, a slice of enc, and whether enc is one.
 func AsText(enc []byte) ([]byte, bool) {
-	if KindOf(enc) != KindText {
+	if len(enc) == 0 || enc[0]>>5 != 3 {
 		return nil, false
+	}
+	if n := 1 + int(enc[0]&0x1f); n <= 24 && n <= len(enc) && utf8.Valid(enc[1:n]) { // the head holds the length
+		return enc[1:n:n], true
 	}
 	r := object.ReaderOf(enc)
 	s := r.TextBytes(len(enc))

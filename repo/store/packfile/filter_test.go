@@ -41,3 +41,23 @@ func TestFilter(t *testing.T) {
 		t.Errorf("%d of 10000 absent hashes pass the filter", passed)
 	}
 }
+
+// TestFindAmongUnevenHashes has hashes that defeat the prediction of their positions.
+func TestFindAmongUnevenHashes(t *testing.T) {
+	rng := random.New(t)
+	hash := func() object.Hash {
+		return object.Hash{byte(rng.IntN(2)), byte(rng.IntN(3) * 127), byte(rng.IntN(40)), 31: byte(rng.IntN(9))}
+	}
+	objects := MapIndex{}
+	for i := range 1000 {
+		objects[hash()] = Entry{Kind: object.KindStateNode, Size: uint32(1 + i)}
+	}
+	table := NewTable(1, Salt{}, 1<<20, []Extent{{Bytes: 1 << 10}}, objects.All())
+	for range 3000 {
+		h := hash()
+		want, has := objects[h]
+		if got, ok := table.Find(h); ok != has || got != want {
+			t.Fatalf("%s: got %+v, want %+v", h, got, want)
+		}
+	}
+}

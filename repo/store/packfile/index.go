@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"sort"
 
 	"aergo/repo/object"
 )
@@ -285,17 +286,26 @@ func (t *Table) lowerBound(h object.Hash) int {
 	low, high := t.Bounds(h[0])
 	// Eight bytes decide nearly every comparison.
 	prefix := binary.BigEndian.Uint64(h[:])
-	for low < high {
-		mid := int(uint(low+high) / 2)
-		at := t.hashBytes(mid)
+	isBelow := func(i int) bool {
+		at := t.hashBytes(i)
 		p := binary.BigEndian.Uint64(at)
-		if p < prefix || p == prefix && bytes.Compare(at, h[:]) < 0 {
-			low = mid + 1
+		return p < prefix || p == prefix && bytes.Compare(at, h[:]) < 0
+	}
+
+	// Hashes are spread evenly, so the second and third byte predict the position closely. Steps that double
+	// from there touch less memory than a bisection, and at worst twice as much.
+	at := low + (high-low)*int(binary.BigEndian.Uint16(h[1:]))>>16
+	for step := 2; low < high; step *= 2 {
+		if isBelow(at) {
+			low, at = at+1, at+step
 		} else {
-			high = mid
+			high, at = at, at-step
+		}
+		if at < low || at >= high {
+			break
 		}
 	}
-	return low
+	return low + sort.Search(high-low, func(i int) bool { return !isBelow(low + i) })
 }
 
 // Find returns the entry of an object.
