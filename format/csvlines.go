@@ -6,13 +6,12 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strconv"
 	"strings"
 
 	"aergo/format/locale"
 	"aergo/repo/state/key"
-	"aergo/table"
 	"aergo/table/keytext"
+	"aergo/table/rowcodec"
 	"aergo/table/value"
 )
 
@@ -24,9 +23,10 @@ type csvLineEncoder struct {
 	dialect   Dialect
 	comma     byte
 	lineEnd   string
-	special   string // characters that a bare cell cannot have
-	order     []int  // of the columns in the file
+	classes   *[256]byteClass
+	order     []int // of the columns in the file
 	notations []*locale.Style
+	isUsual   bool // see appendUsualLine
 
 	null    *string
 	columns []Column
@@ -35,6 +35,8 @@ type csvLineEncoder struct {
 
 	// Of the row at hand.
 	keyless bool // its key is empty
+	key     []key.Component
+	values  [][]byte // by column
 	cells   []outCell
 	text    []byte // that cells hold
 }
@@ -42,7 +44,6 @@ type csvLineEncoder struct {
 func newCSVLineEncoder(columns []Column, opt CSVOptions) (*csvLineEncoder, error) {
 	c := &csvLineEncoder{null: opt.Null, columns: columns, dialect: opt.Dialect}
 	c.comma, c.lineEnd = cmp.Or(c.dialect.Delimiter, ",")[0], cmp.Or(c.dialect.LineEnd, "\n")
-	c.special = "\"\r\n" + string(rune(c.comma))
 	if opt.Null != nil {
 		if err := checkNull(*opt.Null); err != nil {
 			return nil, err
@@ -60,6 +61,7 @@ func newCSVLineEncoder(columns []Column, opt CSVOptions) (*csvLineEncoder, error
 	}
 	slices.SortFunc(c.byName, func(a, b int) int { return strings.Compare(columns[a].Name, columns[b].Name) })
 	c.orderColumns()
+	c.planUsualLines()
 	return c, nil
 }
 
@@ -156,23 +158,18 @@ const (
 
 // encodeBatch makes the lines of a batch.
 func (c csvLineEncoder) encodeBatch(b *csvBatch) {
-	c.cells, c.text = make([]outCell, len(c.columns)), nil
+	c.cells, c.values = make([]outCell, len(c.columns)), make([][]byte, len(c.columns))
 	from := 0
 	for i := 0; i < len(b.ends); i += 2 {
 		tuple, row := b.data[from:b.ends[i]], b.data[b.ends[i]:b.ends[i+1]]
-		if b.err = c.loadCells(tuple, row); b.err != nil {
-			return
-		}
 		from = b.ends[i+1]
 		if c.dialect.Unended { // the last line is to have no end
 			b.lines = append(b.lines, c.lineEnd...)
 		}
-		for place, at := range c.order {
-			if at < 0 {
-				b.lines = c.appendSeparator(b.lines, place)
-				continue
-			}
-			b.lines = c.appendCell(b.lines, place, c.cells[at], c.cells[at].text.of(c.text))
+		if line, ok := c.appendUsualLine(b.lines, tuple, row); ok {
+			b.lines = line
+		} else if b.lines, b.err = c.appendLine(b.lines, tuple, row); b.err != nil {
+			return
 		}
 		if !c.dialect.Unended {
 			b.lines = append(b.lines, c.lineEnd...)
@@ -180,17 +177,31 @@ func (c csvLineEncoder) encodeBatch(b *csvBatch) {
 	}
 }
 
+// appendLine appends the line of any row in any dialect, without its end.
+func (c *csvLineEncoder) appendLine(dst, tuple, row []byte) ([]byte, error) {
+	if err := c.loadCells(tuple, row); err != nil {
+		return dst, err
+	}
+	for place, at := range c.order {
+		if at < 0 {
+			dst = c.appendSeparator(dst, place)
+			continue
+		}
+		dst = c.appendCell(dst, place, c.cells[at], c.cells[at].text.of(c.text))
+	}
+	return dst, nil
+}
+
 // loadCells puts the plain forms of a row into the cells.
-func (c *csvLineEncoder) loadCells(tuple, row []byte) error {
-	comps, err := key.Decode(tuple)
-	if err != nil {
+func (c *csvLineEncoder) loadCells(tuple, row []byte) (err error) {
+	if c.key, err = key.AppendDecoded(c.key[:0], tuple); err != nil {
 		return err
 	}
-	comps = keyFor(comps, c.keys)
+	comps := keyFor(c.key, c.keys)
 	c.text, c.keyless = c.text[:0], true
-	for i := range c.cells {
-		c.cells[i] = outCell{}
-		if c.columns[i].Key && len(comps) > 0 {
+	clear(c.cells)
+	for i := 0; i < len(c.cells) && len(comps) > 0; i++ {
+		if c.columns[i].Key {
 			from := len(c.text)
 			c.text = appendFormattedKey(c.text, c.notations[i], comps[0])
 			c.cells[i] = outCell{cellText, comps[0].Type() == key.TypeText, comps[0].Type() == key.TypeInt, span{from, len(c.text)}}
@@ -198,33 +209,37 @@ func (c *csvLineEncoder) loadCells(tuple, row []byte) error {
 			comps = comps[1:]
 		}
 	}
-	at := 0
-	for name, enc := range table.Fields(row) {
-		for at < len(c.byName) && c.columns[c.byName[at]].Name < string(name) {
-			at++
+
+	rest := c.byName // rows have their fields in this order
+	for field := rowcodec.CursorOf(row); field.Next(); rest = rest[1:] {
+		for len(rest) > 0 && c.columns[rest[0]].Name != string(field.Name) {
+			rest = rest[1:]
 		}
-		if at == len(c.byName) || c.columns[c.byName[at]].Name != string(name) {
-			return fmt.Errorf("key %s: field %q %w", describeKey(tuple), name, ErrNoColumn)
+		if len(rest) == 0 {
+			return fmt.Errorf("key %s: field %q %w", describeKey(tuple), field.Name, ErrNoColumn)
 		}
-		if value.IsLong(enc) {
-			return fmt.Errorf("key %s: field %q: %w: its long value was not loaded", describeKey(tuple), name, ErrType)
+		kind := value.KindOf(field.Value)
+		if kind == value.KindLong {
+			return fmt.Errorf("key %s: field %q: %w: its long value was not loaded", describeKey(tuple), field.Name, ErrType)
 		}
-		cell := &c.cells[c.byName[at]]
-		if cell.state = cellNull; value.KindOf(enc) != value.KindNull {
-			from, kind := len(c.text), value.KindOf(enc)
-			n, small := value.AsUint(enc)
-			switch written := c.notations[c.byName[at]]; {
-			case written != nil:
-				c.text = appendFormatted(c.text, written, c.columns[c.byName[at]].Type, enc)
-			case small:
-				c.text = strconv.AppendUint(c.text, n, 10)
-			default:
-				c.text = value.AppendPlain(c.text, enc)
-			}
-			*cell = outCell{cellText, kind == value.KindText, small || value.IsNumber(enc), span{from, len(c.text)}}
-		}
+		c.loadCell(rest[0], kind, field.Value)
 	}
 	return nil
+}
+
+func (c *csvLineEncoder) loadCell(column int, kind value.Kind, enc []byte) {
+	from := len(c.text)
+	switch written := c.notations[column]; {
+	case kind == value.KindNull:
+		c.cells[column].state = cellNull
+		return
+	case written != nil:
+		c.text = appendFormatted(c.text, written, c.columns[column].Type, enc)
+	default:
+		c.text = value.AppendPlain(c.text, enc)
+	}
+	isNumber := kind == value.KindInteger || kind == value.KindDecimal
+	c.cells[column] = outCell{cellText, kind == value.KindText, isNumber, span{from, len(c.text)}}
 }
 
 // keyFor returns the components of a key for so many columns. One that has not as many, since its row was
@@ -247,6 +262,8 @@ func (c *csvLineEncoder) appendSeparator(dst []byte, place int) []byte {
 	return dst
 }
 
+func (c *csvLineEncoder) hasSpecial(text []byte) bool { return c.classOf(text)&specialByte != 0 }
+
 // appendCell appends a cell of a row, in quotes if it would else be read as something else.
 func (c *csvLineEncoder) appendCell(dst []byte, place int, cell outCell, text []byte) []byte {
 	dst = c.appendSeparator(dst, place)
@@ -261,7 +278,7 @@ func (c *csvLineEncoder) appendCell(dst []byte, place int, cell outCell, text []
 		return dst
 	case c.null != nil && string(text) == *c.null,
 		len(text) == 0 && (alone || c.keyless && c.order[place] >= 0 && c.columns[c.order[place]].Key), // a row without a key is none
-		bytes.ContainsAny(text, c.special), locale.IsFailure(text),
+		c.hasSpecial(text), locale.IsFailure(text),
 		place == 0 && bytes.HasPrefix(text, byteOrderMark),
 		c.dialect.Quotes == QuoteAll, c.dialect.Quotes == QuoteTexts && (cell.isText || place == 0 && c.dialect.Nameless != ""),
 		c.dialect.SpaceAfter && len(bytes.Trim(text, " \t")) < len(text):

@@ -2,6 +2,7 @@ package format
 
 import (
 	"bytes"
+	"strconv"
 
 	"aergo/format/formulaguard"
 	"aergo/format/locale"
@@ -78,6 +79,9 @@ func appendFormattedKey(dst []byte, w *locale.Style, c key.Component) []byte {
 		return w.Append(dst, []byte(c.String()))
 	case w != nil && c.Type() == key.TypeText:
 		return w.Date.Append(dst, []byte(c.String()))
+	}
+	if n, ok := c.Int(); ok {
+		return strconv.AppendInt(dst, n, 10)
 	}
 	return append(dst, c.String()...)
 }

@@ -16,6 +16,9 @@ import (
 // semicolons does not see the quotes around "a;=A1" in a file with commas.
 const separators = ";,\t\r\n"
 
+// beginsSign is 1 for the first byte of each sign at which a formula may begin. Wide signs begin with 0xef.
+var beginsSign = [256]byte{'=': 1, '+': 1, '-': 1, '@': 1, 0xef: 1}
+
 // Add returns a text with its guards. It returns text itself if that needs none.
 func Add(text []byte) []byte {
 	var out []byte
@@ -50,12 +53,28 @@ func Remove(text []byte) []byte {
 
 // IsFormula reports whether a spreadsheet may run a text, or a part of it, that is written without a guard.
 func IsFormula(text []byte) bool {
+	if !HasSign(text) {
+		return false
+	}
 	for at := 0; at >= 0; at = nextPart(text, at) {
 		if isFormulaAt(text, at) && text[at] != '\'' {
 			return true
 		}
 	}
 	return false
+}
+
+// HasSign reports whether some bytes may contain a sign at which a formula begins. It is a quick test that
+// rules out most texts, also encoded ones.
+func HasSign(data []byte) bool {
+	var found byte
+	for ; len(data) >= 4; data = data[4:] { // exports ask for each cell, and this saves branches
+		found |= beginsSign[data[0]] | beginsSign[data[1]] | beginsSign[data[2]] | beginsSign[data[3]]
+	}
+	for _, c := range data {
+		found |= beginsSign[c]
+	}
+	return found != 0
 }
 
 // nextPart returns the offset behind the next separator, or -1 if there is none.

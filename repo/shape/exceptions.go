@@ -11,6 +11,7 @@ import (
 	rowkey "aergo/repo/state/key"
 	"aergo/table"
 	"aergo/table/keytext"
+	"aergo/table/value"
 )
 
 // Exceptions are cells of one column that hold a text which does not fit its type.
@@ -61,26 +62,35 @@ type ExceptionFinder struct {
 	Found []table.Exceptions
 
 	table   string
-	columns []table.Column // that can have any, ascending by name
-	fields  table.Finder
+	columns map[string]*table.Column // that can have any
 }
 
 // NewExceptionFinder returns a finder for a table, whose schema may be nil.
 func NewExceptionFinder(tableName string, s *table.Schema) *ExceptionFinder {
 	s = s.Copy()
-	columns := slices.DeleteFunc(s.Columns, func(c table.Column) bool {
-		return !c.Type.HasExceptions() || slices.Contains(s.Key, c.Name)
-	})
-	slices.SortFunc(columns, func(a, b table.Column) int { return strings.Compare(a.Name, b.Name) })
-	return &ExceptionFinder{table: tableName, columns: columns}
+	f := &ExceptionFinder{table: tableName, columns: map[string]*table.Column{}}
+	for i, c := range s.Columns {
+		if c.Type.HasExceptions() && !slices.Contains(s.Key, c.Name) {
+			f.columns[c.Name] = &s.Columns[i]
+		}
+	}
+	return f
 }
 
 // See looks at a row. It keeps no reference to it.
 func (f *ExceptionFinder) See(row repo.Row) {
-	for i := range f.columns {
-		if enc, ok := f.fields.Lookup(row.Data, f.columns[i].Name); ok && f.columns[i].Type.IsException(enc) {
-			f.Found = table.AddException(f.Found, f.table, &f.columns[i], row.Tuple, enc)
-		}
+	for name, enc := range table.Fields(row.Data) {
+		f.SeeField(row.Tuple, name, enc)
+	}
+}
+
+// SeeField is See for one field of the row with an encoded key, for a caller that walks the row anyway.
+func (f *ExceptionFinder) SeeField(tuple, name, enc []byte) {
+	if kind := value.KindOf(enc); kind != value.KindText && kind != value.KindLong {
+		return
+	}
+	if c := f.columns[string(name)]; c != nil && c.Type.IsException(enc) {
+		f.Found = table.AddException(f.Found, f.table, c, tuple, enc)
 	}
 }
 

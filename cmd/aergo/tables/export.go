@@ -1,7 +1,7 @@
 package tables
 
 import (
-	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"io"
@@ -20,7 +20,7 @@ import (
 	"aergo/repo"
 	"aergo/repo/shape"
 	"aergo/repo/state/key"
-	"aergo/table"
+	"aergo/table/rowcodec"
 	"aergo/table/value"
 )
 
@@ -206,30 +206,29 @@ func (a Commands) exportTo(ctx context.Context, r repo.API, out io.Writer, befor
 	if err != nil {
 		return 0, err
 	}
-	mayRun := formats.IsSeparated(o.format) && !o.forSpreadsheet
-	formulas := 0
-	odd := shape.NewExceptionFinder(o.table, schema)
-	err = writeRows(ctx, r, w, func(fn func(repo.Row) error) error {
-		return rows(func(row repo.Row) error {
-			n++
-			odd.See(row)
-			if mayRun && hasFormula(row) {
-				formulas++
-			}
-			return fn(row)
-		})
+	seen := rowInspector{
+		exceptions: shape.NewExceptionFinder(o.table, schema), countsFormulas: formats.IsSeparated(o.format) && !o.forSpreadsheet,
+	}
+	writeWhole := repo.WholeRows(ctx, r, func(row repo.Row) error { return w.WriteRow(row.Tuple, row.Data) })
+	err = rows(func(row repo.Row) error {
+		n++
+		if hasLong := seen.inspect(row.Tuple, row.Data); hasLong {
+			return writeWhole(row)
+		}
+		return w.WriteRow(row.Tuple, row.Data)
 	})
-	if err != nil {
+	if err = cmp.Or(err, w.Close()); err != nil {
 		return n, err
 	}
-	if formulas > 0 {
-		a.UI.Note("a spreadsheet would run texts in %s as formulas; to prevent that, use --for-spreadsheet", cli.Count(formulas, "row", ""))
+
+	if seen.formulas > 0 {
+		a.UI.Note("a spreadsheet would run texts in %s as formulas; to prevent that, use --for-spreadsheet", cli.Count(seen.formulas, "row", ""))
 	}
 	for _, note := range formats.NotesOf(w) {
 		a.UI.Note("%s", ui.Clean(note))
 	}
 	if o.format != "parquet" && o.format != "sqlite" { // whose notes say what becomes of them
-		for _, e := range odd.Found {
+		for _, e := range seen.exceptions.Found {
 			a.UI.Note("column %s has %s, written as text: %s",
 				ui.Clean(e.Column), cli.Count(e.Count, "exception", ""), shape.ExceptionWords(e, namedCells))
 		}
@@ -237,17 +236,41 @@ func (a Commands) exportTo(ctx context.Context, r repo.API, out io.Writer, befor
 	return n, nil
 }
 
-// hasFormula reports whether a spreadsheet may run a text of a row.
-func hasFormula(row repo.Row) bool {
-	for _, enc := range table.Fields(row.Data) {
-		if text, ok := value.AsText(enc); ok && formulaguard.IsFormula(text) {
-			return true
+// rowInspector collects what an export warns about, in one walk over each row.
+type rowInspector struct {
+	exceptions     *shape.ExceptionFinder
+	countsFormulas bool
+	formulas       int // rows with a text that a spreadsheet may run
+}
+
+// inspect looks at a row, and reports whether it has a long value.
+func (in *rowInspector) inspect(tuple, row []byte) (hasLong bool) {
+	hasFormula := in.countsFormulas && keyHasFormula(tuple)
+	for field := rowcodec.CursorOf(row); field.Next(); {
+		switch value.KindOf(field.Value) {
+		case value.KindLong:
+			hasLong = true
+		case value.KindText:
+			if in.countsFormulas && !hasFormula && formulaguard.HasSign(field.Value) {
+				text, _ := value.AsText(field.Value)
+				hasFormula = formulaguard.IsFormula(text)
+			}
+		default:
+			continue
 		}
+		in.exceptions.SeeField(tuple, field.Name, field.Value)
 	}
-	if !bytes.ContainsAny(row.Tuple, "=+-@＝＋－＠") { // which spares decoding most keys
+	if hasFormula {
+		in.formulas++
+	}
+	return hasLong
+}
+
+func keyHasFormula(tuple []byte) bool {
+	if !formulaguard.HasSign(tuple) { // which spares decoding most keys
 		return false
 	}
-	comps, _ := key.Decode(row.Tuple) // the writer reports a key that is damaged
+	comps, _ := key.Decode(tuple) // the writer reports a key that is damaged
 	return slices.ContainsFunc(comps, func(c key.Component) bool { return formulaguard.IsFormula([]byte(c.String())) })
 }
 

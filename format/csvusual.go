@@ -1,0 +1,131 @@
+package format
+
+import (
+	"slices"
+	"strconv"
+	"strings"
+	"unicode/utf8"
+
+	"aergo/format/locale"
+	"aergo/repo/object"
+	"aergo/repo/state/key"
+	"aergo/table/rowcodec"
+	"aergo/table/value"
+)
+
+// This file is the short path of csvLineEncoder, which exports of millions of rows take.
+
+// byteClass is a set of the properties of a byte, or of any byte of a text.
+type byteClass uint8
+
+const (
+	specialByte  byteClass = 1 << iota // a cell with it needs quotes
+	nonASCIIByte                       // a text with it needs to be validated
+)
+
+func (c *csvLineEncoder) classOf(text []byte) (class byteClass) {
+	classes := c.classes
+	for ; len(text) >= 4; text = text[4:] {
+		class |= classes[text[0]] | classes[text[1]] | classes[text[2]] | classes[text[3]]
+	}
+	for _, b := range text {
+		class |= classes[b]
+	}
+	return class
+}
+
+// planUsualLines classifies bytes, and finds out whether the dialect is a usual one: a cell is its plain
+// form, numbers never need quotes, and no line is blank.
+func (c *csvLineEncoder) planUsualLines() {
+	c.classes = &[256]byteClass{'"': specialByte, '\r': specialByte, '\n': specialByte}
+	for b := utf8.RuneSelf; b < len(c.classes); b++ {
+		c.classes[b] = nonASCIIByte
+	}
+	c.classes[c.comma] |= specialByte
+
+	d := &c.dialect
+	hasNotation := slices.ContainsFunc(c.notations, func(n *locale.Style) bool { return n != nil })
+	hasKeyFirst := !slices.ContainsFunc(c.columns[c.keys:], func(col Column) bool { return col.Key })
+	c.isUsual = c.null == nil && !d.Guarded && !d.SpaceAfter && d.Quotes == QuoteNeeded && !hasNotation && hasKeyFirst &&
+		strings.IndexByte(",;\t|", c.comma) >= 0 && len(c.order) > 1 && !slices.Contains(c.order, -1)
+}
+
+// appendUsualLine is appendLine for a usual dialect, and a row of texts, numbers, bools and nulls that fits
+// the columns. It returns false for anything else.
+func (c *csvLineEncoder) appendUsualLine(dst, tuple, row []byte) (_ []byte, ok bool) {
+	if !c.isUsual || !c.loadValues(tuple, row) {
+		return nil, false
+	}
+	for place, at := range c.order {
+		if place > 0 {
+			dst = append(dst, c.comma)
+		}
+		enc := c.values[at]
+		switch {
+		case at < c.keys:
+			dst, ok = c.appendUsualKey(dst, &c.key[at])
+		case enc == nil:
+			continue
+		default:
+			dst, ok = c.appendUsualValue(dst, enc)
+		}
+		if !ok {
+			return nil, false
+		}
+	}
+	return dst, true
+}
+
+// loadValues sets key and values, and reports whether each part of a row has a column.
+func (c *csvLineEncoder) loadValues(tuple, row []byte) bool {
+	var err error
+	if c.key, err = key.AppendDecoded(c.key[:0], tuple); err != nil || len(c.key) != c.keys {
+		return false
+	}
+	field := rowcodec.CursorOf(row)
+	more := field.Next()
+	for _, i := range c.byName {
+		c.values[i] = nil
+		if more && string(field.Name) == c.columns[i].Name {
+			c.values[i] = field.Value
+			more = field.Next()
+		}
+	}
+	return !more
+}
+
+func (c *csvLineEncoder) appendUsualKey(dst []byte, part *key.Component) ([]byte, bool) {
+	if n, ok := part.Int(); ok {
+		return strconv.AppendInt(dst, n, 10), true
+	}
+	text, _ := part.Text()
+	if text == "" {
+		return dst, false
+	}
+	c.text = append(c.text[:0], text...)
+	return c.appendUsualText(dst, c.text)
+}
+
+func (c *csvLineEncoder) appendUsualValue(dst, enc []byte) ([]byte, bool) {
+	switch value.KindOf(enc) {
+	case value.KindText:
+		head, _ := object.ItemSize(enc)
+		return c.appendUsualText(dst, enc[head:])
+	case value.KindInteger, value.KindDecimal, value.KindBool:
+		return value.AppendPlain(dst, enc), true
+	case value.KindNull:
+		return dst, true
+	}
+	return dst, false
+}
+
+func (c *csvLineEncoder) appendUsualText(dst, text []byte) ([]byte, bool) {
+	class := c.classOf(text)
+	switch {
+	case len(text) > 0 && (text[0] == '#' || text[0] == byteOrderMark[0]), class&nonASCIIByte != 0 && !utf8.Valid(text):
+		return dst, false
+	case class&specialByte != 0:
+		return appendQuoted(dst, text), true
+	}
+	return append(dst, text...), true
+}

@@ -1,0 +1,72 @@
+package format
+
+import (
+	"bytes"
+	"math/rand/v2"
+	"testing"
+
+	"aergo/internal/test/must"
+	"aergo/internal/test/random"
+	"aergo/repo/state/key"
+	"aergo/table/largevalue"
+	"aergo/table/value"
+)
+
+func pickOne[T any](rng *rand.Rand, options ...T) T { return options[rng.IntN(len(options))] }
+
+func randomCSVText(rng *rand.Rand) (text string) {
+	for range rng.IntN(4) {
+		text += pickOne(rng, "a", "a text of more than 23 bytes", "é", ",", ";", "\t", `"`, "\n", "\r", " ", "#N/A", "\ufeff", "=1", "\xff", "7")
+	}
+	return text
+}
+
+// randomCSVRow returns a row whose key mostly has the wanted number of parts, mostly with the fields a to c.
+func randomCSVRow(t *testing.T, rng *rand.Rand, parts int) (tuple, row []byte) {
+	for range pickOne(rng, parts, parts, parts, parts, rng.IntN(3)) {
+		tuple = key.Append(tuple, pickOne(rng, key.Int(rng.Int64N(99)-9), key.Int(7), key.Text(randomCSVText(rng)), key.Bytes([]byte{1})))
+	}
+	var fields []value.Field
+	for _, name := range []string{"a", pickOne(rng, "b", "b", "b", "b", "b", "bb"), "c"} {
+		other, err := value.ParsePlain(nil, value.TypeAny, []byte(pickOne(rng, "-1.50", "12", "-3", "true", "null", "[1,2]", "0.001")))
+		must.Do(t, err)
+		if rng.IntN(5) > 0 {
+			fields = append(fields, value.Field{Name: name, Enc: pickOne(rng, other, value.AppendText(nil, randomCSVText(rng)))})
+		}
+	}
+	return tuple, largevalue.AppendInputRow(nil, fields)
+}
+
+func TestUsualCSVLinesEqualTheGeneralOnes(t *testing.T) {
+	rng, usual := random.New(t), 0
+	for range 300 {
+		parts := rng.IntN(3)
+		columns := append([]Column{{Name: "k", Key: true}, {Name: "l", Key: true}}[:parts], Column{Name: "c"}, Column{Name: "a"}, Column{Name: "b"})
+		var opt CSVOptions
+		d := &opt.Dialect
+		d.Delimiter = pickOne(rng, "", "", ";", "\t", ".")
+		pickOne(rng,
+			func() {}, func() {}, func() {}, func() { d.Columns = []string{"b", "k"} }, func() { d.Columns = []string{"a", ""} },
+			func() { d.Guarded = true }, func() { d.SpaceAfter = true }, func() { d.Quotes = QuoteTexts }, func() { opt.Null = new("a") },
+			func() { columns = columns[:1] }, func() { columns = append(columns[1:], columns[0]) },
+		)()
+		c, err := newCSVLineEncoder(columns, opt)
+		must.Do(t, err)
+		c.cells, c.values = make([]outCell, len(columns)), make([][]byte, len(columns))
+
+		for range 40 {
+			tuple, row := randomCSVRow(t, rng, parts)
+			got, ok := c.appendUsualLine(nil, tuple, row)
+			if !ok {
+				continue
+			}
+			usual++
+			if want, err := c.appendLine(nil, tuple, row); err != nil || !bytes.Equal(got, want) {
+				t.Fatalf("key %x, row %x in %+v: got %q, want %q, %v", tuple, row, opt, got, want, err)
+			}
+		}
+	}
+	if usual < 300 {
+		t.Errorf("only %d lines took the short path", usual)
+	}
+}
