@@ -74,6 +74,25 @@ func (h *Hash) slot(key []byte) *int32 {
 	}
 }
 
+// appendFirstRows appends for each key its first row, or -1 if it has none. A probe waits for memory at each
+// step. Taking one step for all keys before the next lets the processor overlap the waits.
+func (h *Hash) appendFirstRows(dst []int32, keys *Vector) []int32 {
+	mask, start := uint64(len(h.firsts)-1), len(dst)
+	for i := range keys.Len() {
+		dst = append(dst, int32(maphash.Bytes(h.seed, keys.At(i))&mask))
+	}
+	rows := dst[start:]
+	for i, slot := range rows {
+		rows[i] = h.firsts[slot] - 1
+	}
+	for i, row := range rows {
+		if key := keys.At(i); row >= 0 && !bytes.Equal(h.keys.At(int(row)), key) {
+			rows[i] = *h.slot(key) - 1
+		}
+	}
+	return dst
+}
+
 // AppendRows appends, in order, the rows whose concatenated value keys equal key, and those with an
 // irregular value in one of the columns.
 func (h *Hash) AppendRows(dst []int32, key []byte) []int32 {

@@ -17,6 +17,8 @@ type Query struct {
 	// are not in it, since their rows are counted without being read.
 	Explains bool
 	Counted  []string
+	// Join is nil unless the statement is a plain join.
+	Join *Join
 
 	names  map[string]bool // of the columns in the text, in lower case; nil if it may mean all
 	source string
@@ -92,6 +94,8 @@ func (s *Statement) Write(c Catalogue, wide bool) (_ *Query, err error) {
 	}
 	if s.explain != "" {
 		q.Columns = nil
+	} else {
+		q.Join = s.query.asJoin()
 	}
 	return q, nil
 }

@@ -48,20 +48,32 @@ func explainColumns() []Column {
 	return columns
 }
 
-// explainRow returns the row for a line of SQLite's plan, nil if that is about no table.
-func (s *Session) explainRow(line string) []string {
+// parsePlanLine returns the name of the table that a line of SQLite's plan is about, if any, and its plan.
+// The tables of the history and of JSON have no plan.
+func (s *Session) parsePlanLine(line string) (name string, p *plan) {
 	before, after, ok := strings.Cut(line, " VIRTUAL TABLE INDEX ")
 	if !ok {
-		return nil
+		return "", nil
 	}
-	_, called, _ := strings.Cut(before, " ") // after SCAN
+	_, name, _ = strings.Cut(before, " ") // after SCAN
 	number, way, _ := strings.Cut(after, ":")
 	n, err := strconv.Atoi(number)
 	if err != nil || n < 0 || n >= len(s.plans) || !strings.HasPrefix(way, s.plans[n].accessMethod()) {
-		return []string{called, "scan", "", "", ""} // of the history, or of JSON
+		return name, nil
+	}
+	return name, s.plans[n]
+}
+
+// explainRow returns the row for a line of SQLite's plan, nil if that is about no table.
+func (s *Session) explainRow(line string) []string {
+	called, p := s.parsePlanLine(line)
+	if called == "" && p == nil {
+		return nil
+	}
+	if p == nil {
+		return []string{called, "scan", "", "", ""}
 	}
 
-	p := s.plans[n]
 	t := p.table
 	if !strings.EqualFold(called, t.ref.name) {
 		called = t.ref.name + " " + called

@@ -37,9 +37,6 @@ func (p *plan) hashTerms() (by []term) {
 	return by
 }
 
-// pointWork is what it costs to find a row by its key, if the nodes on its way are at hand.
-const pointWork = 4
-
 // searchHash makes a search in the plan's hash, and says whether it could.
 func (c *rowsCursor) searchHash(args []sqlite3.Value) (bool, error) {
 	p := c.plan

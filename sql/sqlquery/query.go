@@ -77,6 +77,7 @@ func (s *Session) Refresh() {
 // and nearly always enough. If it is not, Answer starts again and skips the rows that fn has had.
 func (s *Session) Answer(st *dialect.Statement, fn func(Row) error) error {
 	p := &progress{fn: fn}
+	s.avoidsBatchJoin = false
 	defer clear(s.rowByRow)
 	for {
 		err := s.tryStatement(st, func(prepared *sqlite3.Stmt, q *dialect.Query) error { return s.run(prepared, q, p) })
@@ -173,7 +174,12 @@ func (s *Session) run(st *sqlite3.Stmt, q *dialect.Query, p *progress) error {
 		}
 	}
 
-	err := s.step(st, q, kinds, p)
+	join, err := s.planBatchJoin(q)
+	if join != nil {
+		err = s.runBatchJoin(join, p)
+	} else if err == nil {
+		err = s.step(st, q, kinds, p)
+	}
 	if errors.Is(err, errOtherRows) {
 		return q.ErrorAt(0, "add ORDER BY", "found %v after some rows had already been returned", errAgain)
 	}

@@ -97,7 +97,7 @@ func (c *rowsCursor) start(filters []term, args []sqlite3.Value) error {
 	from, to, isPoint := c.keyRange(args)
 	if isPoint {
 		c.point[0] = from
-		p.work += pointWork
+		p.work += columnar.PointWork
 		c.reader.Keys(c.point[:], where)
 		return nil
 	}

@@ -19,9 +19,10 @@ import (
 
 // limits bound what a script may take.
 type limits struct {
-	memoryBytes int64 // for SQLite, and as much again for what it sorts and groups
-	valueBytes  int   // of a value or a row on its way through SQLite
-	steps       int64 // of the functions of contracts in a statement; 0 for the usual ones
+	memoryBytes int64  // for SQLite, and as much again for what it sorts and groups
+	valueBytes  int    // of a value or a row on its way through SQLite
+	steps       int64  // of the functions of contracts in a statement; 0 for the usual ones
+	minJoinRows uint64 // replaces minBatchJoinRows unless it is 0
 }
 
 const (
@@ -61,8 +62,9 @@ type Session struct {
 	again   bool               // an attempt has found out one of these
 	failed  error              // of ours, below SQLite
 
-	indexes  index.Finder
-	rowByRow map[string]bool // tables whose rows the statement at hand cannot have added up
+	indexes         index.Finder
+	rowByRow        map[string]bool // tables whose rows the statement at hand cannot have added up
+	avoidsBatchJoin bool            // the statement at hand has met an irregular value in a batch join
 	attempt
 }
 
@@ -103,6 +105,7 @@ func NewSession(ctx context.Context, source Source, names map[string]bool) *Sess
 
 func newSession(ctx context.Context, most limits, source Source, at string, names map[string]bool) *Session {
 	most.steps = cmp.Or(most.steps, StatementSteps)
+	most.minJoinRows = cmp.Or(most.minJoinRows, minBatchJoinRows)
 	return &Session{
 		ctx: ctx, limits: most, source: source, at: at, reader: source.Reader(),
 		tables: map[tableRef]*rowsTable{}, modules: map[string]*rowsTable{},

@@ -1,0 +1,122 @@
+package dialect
+
+import (
+	"slices"
+	"strings"
+)
+
+// Join describes a query that only joins tables on equal columns, compares columns with literals, and returns
+// columns as they are. The caller may be able to answer such a query without handing each value to SQLite.
+// The query may have an ORDER BY, which is not described.
+type Join struct {
+	Tables     []JoinTable
+	Equalities []Equality
+	Columns    []JoinColumn // of the result
+}
+
+// JoinTable is a use of a table in a join.
+type JoinTable struct {
+	Name       string // in the statement
+	IsLeft     bool   // it comes after LEFT JOIN
+	Conditions []Condition
+}
+
+// JoinColumn is a column of Join.Tables[Table].
+type JoinColumn struct {
+	Table int
+	Name  string
+}
+
+// Equality says that two columns of the same kind, in different tables, are equal.
+type Equality struct {
+	Sides [2]JoinColumn
+	Left  int // the table in whose LEFT JOIN it stands; -1 if it holds for every result
+}
+
+// asJoin describes a resolved query as a join. It returns nil if the query does anything else.
+func (q *query) asJoin() *Join {
+	if len(q.parts) != 1 || len(q.common) > 0 || len(q.limit) > 0 {
+		return nil
+	}
+	p := q.parts[0]
+	if len(p.from) < 2 || p.distinct != "" || len(p.group) > 0 || p.having != nil || len(p.windows) > 0 {
+		return nil
+	}
+
+	j := &Join{}
+	where := conjuncts(p.where, nil)
+	for _, s := range p.from {
+		isNamesake := func(t JoinTable) bool { return strings.EqualFold(t.Name, s.visibleName()) }
+		if !s.isPlainTable() || slices.ContainsFunc(j.Tables, isNamesake) {
+			return nil
+		}
+		conditions, decided := p.conditionsOn(s)
+		where = slices.DeleteFunc(where, func(e *expr) bool { return slices.Contains(decided, e) })
+		j.Tables = append(j.Tables, JoinTable{s.visibleName(), strings.HasPrefix(s.join, "LEFT"), conditions})
+	}
+
+	for i, s := range p.from {
+		left := -1
+		if j.Tables[i].IsLeft {
+			left = i
+		}
+		if !j.addEqualities(p, conjuncts(s.on, nil), left) {
+			return nil
+		}
+	}
+	if !j.addEqualities(p, where, -1) || !j.addColumns(p) {
+		return nil
+	}
+	return j
+}
+
+// isPlainTable reports whether a source is a whole table of the repository, joined by an inner or left join.
+func (s *source) isPlainTable() bool {
+	return s.table != nil && s.table.Key != nil && !s.table.Takes && s.view == nil && s.keys == nil && s.using == nil && !s.isApart &&
+		slices.Contains([]string{"", ",", "JOIN", "INNER JOIN", "CROSS JOIN", "LEFT JOIN", "LEFT OUTER JOIN"}, s.join)
+}
+
+// addEqualities reports whether all the expressions are equalities of columns.
+func (j *Join) addEqualities(p *selectCore, all []*expr, left int) bool {
+	for _, e := range all {
+		if e.does != opInfix || e.word != "=" && e.word != "==" || e.args[0].kind != e.args[1].kind {
+			return false
+		}
+		a, isColumnA := p.joinColumn(e.args[0])
+		b, isColumnB := p.joinColumn(e.args[1])
+		if !isColumnA || !isColumnB || a.Table == b.Table {
+			return false
+		}
+		j.Equalities = append(j.Equalities, Equality{[2]JoinColumn{a, b}, left})
+	}
+	return true
+}
+
+// addColumns reports whether all the results are columns of the tables.
+func (j *Join) addColumns(p *selectCore) bool {
+	for _, it := range p.items {
+		if !it.star {
+			c, ok := p.joinColumn(it.value)
+			if !ok {
+				return false
+			}
+			j.Columns = append(j.Columns, c)
+			continue
+		}
+		for i, s := range p.from {
+			if it.of != nil && !strings.EqualFold(it.of.Unquoted(), s.visibleName()) {
+				continue
+			}
+			for _, c := range s.columns {
+				j.Columns = append(j.Columns, JoinColumn{i, c.Name})
+			}
+		}
+	}
+	return true
+}
+
+// joinColumn returns the column that an expression is, and false if it is anything else.
+func (p *selectCore) joinColumn(e *expr) (JoinColumn, bool) {
+	table := slices.Index(p.from, e.source)
+	return JoinColumn{table, e.as}, e.does == opColumn && table >= 0 && e.wrap == wrapNone && !e.odd && p.isUnambiguous(e)
+}

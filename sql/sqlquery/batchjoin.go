@@ -1,0 +1,212 @@
+package sqlquery
+
+import (
+	"errors"
+	"slices"
+
+	"aergo/ops/columnar"
+	"aergo/sql/dialect"
+	"aergo/table/value"
+)
+
+// A join that returns many rows spends most of its time passing single values to SQLite and back. So if it
+// only scans one table and finds the rows of the others by their keys, as in
+//
+//	SELECT o.id, c.name FROM orders o JOIN customers c ON c.id = o.customer WHERE o.quantity > 5
+//
+// package columnar runs it in batches. SQLite still checks the statement and chooses the order of the tables,
+// so the rows are the same, in the same order. At the first value that does not have its column's type, the
+// attempt ends, and SQLite runs the next one.
+
+// minBatchJoinRows is the length of a scan from which it pays to ask SQLite for its plan.
+const minBatchJoinRows = 1000
+
+// batchJoinPlanner turns a dialect.Join into a columnar.Join.
+type batchJoinPlanner struct {
+	*dialect.Join
+	plans []*plan // in the order of the join
+	order []int   // for each of these, its index in Tables
+}
+
+// planBatchJoin returns nil if a query cannot run in batches.
+func (s *Session) planBatchJoin(q *dialect.Query) (*columnar.Join, error) {
+	if q.Join == nil || s.avoidsBatchJoin || !s.hasLargeTable() {
+		return nil, nil
+	}
+	b := &batchJoinPlanner{Join: q.Join}
+	if !b.readPlans(s, q.Text) {
+		return nil, nil
+	}
+
+	first := b.plans[0]
+	if first.hasVaryingKey() || first.isPoint() || first.index != nil || first.groupBy >= 0 || b.Tables[b.order[0]].IsLeft {
+		return nil, nil
+	}
+	from, to, _ := (&rowsCursor{table: first.table, plan: first}).keyRange(nil)
+	if to != nil && string(from) >= string(to) {
+		return nil, nil
+	}
+	if n, err := first.table.rows.Count(s.ctx, from, to); err != nil || n < s.minJoinRows {
+		return nil, err
+	}
+
+	join, where, ok := b.describe()
+	if !ok {
+		return nil, nil
+	}
+	for _, p := range b.plans {
+		s.noteRead(p, p.table.ref.revision)
+	}
+	for i, p := range b.plans[1:] {
+		join.Lookups[i].Reader = p.table.data.NewReader(s.ctx, p.fields)
+	}
+	join.First, join.MaxBytes = first.table.data.NewReader(s.ctx, first.fields), int(s.memoryBytes)/2
+	join.First.Range(from, to, first.backwards, where)
+	return join, nil
+}
+
+func (s *Session) hasLargeTable() bool {
+	for _, t := range s.tables {
+		if t.count >= s.minJoinRows {
+			return true
+		}
+	}
+	return false
+}
+
+// readPlans asks SQLite how it would run the query, and reports whether it would do nothing but read each
+// table. It would sort rows, for example, if the order of the first table did not satisfy an ORDER BY.
+func (b *batchJoinPlanner) readPlans(s *Session, text string) bool {
+	st, _, err := s.conn.Prepare("EXPLAIN QUERY PLAN " + text)
+	if err != nil {
+		return false
+	}
+	defer st.Close()
+
+	for st.Step() {
+		name, p := s.parsePlanLine(st.ColumnText(3))
+		i := slices.IndexFunc(b.Tables, func(t dialect.JoinTable) bool { return t.Name == name })
+		if p == nil || i < 0 || slices.Contains(b.order, i) {
+			return false
+		}
+		if t := p.table; t.only != nil || t.measures != nil || p.revision >= 0 || len(t.given) != len(b.Tables[i].Conditions) {
+			return false
+		}
+		b.plans, b.order = append(b.plans, p), append(b.order, i)
+	}
+	return st.Err() == nil && len(b.plans) == len(b.Tables)
+}
+
+// describe returns the join without its readers, and the conditions on its first table. It adds the fields
+// that the join needs to the plans.
+func (b *batchJoinPlanner) describe() (join *columnar.Join, where []columnar.Condition, ok bool) {
+	join = &columnar.Join{}
+	for _, c := range b.Columns {
+		field, ok := b.addField(c)
+		if !ok {
+			return nil, nil, false
+		}
+		join.Columns = append(join.Columns, field)
+	}
+
+	keyParts := 0
+	for at := 1; at < len(b.plans); at++ {
+		l, ok := b.describeLookup(at)
+		if !ok {
+			return nil, nil, false
+		}
+		join.Lookups = append(join.Lookups, l)
+		keyParts += len(l.Key)
+	}
+	where, ok = b.conditions(0)
+	return join, where, ok && keyParts == len(b.Equalities) // each part has used another one
+}
+
+// describeLookup returns how the table at a position of the join is found, and false unless each part of its
+// key equals a column of an earlier table.
+func (b *batchJoinPlanner) describeLookup(at int) (l columnar.Lookup, ok bool) {
+	t, table := b.plans[at].table, b.order[at]
+	left := -1
+	if b.Tables[table].IsLeft {
+		left = table
+	}
+
+	for _, part := range t.keys {
+		c := &t.columns[part]
+		other, ok := b.findEqual(dialect.JoinColumn{Table: table, Name: c.name}, left, b.order[:at])
+		if !ok || !c.isCopied() {
+			return l, false
+		}
+		field, ok := b.addField(other)
+		if !ok {
+			return l, false
+		}
+		l.Key = append(l.Key, field)
+	}
+
+	l.Count = t.count
+	l.IsOptional = left >= 0 && len(t.given) == 0 // nulls satisfy no condition
+	l.Where, ok = b.conditions(at)
+	return l, ok
+}
+
+// findEqual returns a column of some tables that equals c, by an equality with this value of Left.
+func (b *batchJoinPlanner) findEqual(c dialect.JoinColumn, left int, tables []int) (dialect.JoinColumn, bool) {
+	for _, e := range b.Equalities {
+		if side := slices.Index(e.Sides[:], c); side >= 0 && e.Left == left && slices.Contains(tables, e.Sides[1-side].Table) {
+			return e.Sides[1-side], true
+		}
+	}
+	return dialect.JoinColumn{}, false
+}
+
+// conditions returns the statement's conditions on the table at a position of the join.
+func (b *batchJoinPlanner) conditions(at int) (where []columnar.Condition, ok bool) {
+	p := b.plans[at]
+	for _, k := range p.table.given {
+		c := &p.table.columns[k.column]
+		condition, ok, _ := k.condition(c, nil) // only lists can fail
+		if !ok || c.odd != nil || c.key >= 0 && !c.isCopied() {
+			return nil, false
+		}
+		condition.Column = p.addField(k.column)
+		where = append(where, condition)
+	}
+	return where, true
+}
+
+// addField has a column read, and reports whether its values can be copied into the result.
+func (b *batchJoinPlanner) addField(c dialect.JoinColumn) (columnar.JoinColumn, bool) {
+	at := slices.Index(b.order, c.Table)
+	p := b.plans[at]
+	column := p.table.columnIndex(c.Name)
+	if column < 0 || !p.table.columns[column].isCopied() {
+		return columnar.JoinColumn{}, false
+	}
+	return columnar.JoinColumn{Table: at, Field: p.addField(column)}, true
+}
+
+// isCopied reports whether the values that fit the column come back from SQLite exactly as they are read.
+func (c *column) isCopied() bool {
+	switch c.typ {
+	case value.TypeInteger, value.TypeText:
+		return c.odd == nil && c.read.Type == c.typ
+	case value.TypeDecimal, value.TypeBool, value.TypeDate, value.TypeTime: // which keys hold as texts
+		return c.odd == nil && c.read.Type == c.typ && c.key < 0
+	}
+	return false
+}
+
+// runBatchJoin passes the rows of a join on to the caller.
+func (s *Session) runBatchJoin(join *columnar.Join, p *progress) error {
+	p.begin(true)
+	err := join.Each(p.add)
+	if errors.Is(err, columnar.ErrNoJoin) {
+		s.again, s.avoidsBatchJoin = true, true
+		return errAgain
+	}
+	if err != nil {
+		return err
+	}
+	return p.end()
+}
