@@ -1,6 +1,7 @@
 package query
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 
@@ -43,11 +44,11 @@ func Diff(ctx context.Context, r *plumbing.Repository, from, to, tableName strin
 		spans = []state.Span{{}}
 	}
 	for _, span := range spans {
-		err := state.DiffWithin(ctx, a.Tree, b.Tree, span, func(k, old, new []byte) error {
+		err := state.DiffOnce(ctx, a.Tree, b.Tree, span, func(k, old, new []byte) error {
 			if kind := rowkey.Kind(k[0]); kind != rowkey.KindRow && kind != rowkey.KindSchema {
 				return nil // not a row, but for example the merge logic of a branch
 			}
-			d, err := DifferenceOf(schemas, k, old, new)
+			d, err := DifferenceOf(schemas, k, bytes.Clone(old), bytes.Clone(new))
 			if err != nil || only != "" && d.Table != only || r.CheckCanRead(d.Table) != nil || d.Kind == "" {
 				return err
 			}

@@ -19,6 +19,7 @@ import (
 	rowkey "aergo/repo/state/key"
 	"aergo/table"
 	"aergo/table/normalize"
+	"aergo/table/rowcodec"
 	"aergo/table/value"
 )
 
@@ -268,8 +269,30 @@ func DifferenceOf(schemas *Schemas, k, old, new []byte) (Difference, error) {
 	case new == nil:
 		d.Kind = Removed
 	}
-	d.Fields = FieldDifferences(table.FieldList(old), table.FieldList(new))
+	d.Fields = rowDifferences(old, new)
 	return d, nil
+}
+
+// rowDifferences is FieldDifferences for encoded rows. It allocates nothing for the fields that are equal.
+func rowDifferences(old, new []byte) (out []FieldDifference) {
+	a, b := rowcodec.CursorOf(old), rowcodec.CursorOf(new)
+	hasA, hasB := a.Next(), b.Next()
+	for hasA || hasB {
+		switch {
+		case hasA && hasB && bytes.Equal(a.Entry, b.Entry):
+			hasA, hasB = a.Next(), b.Next()
+		case !hasB || hasA && bytes.Compare(a.Name, b.Name) < 0:
+			out = append(out, FieldDifference{Name: string(a.Name), Old: a.Value})
+			hasA = a.Next()
+		case !hasA || !bytes.Equal(a.Name, b.Name):
+			out = append(out, FieldDifference{Name: string(b.Name), New: b.Value})
+			hasB = b.Next()
+		default:
+			out = append(out, FieldDifference{Name: string(a.Name), Old: a.Value, New: b.Value})
+			hasA, hasB = a.Next(), b.Next()
+		}
+	}
+	return out
 }
 
 // FieldDifferences returns the fields that differ between two lists. Both are sorted by name, and so is the

@@ -16,10 +16,22 @@ func Diff(ctx context.Context, a, b Tree, fn func(key, old, new []byte) error) e
 
 // DiffWithin is like Diff, but limited to the keys of a span. It does not read subtrees outside the span.
 func DiffWithin(ctx context.Context, a, b Tree, within Span, fn func(key, old, new []byte) error) error {
-	if a.root == b.root {
+	d := differ{trees: [2]Tree{a, b}}
+	return d.start(ctx, within, fn)
+}
+
+// DiffOnce is like DiffWithin, for a caller that will not read the rows again. A large diff adds no leaves to
+// the trees' cache. The values may be slices of much larger blocks of memory, so fn should copy those it
+// keeps.
+func DiffOnce(ctx context.Context, a, b Tree, within Span, fn func(key, old, new []byte) error) error {
+	d := differ{trees: [2]Tree{a, b}, isOnce: true}
+	return d.start(ctx, within, fn)
+}
+
+func (d *differ) start(ctx context.Context, within Span, fn func(key, old, new []byte) error) error {
+	if d.trees[0].root == d.trees[1].root {
 		return nil
 	}
-	d := differ{trees: [2]Tree{a, b}}
 	for i, t := range d.trees {
 		root, err := t.rootNode(ctx)
 		if err != nil {
@@ -42,6 +54,7 @@ func DiffWithin(ctx context.Context, a, b Tree, within Span, fn func(key, old, n
 type differ struct {
 	trees  [2]Tree
 	roots  [2]*node
+	isOnce bool // see DiffOnce
 	within Span
 	ctx    context.Context
 	fn     func(key, old, new []byte) error
@@ -51,7 +64,7 @@ type differ struct {
 
 // forSpan returns a new differ over the same trees, positioned at the start of the span.
 func (d *differ) forSpan(ctx context.Context, within Span, fn func(key, old, new []byte) error) *differ {
-	out := &differ{trees: d.trees, roots: d.roots, within: within, ctx: ctx, fn: fn}
+	out := &differ{trees: d.trees, roots: d.roots, isOnce: d.isOnce, within: within, ctx: ctx, fn: fn}
 	for i, t := range d.trees {
 		out.sides[i] = diffCursor{tree: t, within: within, path: []frame{{n: d.roots[i]}}}
 		out.sides[i].normalize()
@@ -103,8 +116,11 @@ func (s *diffCursor) isPastSpan(h *frame) bool {
 }
 
 // advance moves past the head.
-func (s *diffCursor) advance() {
-	s.head().i++
+func (s *diffCursor) advance() { s.skip(1) }
+
+// skip moves past n items of the head's node.
+func (s *diffCursor) skip(n int) {
+	s.head().i += n
 	s.normalize()
 }
 
@@ -192,11 +208,26 @@ func (d *differ) compareRows(a, b *diffCursor) error {
 	case c > 0:
 		return d.stepOneSide(1)
 	}
-	a.advance()
-	b.advance()
 	if bytes.Equal(x.n.value(x.i), y.n.value(y.i)) {
+		equal := 1 + countEqualRows(x.n, x.i+1, y.n, y.i+1)
+		a.skip(equal)
+		b.skip(equal)
 		return nil
 	}
+	a.advance()
+	b.advance()
 	d.key = x.n.appendKey(d.key[:0], x.i)
 	return d.fn(d.key, x.n.value(x.i), y.n.value(y.i))
+}
+
+// countEqualRows returns how many rows of two leaves are equal from i and j on. It returns 0 if their keys
+// are split differently into prefix and suffix, which is rare.
+func countEqualRows(x *node, i int, y *node, j int) (n int) {
+	if !bytes.Equal(x.prefix, y.prefix) {
+		return 0
+	}
+	for i+n < x.len() && j+n < y.len() && bytes.Equal(x.value(i+n), y.value(j+n)) && bytes.Equal(x.suffix(i+n), y.suffix(j+n)) {
+		n++
+	}
+	return n
 }

@@ -63,9 +63,16 @@ func (d *differ) runParts(from []byte, fn func(key, old, new []byte) error) erro
 	within := d.within
 	within.From = from
 	var failed error
+	template := *d
+	if d.isOnce {
+		template.trees = [2]Tree{d.trees[0].withoutFilling(), d.trees[1].withoutFilling()}
+	}
 	parts := inorder.New(func(p *diffPart) {
-		p.err = d.forSpan(ctx, p.within, func(key, old, new []byte) error {
-			p.found = append(p.found, difference{bytes.Clone(key), old, new})
+		var keys []byte // one after the other, to save allocations
+		p.err = template.forSpan(ctx, p.within, func(key, old, new []byte) error {
+			from := len(keys)
+			keys = append(keys, key...)
+			p.found = append(p.found, difference{keys[from:len(keys):len(keys)], old, new})
 			return nil
 		}).run()
 	}, func(p *diffPart) {

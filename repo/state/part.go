@@ -38,11 +38,7 @@ func (t Tree) PartAt(ctx context.Context, key []byte) (Part, bool, error) {
 
 // Range is like Tree.Range for the rows of the part. It does not add nodes to the tree's cache.
 func (p Part) Range(ctx context.Context, within Span, fn func(key, value []byte)) error {
-	t := p.tree
-	if c, ok := t.reader.(*Cache); ok {
-		t.reader = noFillReader{c}
-	}
-
+	t := p.tree.withoutFilling()
 	var top *node
 	var err error
 	if p.parent == nil {
@@ -85,6 +81,14 @@ func (n *node) eachRow(within Span, key []byte, fn func(key, value []byte)) []by
 		fn(key, n.value(i))
 	}
 	return key
+}
+
+// withoutFilling returns a tree whose reads add no nodes to its cache.
+func (t Tree) withoutFilling() Tree {
+	if c, ok := t.reader.(*Cache); ok {
+		t.reader = noFillReader{c}
+	}
+	return t
 }
 
 // noFillReader reads through a cache without adding nodes to it.

@@ -235,6 +235,16 @@ func checkDiff(t *testing.T, a, b Tree, ma, mb model) {
 			want = append(want, describe(k, old, new))
 		}
 	}
+	var once []string
+	cache := NewCache(a.reader, 1<<20)
+	must.Do(t, DiffOnce(t.Context(), New(cache, a.root), b, Span{}, func(k, old, new []byte) error {
+		once = append(once, describe(string(k), old, new))
+		return nil
+	}))
+	if !slices.Equal(once, want) {
+		t.Fatalf("DiffOnce finds %d differences, want %d equal ones", len(once), len(want))
+	}
+
 	err := Diff(t.Context(), a, b, func(k, old, new []byte) error {
 		got = append(got, describe(string(k), old, new))
 		return nil

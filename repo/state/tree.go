@@ -46,6 +46,12 @@ func readNode(ctx context.Context, r NodeReader, h object.Hash) (*node, error) {
 	if c, ok := r.(*Cache); ok {
 		return c.node(ctx, h)
 	}
+	if p, ok := r.(noFillReader); ok {
+		if p.cache.shard(h).get(h) != nil { // it may be decoded already
+			return p.cache.node(ctx, h)
+		}
+		r = p.cache.next
+	}
 	data, err := r.Get(ctx, h)
 	if err != nil {
 		return nil, fmt.Errorf("state node %s: %w", h.Short(), err)

@@ -5,12 +5,12 @@ import (
 	"context"
 	"slices"
 
-	"aergo/cmd/aergo/cli"
 	"aergo/cmd/aergo/ui"
 	"aergo/ops/display"
 	"aergo/repo"
 	"aergo/repo/shape"
 	"aergo/table/keytext"
+	"aergo/table/value"
 )
 
 // DiffPrinter returns a function that prints differences which lead to a revision. On a terminal it labels
@@ -90,14 +90,23 @@ func rowDiffOf(d repo.Difference) ui.RowDiff {
 	row := ui.RowDiff{Table: d.Table, Key: keytext.Format(d.Key), Kind: ui.ChangeKind(d.Kind)}
 	for _, f := range display.DescribeForms(d).Fields {
 		out := ui.FieldDiff{Name: f.Name}
-		before, after := ui.Excerpts(cli.Plain(f.Old), cli.Plain(f.New))
+		texts := plainTexts(f.Old, f.New)
 		if f.Old != nil {
-			out.Old = &before
+			out.Old = &texts[0]
 		}
 		if f.New != nil {
-			out.New = &after
+			out.New = &texts[1]
 		}
 		row.Fields = append(row.Fields, out)
 	}
 	return row
+}
+
+// plainTexts returns two values as a difference shows them. They share one string, to save allocations.
+func plainTexts(old, new []byte) *[2]string {
+	both := value.AppendPlain(make([]byte, 0, 64), old)
+	split := len(both)
+	text := string(value.AppendPlain(both, new))
+	before, after := ui.Excerpts(text[:split], text[split:])
+	return &[2]string{before, after}
 }

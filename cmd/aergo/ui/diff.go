@@ -46,8 +46,8 @@ func (s *Streams) PrintRowDiff(d RowDiff) {
 		mark, style = "- ", Red
 	}
 
-	title := d.Table + "/" + d.Key
 	if s.IsTerminal {
+		title := d.Table + "/" + d.Key
 		if d.Name != "" {
 			title += " (" + Truncate(d.Name, rowNameMax) + ")"
 		}
@@ -56,15 +56,29 @@ func (s *Streams) PrintRowDiff(d RowDiff) {
 		return
 	}
 
-	s.Printf("%s\n", s.Paint(style, mark+title))
+	text := append(s.appendPainted(s.buffer[:0], style, mark, d.Table, "/", d.Key), '\n')
 	for _, f := range d.Fields {
 		if f.Old != nil {
-			s.Printf("  %s\n", s.Paint(Red, "- "+f.Name+": "+*f.Old))
+			text = append(s.appendPainted(append(text, "  "...), Red, "- ", f.Name, ": ", *f.Old), '\n')
 		}
 		if f.New != nil {
-			s.Printf("  %s\n", s.Paint(Green, "+ "+f.Name+": "+*f.New))
+			text = append(s.appendPainted(append(text, "  "...), Green, "+ ", f.Name, ": ", *f.New), '\n')
 		}
 	}
+	s.buffer = text
+	s.write(text)
+}
+
+// appendPainted appends what Paint returns for the parts of a text. Without colours it allocates nothing,
+// which counts in a diff of many rows.
+func (s *Streams) appendPainted(dst []byte, style Style, parts ...string) []byte {
+	if s.Color {
+		return append(dst, s.Paint(style, strings.Join(parts, ""))...)
+	}
+	for _, part := range parts {
+		dst = append(dst, Clean(part)...)
+	}
+	return dst
 }
 
 // The widths up to which a row's name is shown, and up to which the names of fields are aligned.

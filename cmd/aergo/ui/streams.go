@@ -50,6 +50,7 @@ type Streams struct {
 
 	stdout *os.File  // what Out buffers, if it came from System: a pager needs the terminal itself
 	bar    *Progress // the last one that was begun
+	buffer []byte    // for a result that is put together before it is written
 	muted  bool      // text results are discarded
 	failed error     // the first error in writing a result
 }
@@ -117,6 +118,16 @@ func (s *Streams) Printf(format string, args ...any) {
 	}
 	s.bar.hide()
 	_, err := fmt.Fprintf(s.Out, format, args...)
+	s.recordError(err)
+}
+
+// write is Printf for a text that is ready.
+func (s *Streams) write(text []byte) {
+	if s.muted {
+		return
+	}
+	s.bar.hide()
+	_, err := s.Out.Write(text)
 	s.recordError(err)
 }
 
