@@ -64,5 +64,5 @@ func TestPagesOfANode(t *testing.T) {
 	ann.signIn(ann.server.URL())
 	ann.pageWithout("sync", "only on this computer", "nothing to sync")
 	ann.pageWithout("sheet?table=stock", `id="share"`)
-	ann.page("network", "", http.StatusOK, "master")
+	ann.pageWithout("network", string(plumbing.ProposalsBranch), "master")
 }

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"aergo/ops/health"
+	"aergo/ops/plumbing"
 	"aergo/repo"
 	"aergo/repo/shape"
 	"aergo/server/gateway"
@@ -74,6 +75,7 @@ func (ask InfoFunc) page(v gateway.Visit) (gateway.Answer, error) {
 		return gateway.Answer{}, err
 	}
 
+	n.Branches = slices.DeleteFunc(n.Branches, func(b repo.NetworkBranch) bool { return b.Name == plumbing.ProposalsBranch })
 	nodes := health.Nodes(n)
 	shown := health.NotableBranches(n.Branches)
 	return v.Render(gateway.Page{Template: "network", Title: "Network", Fetches: true, Main: view{
