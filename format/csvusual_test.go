@@ -16,7 +16,8 @@ func pickOne[T any](rng *rand.Rand, options ...T) T { return options[rng.IntN(le
 
 func randomCSVText(rng *rand.Rand) (text string) {
 	for range rng.IntN(4) {
-		text += pickOne(rng, "a", "a text of more than 23 bytes", "é", ",", ";", "\t", `"`, "\n", "\r", " ", "#N/A", "\ufeff", "=1", "\xff", "7")
+		text += pickOne(rng, "a", "a text of more than 23 bytes", "é", ",", ";", "\t", `"`,
+			"\n", "\r", " ", "#N/A", "\ufeff", "=1", "\xff", "7")
 	}
 	return text
 }
@@ -41,7 +42,7 @@ func TestUsualCSVLinesEqualTheGeneralOnes(t *testing.T) {
 	rng, usual := random.New(t), 0
 	for range 300 {
 		parts := rng.IntN(3)
-		columns := append([]Column{{Name: "k", Key: true}, {Name: "l", Key: true}}[:parts], Column{Name: "c"}, Column{Name: "a"}, Column{Name: "b"})
+		columns := []Column{{Name: "l", Key: true}, {Name: "k", Key: true}, {Name: "c"}, {Name: "a"}, {Name: "b"}}[2-parts:]
 		var opt CSVOptions
 		d := &opt.Dialect
 		d.Delimiter = pickOne(rng, "", "", ";", "\t", ".")

@@ -27,7 +27,8 @@ func (s shop) joinRepository(t *testing.T, rows int) *repo.Repo {
 		values := strings.Join([]string{s.literal("n"), s.literal("price"), s.literal("day"), s.value("paid"), s.literal("part")}, ", ")
 		values = strings.Replace(values, "000000000000000000000", "100000000000000000000", 1)
 		script += fmt.Sprintf("INSERT INTO v (id, name, n, price, day, paid, part) VALUES (%d, %s, %s);", id, s.value("name"), values)
-		script += fmt.Sprintf("INSERT OR IGNORE INTO w (id, name, n, price, day, paid, part) VALUES (%d, %s, %s);", id, s.literal("name"), values)
+		script += fmt.Sprintf("INSERT OR IGNORE INTO w (id, name, n, price, day, paid, part) VALUES (%d, %s, %s);",
+			id, s.literal("name"), values)
 	}
 	execute(t, r, script)
 	return r
@@ -44,11 +45,13 @@ func (s shop) join() string {
 			on = "$a.id = $b." + s.oneOf("n", "id") + " AND $b.part = $a.part"
 		}
 		if s.IntN(8) == 0 {
-			on = s.oneOf("$a.id = $b.price", "$a.id = $b.name", on+" AND $a.n = $b.n", on+" AND $a.n > 9", on+" AND $b.n > 9", on+" COLLATE NOCASE")
+			on = s.oneOf("$a.id = $b.price", "$a.id = $b.name", on+" AND $a.n = $b.n",
+				on+" AND $a.n > 9", on+" AND $b.n > 9", on+" COLLATE NOCASE")
 		}
 		on = strings.NewReplacer("$a", name, "$b", other).Replace(on)
 
-		switch kind := s.oneOf("JOIN", "JOIN", "LEFT JOIN", "LEFT JOIN", ",", s.oneOf("CROSS JOIN", "RIGHT JOIN", "LEFT JOIN later")); kind {
+		kind := s.oneOf("JOIN", "JOIN", "LEFT JOIN", "LEFT JOIN", ",", s.oneOf("CROSS JOIN", "RIGHT JOIN", "LEFT JOIN later"))
+		switch kind {
 		case ",":
 			from, where = from+", "+table+" "+name, append(where, on)
 		case "LEFT JOIN later":

@@ -222,7 +222,8 @@ func (a Commands) exportTo(ctx context.Context, r repo.API, out io.Writer, befor
 	}
 
 	if seen.formulas > 0 {
-		a.UI.Note("a spreadsheet would run texts in %s as formulas; to prevent that, use --for-spreadsheet", cli.Count(seen.formulas, "row", ""))
+		a.UI.Note("a spreadsheet would run texts in %s as formulas; to prevent that, use --for-spreadsheet",
+			cli.Count(seen.formulas, "row", ""))
 	}
 	for _, note := range formats.NotesOf(w) {
 		a.UI.Note("%s", ui.Clean(note))
