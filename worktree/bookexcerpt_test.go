@@ -157,7 +157,8 @@ func TestExcerptsOfWorkbooksGiveTheResultsOfWholeFiles(t *testing.T) {
 	random.Each(t, rounds, func(t *testing.T, seed uint64) {
 		r, b := rand.New(rand.NewPCG(seed, 0)), largeBook{t}
 		data, p := b.file(r), &twins{t: t}
-		p.short, p.whole = newLedger(t, "t.xlsx", smallPieces, data, worktree.Request{}), newLedger(t, "t.xlsx", noPieces, data, worktree.Request{})
+		p.short = newLedger(t, "t.xlsx", smallPieces, data, worktree.Request{})
+		p.whole = newLedger(t, "t.xlsx", noPieces, data, worktree.Request{})
 		p.play(r, b)
 		excerpts += p.short.excerpts
 		t.Logf("%d comparisons of excerpts", p.short.excerpts)

@@ -183,15 +183,16 @@ func (t *Tree) storeIndex(name string, f importer.File) {
 	if !f.IsExcerpt() && !t.isLarge(f.Format, len(f.Data)) {
 		return
 	}
+	old := t.loadIndex(name)
+	if old != nil && old.Scale == t.scale && old.Describes(f) {
+		return
+	}
 	index := f.NewIndex(t.scale)
 	if index == nil {
 		return
 	}
 	text, _ := json.Marshal(index) // of plain data
-	sealed := seal(name, t.codec.pack(nil, text))
-	if old, _ := t.own.ReadFile(name + indexSuffix); !bytes.Equal(old, sealed) {
-		_ = replace(t.own, name+indexSuffix, sealed)
-	}
+	_ = replace(t.own, name+indexSuffix, seal(name, t.codec.pack(nil, text)))
 }
 
 // loadIndex returns the index of a content, or nil if it is missing or damaged.

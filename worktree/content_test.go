@@ -69,8 +69,11 @@ func TestAnEditTouchesFewPieces(t *testing.T) {
 			if got := l.commitAndWrite(); !bytes.Contains(l.read(), []byte("written")) || strings.Contains(got, "magic") {
 				t.Fatalf("the row was not written: %s", got)
 			}
+			must.Do(t, l.apply(putName(d.id(put), "ahead of the file")))
+			l.replace(start, start+"y")
+			l.mustStage()
 			if added := len(l.ownFiles("pieces/*")) - before; added > 12 {
-				t.Errorf("two cells have cost %d new pieces", added)
+				t.Errorf("three edits have cost %d new pieces", added)
 			}
 		})
 	}

@@ -33,7 +33,7 @@ func (t *Tree) compareExcerpts(ctx context.Context, name string, rows change.Lis
 		return nil, importer.ErrExcerpt
 	}
 	index := t.loadIndex(w.Copy)
-	if index == nil {
+	if index == nil || !index.CanFind(rows) {
 		return nil, importer.ErrExcerpt
 	}
 

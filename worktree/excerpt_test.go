@@ -348,9 +348,14 @@ func (p *twins) play(r *rand.Rand, kind fileKind) {
 		}
 		save(data, how)
 	}
+	put := func() {
+		spec := kind.change(r)
+		p.history = append(p.history, fmt.Sprint(spec.Code, spec.Key, spec.Fields))
+		p.same("put", func(l *ledger) string { return fmt.Sprint(l.apply(spec)) })
+	}
 
 	good, older := read(), read()
-	for range 6 {
+	for range 2 + tier.Rounds(p.t, 4) {
 		data := read()
 		for range 2 {
 			edit(data, false)
@@ -362,6 +367,9 @@ func (p *twins) play(r *rand.Rand, kind fileKind) {
 		for range r.IntN(3) {
 			edit(data, r.IntN(8) > 0)
 			data = read()
+		}
+		if r.IntN(4) == 0 { // the table is ahead of the file
+			put()
 		}
 		if r.IntN(4) > 0 {
 			p.history = append(p.history, "add")
@@ -379,9 +387,7 @@ func (p *twins) play(r *rand.Rand, kind fileKind) {
 
 		older = read()
 		for range r.IntN(3) {
-			spec := kind.change(r)
-			p.history = append(p.history, fmt.Sprint(spec.Code, spec.Key, spec.Fields))
-			p.same("put", func(l *ledger) string { return fmt.Sprint(l.apply(spec)) })
+			put()
 		}
 		p.same("write", (*ledger).commitAndWrite)
 		p.same("file", func(l *ledger) string { return kind.show(l.read()) })
@@ -421,5 +427,6 @@ func (l *ledger) replace(old, with string) {
 }
 
 func putName(id key.Component, name string) table.Spec {
-	return table.Spec{Code: table.Put, Table: "t", Key: []key.Component{id}, Fields: []value.Field{{Name: "name", Enc: value.AppendText(nil, name)}}}
+	fields := []value.Field{{Name: "name", Enc: value.AppendText(nil, name)}}
+	return table.Spec{Code: table.Put, Table: "t", Key: []key.Component{id}, Fields: fields}
 }

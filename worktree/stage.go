@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"sync"
 
 	"aergo/format/formats"
 	"aergo/internal/hint"
@@ -115,6 +116,8 @@ type plan struct {
 	hasLayout    bool       // the file is in the shared layout once it is staged
 	formSide     Side       // whose form the file has from now on; empty if nothing happens to it
 	transactions [][]table.Spec
+
+	lag func() (lag, error) // finds it once
 }
 
 // Stage turns the edits in files into pending transactions: for all files, or for none if any is rejected. An
@@ -308,8 +311,9 @@ func (t *Tree) plan(ctx context.Context, p *plan, req Request) error {
 // planTransactions turns a working file's edits into transactions, unless the user must decide something
 // first.
 func (t *Tree) planTransactions(ctx context.Context, p *plan, req Request) error {
+	p.lag = sync.OnceValues(func() (lag, error) { return t.lagOf(ctx, p.written) })
 	if req.Reading == nil && req.Form == "" && !req.AsIs && !req.Drops {
-		e, err := t.editsNear(ctx, p.Path, nil)
+		e, err := t.editsToMerge(ctx, p)
 		if err != nil {
 			return err
 		}
@@ -328,6 +332,19 @@ func (t *Tree) planTransactions(ctx context.Context, p *plan, req Request) error
 		return err
 	}
 	return t.planEdits(ctx, p, e, req)
+}
+
+// editsToMerge is editsNear for the rows that a file's table has changed.
+func (t *Tree) editsToMerge(ctx context.Context, p *plan) (*edits, error) {
+	e, err := t.editsNear(ctx, p.Path, nil)
+	if err != nil || !e.Copy.IsExcerpt() {
+		return e, err
+	}
+	behind, err := p.lag()
+	if err != nil {
+		return nil, err
+	}
+	return t.editsNear(ctx, p.Path, behind.Changes)
 }
 
 // planEdits is planTransactions for edits that have been found.
@@ -351,7 +368,7 @@ func (t *Tree) planEdits(ctx context.Context, p *plan, e *edits, req Request) er
 		return fmt.Errorf("%s: %w", p.Path, err)
 	}
 
-	m, at, err := t.merge(ctx, w, e)
+	m, at, err := p.merge(ctx, e)
 	if err != nil {
 		return err
 	}
@@ -403,21 +420,31 @@ func (t *Tree) planRows(ctx context.Context, p *plan, e *edits, m change.MergeRe
 	return nil
 }
 
+// lag is what a table has changed since the copy of its file, up to a position.
+type lag struct {
+	importer.TableChanges
+	at position
+}
+
+func (t *Tree) lagOf(ctx context.Context, w *fileState) (l lag, err error) {
+	if l.at, err = t.position(ctx); err != nil {
+		return l, err
+	}
+	if l.IsAll, err = t.isCurrent(ctx, w.Shows, l.at); err == nil && !l.IsAll {
+		l.TableChanges, _ = importer.ChangedSince(ctx, t.api, w.Table, w.Shows.Block) // without it, all rows are compared
+	}
+	return l, err
+}
+
 // merge merges the edits of a file with what its table has changed since the copy.
-func (t *Tree) merge(ctx context.Context, w *fileState, e *edits) (m change.MergeResult, at position, err error) {
-	if at, err = t.position(ctx); err != nil {
+func (p *plan) merge(ctx context.Context, e *edits) (m change.MergeResult, at position, err error) {
+	behind, err := p.lag()
+	if err != nil {
 		return m, at, err
 	}
-	since := importer.TableChanges{}
-	if since.IsAll, err = t.isCurrent(ctx, w.Shows, at); err != nil {
-		return m, at, err
-	}
-	if !since.IsAll {
-		since, _ = importer.ChangedSince(ctx, t.api, w.Table, w.Shows.Block) // without it, all rows are compared
-	}
-	m, err = e.Merge(ctx, since, change.CountersOf(e.Table.Schema))
+	m, err = e.Merge(ctx, behind.TableChanges, change.CountersOf(e.Table.Schema))
 	m.Disputed = e.disputed.With(m.Disputed)
-	return m, at, err
+	return m, behind.at, err
 }
 
 // recordStagedEdits records that a table has the edits of its file.

@@ -12,6 +12,7 @@ import (
 	sheets "aergo/format/workbook"
 	"aergo/format/xmledit"
 	"aergo/format/zipedit"
+	"aergo/table/value"
 )
 
 // Two versions of a workbook are compared row by row in their XML, which costs little more than inflating
@@ -370,10 +371,17 @@ func (v *version) keyIn(cells []cell, columns []int) string {
 	texts := make([]string, len(columns))
 	for i := range cells {
 		at := slices.Index(columns, cells[i].column)
-		if at >= 0 {
-			read, _ := v.readCell(&cells[i]) // a damaged cell has no text
-			texts[at] = read.Text
+		if at < 0 {
+			continue
 		}
+		c := &cells[i]
+		held := v.content(c)
+		if (held.kind == "" || held.kind == "n") && value.IsInteger([]byte(held.raw)) && v.styleAt(c.style()).moment == noMoment {
+			texts[at] = held.raw // reading it as a number would take most of the time
+			continue
+		}
+		read, _ := v.readCell(c) // a damaged cell has no text
+		texts[at] = read.Text
 	}
 	return sheets.JoinKey(texts)
 }

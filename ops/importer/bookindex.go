@@ -32,7 +32,7 @@ func (f File) newBookIndex(scale pieces.Scale) *Index {
 // CutBook is like CutText for a workbook.
 func (x *Index) CutBook(formatName string, copied, file []byte, rows change.List) (*Excerpts, error) {
 	_, cutter := excerpterOf(formatName)
-	if added, _, removed := rows.Count(); cutter == nil || added+removed > 0 {
+	if cutter == nil {
 		return nil, ErrExcerpt
 	}
 	out := &Excerpts{IsEdited: !bytes.Equal(copied, file), index: x}

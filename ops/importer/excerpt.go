@@ -70,7 +70,7 @@ func (f File) signature() string {
 // ReadCopyExcerpt reads the excerpt of the copy.
 func (e *Edits) ReadCopyExcerpt(v *View, x *Excerpts) (err error) {
 	e.Copy, err = v.Read(e.Table, v.Reading, x.Copy)
-	if err != nil || e.Copy.signature() != x.index.Signature {
+	if err != nil || !x.index.Describes(e.Copy) {
 		return ErrExcerpt
 	}
 	// Later versions are read with the formats of dates that the copy has shown, which changes the notes.

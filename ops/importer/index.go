@@ -80,6 +80,17 @@ func (f File) NewIndex(scale pieces.Scale) *Index {
 	return x
 }
 
+// Describes reports whether a reading of the index's copy has come to the same conclusions.
+func (x *Index) Describes(f File) bool { return x.Signature == f.signature() }
+
+// CanFind reports whether it is worth looking for an excerpt in which some changes of the table can be made.
+func (x *Index) CanFind(rows change.List) bool {
+	// Searching an unsorted text for more keys would cost as much as reading it.
+	const maxSearches = 64
+	added, _, removed := rows.Count()
+	return x.IsSorted || added+removed == 0 && (x.Book != nil || len(rows) <= maxSearches)
+}
+
 // rowStarts yields the number and the offset of each row of a text, from the top.
 func (f File) rowStarts(yield func(row, at int) bool) {
 	line, at := 1, 0
@@ -191,9 +202,6 @@ func (x *Index) marksIn(g pieces.Run) []Mark {
 	return marks
 }
 
-// maxSearches is for how many keys an unsorted text is searched. More would cost as much as reading it.
-const maxSearches = 64
-
 // sectionsWith returns the sections that are likely to have some rows, or to get them. File.checkCovers finds
 // out whether they do.
 func (x *Index) sectionsWith(rows change.List, file []byte, common []pieces.Run) map[int]bool {
@@ -202,9 +210,6 @@ func (x *Index) sectionsWith(rows change.List, file []byte, common []pieces.Run)
 		if x.IsSorted {
 			wanted[sort.Search(len(x.Marks), func(i int) bool { return bytes.Compare(x.Marks[i].Key, c.Tuple) > 0 })-1] = true
 			continue
-		}
-		if len(rows) > maxSearches {
-			break
 		}
 		text := []byte(longestComponent(c.Tuple))
 		for _, run := range common {
