@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"aergo/consensus/directory"
+	"aergo/internal/hint"
 	"aergo/internal/problem"
 	"aergo/repo/editions"
 	"aergo/repo/object"
@@ -61,7 +62,8 @@ func (l *Ledger) EditionFor(parent, absorbed *Block) (uint64, error) {
 		if b == absorbed && theirs > max(edition, l.Directory.Edition()) {
 			err := fmt.Errorf("%w: it uses edition %d, but the delegates support up to edition %d",
 				object.ErrLater, theirs, l.Directory.Edition())
-			return 0, atBlock(*b, FaultLater.Of(err))
+			return 0, hint.With(atBlock(*b, FaultLater.Of(err)),
+				"every delegate must install a newer version of aergo and run aergo upgrade; then try again")
 		}
 		if theirs > max(l.Edition, directory.AutomaticEdition) {
 			return 0, fmt.Errorf("commit %s uses edition %d, but this repository uses edition %d: %w",

@@ -127,7 +127,9 @@ func (l *Ledger) FoundBranch(
 			"run aergo upgrade, and create the branch again"))
 	}
 	if _, err := founding.Decode(f.Encode()); err != nil {
-		return Block{}, fmt.Errorf("merge logic %q of %d bytes: %w", logic.Name, len(logic.Source), err)
+		return Block{}, problem.Explain(fmt.Errorf("merge logic %q of %d bytes: %w", logic.Name, len(logic.Source), err),
+			"the merge logic cannot be stored in a commit",
+			"make the file smaller or its name shorter, and create the branch again")
 	}
 
 	id := object.BranchID(l.Directory.Genesis, parent.ID, f.Name, f.Nonce)

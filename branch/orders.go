@@ -6,6 +6,7 @@ import (
 
 	"aergo/branch/chain"
 	"aergo/consensus/directory"
+	"aergo/internal/hint"
 	"aergo/internal/parallel"
 	"aergo/repo/editions"
 	"aergo/repo/key"
@@ -158,7 +159,8 @@ func CheckBatchScope(batch Batch, branch object.Hash, height uint64) error {
 	case batch.Expiry != 0 && height > batch.Expiry:
 		return fmt.Errorf("batch %s: %w: it expired at height %d", batch.ID.Short(), FaultBatchExpired, batch.Expiry)
 	case !batch.Scope.IsZero() && batch.Scope != branch:
-		return fmt.Errorf("batch %s: %w: it was signed for another branch", batch.ID.Short(), FaultBatchScope)
+		return hint.With(fmt.Errorf("batch %s: %w: it was signed for another branch", batch.ID.Short(), FaultBatchScope),
+			"switch to the branch that the change was signed for, or make the change again on this branch")
 	}
 	return nil
 }

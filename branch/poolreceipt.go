@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"aergo/internal/hint"
 	"aergo/repo/key"
 	"aergo/repo/object"
 )
@@ -22,7 +23,8 @@ func SignPoolReceipt(r *object.PoolReceipt, producer Signer) (PoolReceipt, error
 	r.Producer = producer.Identity
 	data := r.Encode()
 	if len(data) > object.MaxSizeBytes {
-		return PoolReceipt{}, fmt.Errorf("receipt: %w: %d exclusions do not fit one record", FaultReceipt, len(r.Excluded))
+		return PoolReceipt{}, hint.With(fmt.Errorf("receipt: %w: %d exclusions do not fit one record", FaultReceipt, len(r.Excluded)),
+			"too many of its transactions were refused to list them all; submit them in several smaller parts")
 	}
 	id := object.Sum(data)
 	return PoolReceipt{ID: id, PoolReceipt: r, Record: data, Seal: producer.Private.Sign(key.DomainPoolReceipt, r.Lineage, id)}, nil

@@ -10,6 +10,7 @@ import (
 	"aergo/branch/erasure"
 	"aergo/consensus/directory"
 	"aergo/dtt"
+	"aergo/internal/hint"
 	"aergo/repo/key"
 	"aergo/repo/object"
 	"aergo/repo/state"
@@ -225,7 +226,8 @@ func (l *Ledger) PutRoot(ctx context.Context, w store.Writer, branch object.Hash
 func CheckText(what, text string, maxBytes int) error {
 	switch {
 	case len(text) > maxBytes:
-		return fmt.Errorf("%s of %d bytes: %w: the limit is %d", what, len(text), value.ErrLimit, maxBytes)
+		return hint.With(fmt.Errorf("%s of %d bytes: %w: the limit is %d", what, len(text), value.ErrLimit, maxBytes),
+			"shorten the "+what+", and try again; nothing was changed")
 	case !utf8.ValidString(text):
 		return fmt.Errorf("%s: %w: not valid UTF-8", what, value.ErrSyntax)
 	}

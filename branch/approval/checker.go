@@ -7,6 +7,7 @@ import (
 
 	"aergo/branch/chain"
 	"aergo/consensus/directory"
+	"aergo/internal/hint"
 	"aergo/repo/key"
 	"aergo/repo/object"
 )
@@ -24,6 +25,10 @@ type Checker struct {
 	Keys        *key.Cache
 }
 
+// hintBypassed is the advice for a broken rule that no ordinary commit or merge causes.
+const hintBypassed = "if the commit is yours, make the change on another branch and run aergo propose; " +
+	"if it came from a remote, ask that remote's owner to run aergo verify --all"
+
 // CheckBlock checks b if cited, the Directory that it cites, protects its branch. It executes nothing:
 // ordinary validation checks the block's transactions and state.
 func (j Checker) CheckBlock(ctx context.Context, b chain.Block, cited *directory.Directory) error {
@@ -32,7 +37,7 @@ func (j Checker) CheckBlock(ctx context.Context, b chain.Block, cited *directory
 		return nil
 	}
 	if b.Parent.IsZero() {
-		return fmt.Errorf("%w: it restarts the protected branch %s", chain.FaultProtected, rule.Branch)
+		return hint.With(fmt.Errorf("%w: it restarts the protected branch %s", chain.FaultProtected, rule.Branch), hintBypassed)
 	}
 
 	parent, err := j.Chain.Block(ctx, b.Parent)
@@ -63,14 +68,15 @@ func (j Checker) checkMerge(
 		return fmt.Errorf("%w: branch %s accepts only approved merges", chain.FaultUnapproved, rule.Branch)
 	}
 	if b.MergeMode == object.ModeOurs || b.MergeMode == object.ModeTheirs {
-		return fmt.Errorf("%w: branch %s does not accept merges with --ours or --theirs", chain.FaultUnapproved, rule.Branch)
+		return hint.With(fmt.Errorf("%w: branch %s does not accept merges with --ours or --theirs", chain.FaultUnapproved, rule.Branch),
+			"merge the protected branch into yours, resolve the conflicts there, and run aergo propose")
 	}
 	order, err := j.Order(ctx, body.Orders[0])
 	if err != nil {
 		return err
 	}
 	if order.Kind != object.OrderMerge || order.Source != b.Absorbed {
-		return fmt.Errorf("%w: its merge order does not match its second parent", chain.FaultUnapproved)
+		return hint.With(fmt.Errorf("%w: its merge order does not match its second parent", chain.FaultUnapproved), hintBypassed)
 	}
 	approvals, err := Of(order)
 	if err != nil {
@@ -89,12 +95,15 @@ func (j Checker) checkMerge(
 	tally := NewTally(cited, *rule, b.TimeMillis, authors)
 	for _, a := range approvals {
 		if (Subject{b.Lineage, b.Branch, b.Absorbed}).Verify(j.Keys, a) != nil {
-			return fmt.Errorf("%w: key %s has not approved %s for this branch", chain.FaultUnapproved, a.Key.Short(), b.Absorbed.Short())
+			return hint.With(
+				fmt.Errorf("%w: key %s has not approved %s for this branch", chain.FaultUnapproved, a.Key.Short(), b.Absorbed.Short()),
+				hintBypassed)
 		}
 		tally.Add(a.Key)
 	}
 	if !tally.Met() {
-		return fmt.Errorf("%w: the merge into %s has only %s", chain.FaultUnapproved, rule.Branch, tally)
+		return hint.With(fmt.Errorf("%w: the merge into %s has only %s", chain.FaultUnapproved, rule.Branch, tally),
+			"ask the reviewers to run aergo proposals approve NUMBER; aergo proposals rule shows whose approval is needed")
 	}
 	return nil
 }
@@ -103,7 +112,7 @@ func (j Checker) checkMerge(
 // rule's name, or zero if there is none. The head must have passed CheckBlock.
 func (j Checker) CheckHead(ctx context.Context, d *directory.Directory, rule *directory.Protection, id, head object.Hash) error {
 	if id != rule.ID {
-		return fmt.Errorf("%w: the protected branch %s was deleted or replaced", chain.FaultProtected, rule.Branch)
+		return hint.With(fmt.Errorf("%w: the protected branch %s was deleted or replaced", chain.FaultProtected, rule.Branch), hintBypassed)
 	}
 
 	b, err := j.Chain.Block(ctx, head)
@@ -124,7 +133,9 @@ func (j Checker) checkUnderRule(ctx context.Context, b chain.Block, d *directory
 		return err
 	}
 	if cited.Genesis != d.Genesis || !rule.Equal(cited.ProtectionOf(b.Branch)) {
-		return fmt.Errorf("%w: block %s does not satisfy the protection rule of branch %s", chain.FaultProtected, b.ID.Short(), rule.Branch)
+		return hint.With(
+			fmt.Errorf("%w: block %s does not satisfy the protection rule of branch %s", chain.FaultProtected, b.ID.Short(), rule.Branch),
+			hintBypassed)
 	}
 	return nil
 }

@@ -10,6 +10,7 @@ import (
 	"aergo/bridge/sqlsource"
 	"aergo/contract/link"
 	"aergo/contract/link/witness"
+	"aergo/internal/hint"
 	"aergo/repo/object"
 )
 
@@ -23,7 +24,8 @@ func IsDatabase(address string) bool {
 
 func open(address string) (*sqlsource.Database, error) {
 	if !IsDatabase(address) {
-		return nil, fmt.Errorf("%w needs an address like sqlite:PATH or postgres://USER@HOST/DATABASE", ErrDatabase)
+		return nil, hint.With(fmt.Errorf("%w needs an address like sqlite:PATH or postgres://USER@HOST/DATABASE", ErrDatabase),
+			"set AERGO_LINK_NAME to that address, with the link's name in capitals for NAME")
 	}
 	db, err := sqlsource.Open(strings.TrimPrefix(address, SQLite), "")
 	if err != nil {

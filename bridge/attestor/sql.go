@@ -114,7 +114,8 @@ func checkKey(t *lang.Table, key []lang.Value) error {
 		}
 	}
 	if !fits {
-		return fmt.Errorf("%s is not a valid key of %s (%s): %w", link.KeyOf(key), t.Name, strings.Join(t.Key, ", "), ErrValue)
+		return hint.With(fmt.Errorf("%s is not a valid key of %s (%s): %w", link.KeyOf(key), t.Name, strings.Join(t.Key, ", "), ErrValue),
+			"give an integer or a text for each key column; write a key of several columns as a JSON array, such as '[7,\"a\"]'")
 	}
 	return nil
 }

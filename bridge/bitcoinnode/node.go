@@ -46,7 +46,8 @@ func New(address string) (*Node, error) {
 	rest, isNode := strings.CutPrefix(address, Prefix)
 	u, err := url.Parse(rest) // whose error would repeat the password
 	if err != nil || !isNode || u.Scheme != "http" && u.Scheme != "https" {
-		return nil, fmt.Errorf("%w needs an address like bitcoin:http://HOST:PORT", ErrNode)
+		return nil, hint.With(fmt.Errorf("%w needs an address like bitcoin:http://HOST:PORT", ErrNode),
+			"correct the link's address, or AERGO_LINK_NAME if it is set (NAME is the link's name in capitals)")
 	}
 
 	stay := func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }

@@ -58,7 +58,7 @@ func Dial(ctx context.Context, c *links.Client, l *link.Link) (*Source, error) {
 	genesis, err := node.Header(ctx, 0)
 	if err == nil && genesis.Hash().Reversed() != l.Lineage {
 		err = hint.With(fmt.Errorf("the node follows a different chain than link %s: %w", l.Name, links.ErrUntrusted),
-			"set AERGO_LINK_NAME to a Bitcoin node that has the whole chain of this link")
+			hintOtherNode(l))
 	}
 	return &Source{Node: node, client: c, link: l, block: l.Block, found: map[string]*transaction{}}, err
 }
@@ -163,7 +163,7 @@ func (s *Source) lastKnown(ctx context.Context, best uint64) (uint64, error) {
 	if known == chain.Height {
 		return 0, hint.With(
 			fmt.Errorf("the node lacks block %d, at which link %s starts: %w", chain.Height, s.link.Name, links.ErrUntrusted),
-			"set AERGO_LINK_NAME to a Bitcoin node that has the whole chain of this link")
+			hintOtherNode(s.link))
 	}
 	return known - 1, nil
 }
@@ -231,3 +231,8 @@ func (s *Source) Prove(_ context.Context, _ string, keys ...[]lang.Value) ([]byt
 
 // Close implements links.Source.
 func (s *Source) Close() error { return nil }
+
+// hintOtherNode is the advice for a node that cannot serve l.
+func hintOtherNode(l *link.Link) string {
+	return "set AERGO_LINK_" + strings.ToUpper(l.Name) + " to a Bitcoin node that has the whole chain of this link"
+}

@@ -41,7 +41,8 @@ func DiscoverFromProof(l *link.Link, wanted link.Trust, p *lightclient.Proof) er
 		return err
 	}
 	if l.Branch = string(p.Name); l.Branch == "" {
-		return fmt.Errorf("%s: %w: the proof's block is on no branch of its ledger", l.Name, ErrUntrusted)
+		return hint.With(fmt.Errorf("%s: %w: the proof's block is on no branch of its ledger", l.Name, ErrUntrusted),
+			"ask the sender for a proof of a commit on a branch: aergo prove BRANCH TABLE KEY -o FILE")
 	}
 	return s.discover(l, wanted)
 }
@@ -101,7 +102,8 @@ func (c *Client) linkProof(ctx context.Context, l *link.Link, s *Ledger) (_ []by
 	}
 
 	if now.block.Height < s.block.Height {
-		return nil, fmt.Errorf("%s: %w: the proof is for height %d", l.Name, ErrTooEarly, s.block.Height)
+		return nil, hint.With(fmt.Errorf("%s: %w: the proof is for height %d", l.Name, ErrTooEarly, s.block.Height),
+			"the proof is newer than the commits that the link follows; try again later, or lower --depth or --delay with aergo link set")
 	}
 	if err := now.downTo(ctx, s.block.Height); err != nil {
 		return nil, err

@@ -9,6 +9,7 @@ import (
 	"aergo/consensus/lightclient"
 	"aergo/contract/lang"
 	"aergo/contract/link"
+	"aergo/internal/hint"
 	"aergo/internal/problem"
 	"aergo/repo"
 	"aergo/repo/object"
@@ -145,7 +146,8 @@ func (s *Ledger) askOwner(ctx context.Context, l *link.Link) error {
 	b := refs.Branches[at]
 	for s.head, err = s.header(ctx, b.Head); err == nil && s.head.Branch != b.ID; s.head, err = s.header(ctx, s.head.Parent) {
 		if s.head.id == b.Root || s.head.Parent.IsZero() {
-			return fmt.Errorf("%s: %w: its owner has not committed to branch %s", l.Name, ErrTooEarly, l.Branch)
+			return hint.With(fmt.Errorf("%s: %w: its owner has not committed to branch %s", l.Name, ErrTooEarly, l.Branch),
+				"ask the other ledger's owner to commit to that branch, then try again")
 		}
 	}
 	if err != nil {
@@ -172,7 +174,8 @@ func (s *Ledger) check(l *link.Link, t link.Trust) error {
 	case s.head.Lineage != l.Lineage:
 		return untrusted("the repository at its address has lineage %s, not %s", s.head.Lineage.Short(), l.Lineage.Short())
 	case f != nil && f.Height() <= t.Changed:
-		return fmt.Errorf("%s: %w: the node at its address is behind", l.Name, ErrTooEarly)
+		return hint.With(fmt.Errorf("%s: %w: the node at its address is behind", l.Name, ErrTooEarly),
+			"try again once that node has caught up, or use another: aergo link set NAME --address ADDRESS")
 	case f != nil && t.Changed == 0 && !t.Delegates.IsZero() && f.Claim().Delegates != t.Delegates:
 		return untrusted("its founding delegates are %s, not %s", f.Claim().Delegates.Short(), t.Delegates.Short())
 	case f != nil:
@@ -224,7 +227,8 @@ func (s *Ledger) descend(ctx context.Context, l *link.Link, nowMillis uint64) (e
 	isYoung := func() bool { return l.DelayMillis > 0 && s.block.TimeMillis+l.DelayMillis > nowMillis }
 	for s.block.id != l.ID && (uint64(len(s.proof.Headers)) <= l.Depth || isYoung()) {
 		if s.block.Parent.IsZero() {
-			return fmt.Errorf("%s: %w: it is only at height %d", l.Name, ErrTooEarly, s.head.Height)
+			return hint.With(fmt.Errorf("%s: %w: it is only at height %d", l.Name, ErrTooEarly, s.head.Height),
+				"wait until it has more or older commits, or lower --depth or --delay with aergo link set NAME")
 		}
 		if s.block, err = s.header(ctx, s.block.Parent); err != nil {
 			return err

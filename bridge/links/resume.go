@@ -9,6 +9,7 @@ import (
 
 	"aergo/contract/lang"
 	"aergo/contract/link"
+	"aergo/internal/hint"
 	"aergo/internal/problem"
 )
 
@@ -39,7 +40,9 @@ func (c *Client) Resume(ctx context.Context, l *link.Link, height uint64, wanted
 			return nil, err
 		}
 		if err == nil && height > kept && height <= l.Height {
-			return nil, fmt.Errorf("height %d of %s: %w; quotes up to height %d are still valid", height, l.Name, ErrDropped, kept)
+			return nil, hint.With(
+				fmt.Errorf("height %d of %s: %w; quotes up to height %d are still valid", height, l.Name, ErrDropped, kept),
+				fmt.Sprintf("give a lower height: aergo link resume %s --height %d", l.Name, kept))
 		}
 	}
 	return c.start(ctx, fmt.Sprintf("Resume link %s from height %d", l.Name, height), call, &next)

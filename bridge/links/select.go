@@ -7,6 +7,7 @@ import (
 
 	"aergo/contract/lang"
 	"aergo/contract/link"
+	"aergo/internal/hint"
 	"aergo/internal/problem"
 	"aergo/ops/query"
 	"aergo/repo"
@@ -21,7 +22,8 @@ func ChooseByQuery(ctx context.Context, in *repo.Repo, table, sql string) Choice
 	return func(source Source) (map[string][][]lang.Value, error) {
 		s, ok := source.(*Ledger)
 		if !ok {
-			return nil, fmt.Errorf("%w: only a link to a repository can be queried with SQL", ErrSelect)
+			return nil, hint.With(fmt.Errorf("%w: only a link to a repository can be queried with SQL", ErrSelect),
+				"name the rows by their keys instead: aergo quote LINK TABLE KEY...")
 		}
 		t, err := s.Table(ctx, table)
 		if err != nil {
@@ -68,7 +70,8 @@ func keyPositions(t *lang.Table, head repo.QueryRow) (places []int, err error) {
 	for _, column := range t.Key {
 		at := slices.Index(names, column)
 		if at < 0 {
-			return nil, fmt.Errorf("%w: its result lacks %s, which is a key column of %s", ErrSelect, column, t.Name)
+			return nil, hint.With(fmt.Errorf("%w: its result lacks %s, which is a key column of %s", ErrSelect, column, t.Name),
+				"add "+column+" to the columns after SELECT")
 		}
 		places = append(places, at)
 	}

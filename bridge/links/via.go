@@ -104,7 +104,8 @@ func (w *provenRoute) addHop(ctx context.Context, from Source, name string) erro
 	case next == nil:
 		return fmt.Errorf("%q of %s at height %d: %w", name, w.last().Name, s.block.Height, ErrNoLink)
 	case next.State.IsZero():
-		return fmt.Errorf("%s: %w: %s has not followed a block of it yet", name, ErrTooEarly, w.last().Name)
+		return hint.With(fmt.Errorf("%s: %w: %s has not followed a block of it yet", name, ErrTooEarly, w.last().Name),
+			"run aergo link follow "+name+" in "+w.last().Name+", or ask its operator to; then try again")
 	}
 
 	proof, err := s.Prove(ctx, link.Table, key)
@@ -115,7 +116,10 @@ func (w *provenRoute) addHop(ctx context.Context, from Source, name string) erro
 // checkDestination returns an error if the route leads to another ledger than that of a link.
 func (w *provenRoute) checkDestination(l *link.Link) error {
 	if to := w.last(); to.Lineage != l.Lineage || to.Branch != l.Branch {
-		return fmt.Errorf("%s: %w: route %s leads to branch %s of lineage %s", l.Name, ErrUntrusted, w.proof.Route, to.Branch, to.Lineage.Short())
+		return hint.With(
+			fmt.Errorf("%s: %w: route %s leads to branch %s of lineage %s",
+				l.Name, ErrUntrusted, w.proof.Route, to.Branch, to.Lineage.Short()),
+			"a link on that route now points to another ledger; ask its operator to restore it, or add your link again with another --via")
 	}
 	return nil
 }

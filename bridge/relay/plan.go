@@ -146,7 +146,8 @@ func read(ctx context.Context, from Reader, table string, key ...lang.Value) (al
 	err = from.Records(ctx, table, key, func(r link.Record) error {
 		// No ledger that keeps to the rules has more under way.
 		if all = append(all, message.Row(r)); len(all) > link.MaxLinks*message.MaxUnderWay {
-			return fmt.Errorf("%s of the other ledger: %w", table, repo.ErrTooLarge)
+			return hint.With(fmt.Errorf("%s of the other ledger: %w", table, repo.ErrTooLarge),
+				"it holds more links or messages than aergo allows; ask that ledger's operator to run aergo verify")
 		}
 		return nil
 	})
@@ -201,7 +202,8 @@ func (p *plan) explain(ctx context.Context, from Reader, s *step, lastTime int) 
 	case at < 0:
 		s.Trouble = fmt.Errorf("%w: it has no link back to this ledger", ErrNoLinkBack)
 	case theirs[at].Text("frozen") != "":
-		s.Trouble = fmt.Errorf("%w: its link %.32q is frozen", ErrNoLinkBack, theirs[at].Text("name"))
+		s.Trouble = hint.With(fmt.Errorf("%w: its link %.32q is frozen", ErrNoLinkBack, theirs[at].Text("name")),
+			"ask the target's administrator to run aergo link resume NAME for that link")
 	default:
 		s.Waits = "a relay of " + s.Link
 	}

@@ -38,7 +38,7 @@ func (a Commands) close(ctx context.Context, r repo.API, name string, closed boo
 			"contract %s is a merge resolver, and cannot be closed or opened", name)
 	}
 	if c.Language == languages.First {
-		return cli.Usagef("aergo contract set stores it in the second edition; the repository may need aergo upgrade first",
+		return cli.Usagef("store it again with aergo contract set "+name+" FILE; the repository may need aergo upgrade first",
 			"contract %s uses the first edition of the language, which cannot close contracts", name)
 	}
 

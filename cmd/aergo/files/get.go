@@ -15,6 +15,7 @@ import (
 
 	"aergo/cmd/aergo/cli"
 	"aergo/internal/atomicfile"
+	"aergo/internal/hint"
 	"aergo/ops/blobstore"
 	"aergo/ops/filetable"
 	"aergo/ops/remote"
@@ -108,7 +109,9 @@ func (a Commands) fetchMissing(ctx context.Context, r repo.API, all []target) er
 	}
 	got, err := r.FetchFiles(ctx, req)
 	if err == nil && got.Missing > 0 {
-		err = fmt.Errorf("%s of %d: %w, and no remote has it", cli.Count(got.Missing, "file", "files"), len(all), blobstore.ErrNotHere)
+		err = hint.With(
+			fmt.Errorf("%s of %d: %w, and no remote has it", cli.Count(got.Missing, "file", "files"), len(all), blobstore.ErrNotHere),
+			"ask someone who has the files to run aergo push, or store them again with aergo file put")
 	}
 	return err
 }
@@ -133,7 +136,8 @@ func (a Commands) assignTargets(all []target, o getOptions) (string, error) {
 		}
 		all[i].name = filepath.FromSlash(below)
 		if filetable.CheckPath(all[i].Path) != nil || !filepath.IsLocal(all[i].name) {
-			return "", fmt.Errorf("%w: %q is not a valid file name on this machine", filetable.ErrPath, all[i].Path)
+			return "", hint.With(fmt.Errorf("%w: %q is not a valid file name on this machine", filetable.ErrPath, all[i].Path),
+				"get the other files by their paths, and write this one to standard output: aergo file get PATH --to -")
 		}
 	}
 	return folder, nil

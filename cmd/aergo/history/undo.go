@@ -72,7 +72,7 @@ The error then names the aergo revert command that reverses the change.`,
 			req := repo.UndoRequest{To: to}
 			switch given := c.Flags().Changed("to"); {
 			case given && len(args) > 0:
-				return cli.Usagef("usage: "+c.UseLine(), "undo: N and --to cannot be used together")
+				return cli.Usagef("give only one: aergo undo N, or aergo undo --to NUMBER", "undo: N and --to cannot be used together")
 			case len(args) == 0 && !given:
 				return a.undo(c.Context())
 			case len(args) > 0:

@@ -63,7 +63,7 @@ func (a *commands) open() (host, error) {
 		return host{}, err
 	}
 	if _, err := os.Stat(daemon.FolderOf(location.Root, "")); os.IsNotExist(err) {
-		return host{}, cli.WithHint("name the daemon's root: --root DIR",
+		return host{}, cli.WithHint("name the folder that aergo daemon serves: --root DIR",
 			fmt.Errorf("no daemon has served %s: %w", location.Root, fs.ErrNotExist))
 	} else if err != nil {
 		return host{}, err

@@ -55,7 +55,7 @@ func (f *policyFlags) add(c *cobra.Command) {
 func (f *policyFlags) apply(c *cobra.Command, p *link.Policy) error {
 	if f.depth > link.MaxDepth || f.delay < 0 || f.maxAge < 0 {
 		return cli.Usagef("use values such as --depth 6 or --delay 10m",
-			"--depth is at most %d, and no duration is negative", link.MaxDepth)
+			"--depth must be at most %d, and --delay and --max-age must not be negative", link.MaxDepth)
 	}
 	if c.Flags().Changed("depth") {
 		p.Depth = f.depth

@@ -24,7 +24,7 @@ func TestUsageErrorsNeedNoRepository(t *testing.T) {
 	m.Refuses(map[string]string{
 		"link folow":                                     "did you mean aergo link follow?",
 		"link add Acme! ../acme":                         `"Acme!"`,
-		"link add acme ../acme --delay -1s":              "no duration is negative",
+		"link add acme ../acme --delay -1s":              "--delay and --max-age must not be negative",
 		"link add db postgres://ada:secret@localhost/db": "the address has a password",
 		"link resume acme --key 12":                      "--key:",
 		"quote acme orders --proof file":                 "--proof takes no table",

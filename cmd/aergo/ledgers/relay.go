@@ -47,7 +47,8 @@ deliver.`,
 			ctx := c.Context()
 			switch {
 			case len(folders) > 0 && (follow || always || byHand):
-				return cli.Usagef("write aergo -C DIR relay", "relay: --follow, --always and --by-hand take no folders")
+				return cli.Usagef("leave out the folders; to run it in another repository, write aergo -C DIR relay",
+					"relay: --follow, --always and --by-hand take no folders")
 			case (always || byHand) && r.Link == "":
 				return cli.Usagef("add --link NAME", "relay: --always and --by-hand need a link")
 			case always || byHand:

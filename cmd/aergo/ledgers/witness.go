@@ -55,7 +55,7 @@ func (a Commands) resolveAddress(typed string) (string, error) {
 		return attestor.SQLite + whole, err
 	}
 	if attestor.HasPassword(typed) {
-		return "", cli.Usagef("omit the password here, and put the full address in AERGO_LINK_NAME",
+		return "", cli.Usagef("omit the password here, and put the full address in AERGO_LINK_NAME (NAME is the link's name in capitals)",
 			"the address has a password, which everybody could read in the ledger")
 	}
 	if attestor.IsAddress(typed) {

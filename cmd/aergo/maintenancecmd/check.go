@@ -48,7 +48,7 @@ and the rows are checked by proofs.`,
 		RunE: func(c *cobra.Command, args []string) error {
 			req.Rev = cli.Arg(args, 0)
 			if req.All && req.Rev != "" {
-				return cli.Usagef("usage: "+c.UseLine(), "verify: --all takes no revision")
+				return cli.Usagef("run either aergo verify --all or aergo verify REV", "verify: --all takes no revision")
 			}
 			return a.verify(c.Context(), req)
 		},

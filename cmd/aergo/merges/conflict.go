@@ -178,7 +178,7 @@ func (a Commands) listConflicts(ctx context.Context, r repo.API, at string, all 
 		}
 		a.UI.Printf("\n%s", operationLines(c.Operations))
 		if c.Block.IsZero() {
-			a.UI.Printf("excluded by a commit that is not in this shallow clone\n")
+			a.UI.Printf("excluded by a commit that is not in this shallow clone; aergo fetch --unshallow gets it\n")
 		} else {
 			a.UI.Printf("excluded by commit %s (#%s), %s: %s\n",
 				c.Block.Short(), cli.Number(c.Height), cli.FormatTime(c.Decided), cli.ReasonText(c.Exclusion))

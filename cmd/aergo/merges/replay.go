@@ -109,9 +109,12 @@ func (a Commands) readChanges(ctx context.Context, r repo.API, story repo.Story,
 		at, field := matchRow(rows, arg)
 		switch {
 		case len(story.Operations) == 1 && story.Operations[0].Call != nil:
-			return nil, cli.Usagef("aergo "+story.Operations[0].CallText()+" calls it again with the arguments that you give; then discard this call with aergo excluded drop", "transaction %s calls a contract, and sets no fields itself", story.Transaction)
+			return nil, cli.Usagef("aergo "+story.Operations[0].CallText()+" calls it again with the arguments that you give; "+
+				"then discard this call with aergo excluded drop "+story.Transaction.String(),
+				"transaction %s calls a contract, and sets no fields itself", story.Transaction)
 		case len(rows) == 0:
-			return nil, cli.Usagef("to discard it, run aergo excluded drop", "transaction %s cannot be read", story.Transaction)
+			return nil, cli.Usagef("to discard it, run aergo excluded drop "+story.Transaction.String(),
+				"transaction %s cannot be read", story.Transaction)
 		case at < 0:
 			return nil, cli.Usagef("write "+rows[0].label+":FIELD=VALUE for a row that it changes", "%q does not say which row", ui.Clean(arg))
 		case !strings.Contains(field, "="):

@@ -258,7 +258,7 @@ func (a Commands) checkConsistency(
 		return nil, fmt.Errorf("%s: %w", ui.Clean(against), err)
 	}
 	if old.Lineage != c.Lineage {
-		return nil, cli.Usagef("compare checkpoints of one ledger",
+		return nil, cli.Usagef("give --against a checkpoint that aergo checkpoint wrote for the same repository",
 			"%s belongs to another ledger: its lineage is %s, not %s", ui.Clean(against), old.Lineage.Short(), c.Lineage.Short())
 	}
 	if q.Size != old.Log.Size && old.Log.Size < c.Log.Size {

@@ -143,7 +143,7 @@ func (a Commands) setName(ctx context.Context, n directory.Name) error {
 func parseAmount(typed string) (uint64, error) {
 	n, err := strconv.ParseUint(typed, 10, 63)
 	if err != nil {
-		return 0, cli.Usagef("write it in digits", "%q is not a number of tokens", typed)
+		return 0, cli.Usagef("give a whole number that is not negative, such as 100", "%q is not a number of tokens", typed)
 	}
 	return n, nil
 }

@@ -70,7 +70,7 @@ AERGO_HOME=$PWD/.home aergo daemon`,
 				return cli.Usagef(fmt.Sprintf("use 1 to %d nodes", localMost), "network local: cannot run %d nodes", req.nodes)
 			}
 			if req.data != localnet.Repository && req.data != "none" {
-				return cli.Usagef("use sample or none", "network local: there is no data %q", req.data)
+				return cli.Usagef("use --data sample or --data none", "network local: there is no data %q", req.data)
 			}
 			if req.network, err = options.foundingParams(a, c, localSlot, req.nodes); err != nil {
 				return err

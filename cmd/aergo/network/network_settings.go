@@ -147,7 +147,8 @@ func withKnownSettings(err error) error {
 	for _, s := range (directory.Network{}).Settings() {
 		names = append(names, s.Name)
 	}
-	return cli.Usagef("the engines are "+strings.Join(directory.Engines(), ", ")+"; the settings "+strings.Join(names, ", "), "%v", err)
+	return cli.Usagef("the engines are "+strings.Join(directory.Engines(), ", ")+"; the settings are "+strings.Join(names, ", "),
+		"%v", err)
 }
 
 func newNetworkSettings(a Commands) *cobra.Command {

@@ -104,7 +104,7 @@ func (a *commands) open() (users *people.Registry, by string, err error) {
 		return nil, "", err
 	}
 	if _, err := os.Stat(filepath.Join(root, ".daemon")); err != nil && a.root == "" && root == here {
-		return nil, "", cli.WithHint("name the daemon's root: aergo people --root DIR",
+		return nil, "", cli.WithHint("name the folder that aergo daemon serves: aergo people --root DIR",
 			fmt.Errorf("no daemon has served this folder: %w", fs.ErrNotExist))
 	}
 	return Open(a.App, root)

@@ -46,7 +46,7 @@ func (a Commands) Create() *cobra.Command {
 				return cli.Usagef("write https://HOST/NAME or aergo://HOST:PORT/NAME; aergo init creates a local repository",
 					"create: %q is not the address of a repository on a host", address)
 			case empty && c.Flags().Changed("origin"):
-				return cli.Usagef("aergo clone --origin names the remote of a clone",
+				return cli.Usagef("leave out --origin; to name the remote when you clone it later, use aergo clone --origin",
 					"create: --empty adds no remote, so it cannot be combined with --origin")
 			case empty:
 				return a.createEmpty(c.Context(), address)

@@ -252,7 +252,8 @@ func groupNumber(typed string) (int, error) {
 	}
 	n, err := strconv.ParseUint(number, 10, 31)
 	if err != nil {
-		return 0, cli.Usagef("id lists your groups; give a group from a directory service by its number", "share: unknown group %q", typed)
+		return 0, cli.Usagef("run id to list your groups; give a group from a directory service, such as LDAP, by its number",
+			"share: unknown group %q", typed)
 	}
 	return int(n), nil
 }

@@ -10,6 +10,7 @@ import (
 
 	"aergo/cmd/aergo/cli"
 	"aergo/cmd/aergo/ui"
+	"aergo/internal/hint"
 	"aergo/repo"
 	"aergo/repo/gather"
 	"aergo/repo/object"
@@ -121,7 +122,8 @@ func queueLines(ctx context.Context, in io.Reader, client *gather.Client, queued
 
 	err := lines.Err()
 	if errors.Is(err, bufio.ErrTooLong) {
-		err = atLine(number, fmt.Errorf("%w: a line has at most %d bytes", repo.ErrTooLarge, repo.MaxSubmissionBytes))
+		err = atLine(number, hint.With(fmt.Errorf("%w: a line has at most %d bytes", repo.ErrTooLarge, repo.MaxSubmissionBytes),
+			"split that line's transactions over several lines, and submit the lines from there on again"))
 	}
 	queued <- queuedLine{err: err}
 }

@@ -37,7 +37,8 @@ func (a Commands) importSince(
 	path, err := a.Path(file)
 	if err != nil || len(o.files) > 1 || file == "-" || o.Format == "" {
 		if o.base != "" && err == nil {
-			err = cli.Usagef("leave --base out", "import: --base needs a single file of a known format")
+			err = cli.Usagef("name exactly one file, not standard input, and give its --format; or leave --base out",
+				"import: --base needs a single file of a known format")
 		}
 		return done, false, err
 	}
