@@ -215,7 +215,8 @@ func lookup(ctx context.Context, source repo.Source, h object.Hash) (data, seal 
 	}
 	seal, err = source.Seal(ctx, h)
 	if err == nil && (len(data) > store.MaxObjectBytes || len(seal) > store.MaxSealBytes) {
-		err = fmt.Errorf("object %s: %w: it has %d bytes, and %d of a seal", h.Short(), store.ErrCorrupt, len(data), len(seal))
+		err = fmt.Errorf("object %s: %w: it is too large to send: it has %d bytes, and its signature %d",
+			h.Short(), store.ErrCorrupt, len(data), len(seal))
 	}
 	return data, seal, err
 }

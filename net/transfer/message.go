@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"aergo/branch"
+	"aergo/internal/hint"
 	"aergo/repo"
 	"aergo/repo/object"
 	"aergo/repo/ref"
@@ -328,7 +329,8 @@ func clip(s string) string {
 func CheckRepository(name string) error {
 	parts := strings.Split(name, "/")
 	if len(parts) > 8 {
-		return fmt.Errorf("repository: %w", &ref.NameError{Name: name, Rule: "must not have more than 8 parts"})
+		return hint.With(fmt.Errorf("repository: %w", &ref.NameError{Name: name, Rule: "must not have more than 8 parts"}),
+			"use a repository name with at most 7 slashes")
 	}
 	for _, part := range parts {
 		if err := ref.Name(part).Check(); err != nil {

@@ -14,6 +14,7 @@ import (
 
 	"github.com/go-git/go-billy/v5"
 
+	"aergo/internal/problem"
 	"aergo/repo/durable"
 	"aergo/repo/object"
 	"aergo/repo/store"
@@ -107,6 +108,12 @@ func prefix(h object.Hash) uint64 { return binary.BigEndian.Uint64(h[:]) }
 
 // errRecord says that no record is where one was looked for.
 var errRecord = errors.New("invalid record in the temporary transfer file")
+
+// unreadableError returns the error for an object that a spool has, but cannot read back.
+func unreadableError(h object.Hash, cause error) error {
+	return problem.Explain(fmt.Errorf("%s: %w: %w", h, store.ErrNotFound, cause),
+		"a temporary file of the transfer cannot be read", "check that the disk has free space, and run the command again")
+}
 
 // record is an object in a spool.
 type record struct {
@@ -232,7 +239,7 @@ func (s *spool) get(ctx context.Context, h object.Hash) (data, seal []byte, err 
 		return nil, nil, err
 	}
 	if data, err = s.plain(r); err != nil {
-		return nil, nil, fmt.Errorf("%s: %w: %w", h, store.ErrNotFound, err)
+		return nil, nil, unreadableError(h, err)
 	}
 	return data, r.seal, nil
 }
@@ -271,7 +278,7 @@ func (s *spool) read(ctx context.Context, h object.Hash) (record, error) {
 		err = errRecord
 	}
 	if err != nil {
-		return record{}, fmt.Errorf("%s: %w: %w", h, store.ErrNotFound, err)
+		return record{}, unreadableError(h, err)
 	}
 	return r, nil
 }

@@ -245,7 +245,8 @@ func Govern(ctx context.Context, r *plumbing.Repository, s mempool.Submission) (
 			return nil
 		}
 		if at, names, shared := after.SharedAddress(); shared {
-			return fmt.Errorf("address %s: %w: both %s and %s use it", at, directory.ErrBadChange, names[0], names[1])
+			return hint.With(fmt.Errorf("address %s: %w: both %s and %s use it", at, directory.ErrBadChange, names[0], names[1]),
+				"give each of them an address of its own; aergo directory show lists the addresses, and aergo directory add changes them")
 		}
 		return nil
 	})

@@ -49,7 +49,7 @@ func ParseTicket(s string) (Ticket, error) {
 	}
 	anchor, err := hex.DecodeString(parts[2])
 	if err != nil || len(anchor) != object.HashSize {
-		return Ticket{}, fmt.Errorf("%w: its anchor is not a hash", ErrBadTicket)
+		return Ticket{}, fmt.Errorf("%w: its third part, the anchor, is not a complete hash", ErrBadTicket)
 	}
 	t.Anchor = object.Hash(anchor)
 	return t, nil

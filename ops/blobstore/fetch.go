@@ -7,6 +7,7 @@ import (
 	"os"
 	"slices"
 
+	"aergo/internal/problem"
 	"aergo/ops/exchange"
 	"aergo/ops/plumbing"
 	"aergo/repo/object"
@@ -138,7 +139,10 @@ func (f *fetchJob) fetchPart(ref object.BlobRef) error {
 		return err
 	}
 	if actual := object.Sum(data); actual != ref.Hash {
-		return fmt.Errorf("chunk %s: %w: the received data has the hash %s", ref.Hash.Short(), store.ErrCorrupt, actual.Short())
+		return problem.Explain(
+			fmt.Errorf("chunk %s: %w: the received data has the hash %s", ref.Hash.Short(), store.ErrCorrupt, actual.Short()),
+			"the file's contents arrived damaged",
+			"try again; if it still fails, run aergo fsck in the repository that sent them")
 	}
 	children, err := object.FilePartsOf(ref, data)
 	if err != nil {

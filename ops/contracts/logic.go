@@ -235,7 +235,8 @@ func contractOf(name string, row query.Row) (Contract, error) {
 
 	text, ok := vm.SourceIn(row.Data, in)
 	if !ok {
-		return Contract{}, fmt.Errorf("contract %q: %w: its source code is missing", name, ErrNoContract)
+		return Contract{}, hint.With(fmt.Errorf("contract %q: %w: its source code is missing", name, ErrNoContract),
+			"set its source again with aergo contract set NAME FILE, then run aergo commit")
 	}
 	source := []byte(text)
 	return Contract{Name: name, Kind: string(word), Source: source, Hash: object.Sum(source), Language: language}, nil

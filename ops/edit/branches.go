@@ -157,7 +157,8 @@ func DeleteBranch(ctx context.Context, r *plumbing.Repository, name ref.Name, fo
 				return err
 			}
 			if n := len(inbox.Open); n > 0 {
-				return fmt.Errorf("branch %s: %w: it has submissions that are not committed yet (%d)", name, ErrUnmerged, n)
+				return hint.With(fmt.Errorf("branch %s: %w: it has submissions that are not committed yet (%d)", name, ErrUnmerged, n),
+					"wait until aergo daemon has committed them, or delete it anyway: aergo branch -D NAME")
 			}
 			if merged, err := isMergedElsewhere(ctx, r, b); err != nil || !merged {
 				if err == nil {

@@ -66,5 +66,6 @@ func (ch *schemaChanger) checkNameIsFree(name string) error {
 	if now := ch.schemas.TableName(other); now != name {
 		problem = name + " is the original name of table " + now + ", and stays reserved"
 	}
-	return hint.With(fmt.Errorf("table %s: %w: %s", ch.schemas.TableName(ch.req.Table), ErrRefused, problem), "aergo ls lists the tables")
+	return hint.With(fmt.Errorf("table %s: %w: %s", ch.schemas.TableName(ch.req.Table), ErrRefused, problem),
+		"choose another name; aergo ls lists the tables")
 }

@@ -10,6 +10,7 @@ import (
 
 	"aergo/branch"
 	"aergo/branch/runset"
+	"aergo/internal/hint"
 	"aergo/ops/exchange"
 	"aergo/ops/explain"
 	"aergo/ops/plumbing"
@@ -192,7 +193,8 @@ func traceItems(ctx context.Context, l *branch.Ledger, head branch.Block, items 
 		}
 	}
 	for batch := range open {
-		return nil, fmt.Errorf("batch %s: %w: it is not on this branch", batch.Short(), plumbing.ErrNoRevision)
+		return nil, hint.With(fmt.Errorf("batch %s: %w: it is not on this branch", batch.Short(), plumbing.ErrNoRevision),
+			"check out a branch that has this change, and revert it there; aergo branch lists the branches")
 	}
 	slices.Reverse(blocks)
 	return slices.Concat(blocks...), nil

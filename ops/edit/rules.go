@@ -56,7 +56,8 @@ func (ch *schemaChanger) changeRules() error {
 			return f.Name == name || err == nil && slices.Contains([]string{name, "check (" + name + ")"}, r.Describe(ch.next))
 		})
 		if at < 0 {
-			return fmt.Errorf("table %s: %w: it has no rule %q", ch.req.Table, ErrRule, name)
+			return hint.With(fmt.Errorf("table %s: %w: it has no rule %q", ch.req.Table, ErrRule, name),
+				"write the rule exactly as aergo schema TABLE prints it")
 		}
 		ch.next.Rules = slices.Delete(ch.next.Rules, at, at+1)
 	}
@@ -132,7 +133,8 @@ func (ch *schemaChanger) markReferenced(want Rule) error {
 		return err
 	}
 	if other == nil || len(other.Key) == 0 {
-		return fmt.Errorf("table %s: %w: it refers to %s, which does not exist or has no key", ch.req.Table, ErrRule, name)
+		return hint.With(fmt.Errorf("table %s: %w: it refers to %s, which does not exist or has no key", ch.req.Table, ErrRule, name),
+			"check the name with aergo ls; to give that table a key, run aergo schema TABLE --key COLUMN")
 	}
 	if err := ch.checkReferencedKey(want, other.Key); err != nil {
 		return err

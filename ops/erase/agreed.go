@@ -9,6 +9,7 @@ import (
 
 	"aergo/branch"
 	"aergo/branch/erasure"
+	"aergo/internal/hint"
 	"aergo/ops/plumbing"
 	"aergo/repo/object"
 	"aergo/repo/store"
@@ -29,7 +30,8 @@ func Check(ctx context.Context, r *plumbing.Repository, w store.Writer, e erasur
 		return err
 	}
 	if e.Block != l.Directory.ID {
-		return fmt.Errorf("%w: it cites an outdated block of the Directory", ErrNotYours)
+		return hint.With(fmt.Errorf("%w: it cites an outdated block of the Directory", ErrNotYours),
+			"the permissions changed in the meantime, and nothing was erased; run aergo erase again")
 	}
 	dated := *e.Tag
 	dated.TimeMillis = max(dated.TimeMillis, nowMillis) // an expired key cannot backdate the tag

@@ -8,6 +8,7 @@ import (
 	"aergo/branch"
 	"aergo/branch/erasure"
 	"aergo/consensus/directory"
+	"aergo/internal/hint"
 	"aergo/ops/plumbing"
 	"aergo/ops/walk"
 	"aergo/repo/key"
@@ -109,7 +110,8 @@ func authorize(
 				return err
 			}
 			if others[p.Object] {
-				return fmt.Errorf("object %s: %w: it belongs to another commit", p.Object.Short(), ErrNotYours)
+				return hint.With(fmt.Errorf("object %s: %w: it belongs to another commit", p.Object.Short(), ErrNotYours),
+					"the erasure was not accepted, since it also changes other commits; tell the administrator who ran aergo erase")
 			}
 		}
 	}

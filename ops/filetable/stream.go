@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"io"
 
+	"aergo/internal/problem"
 	"aergo/repo/object"
 )
 
@@ -85,7 +86,9 @@ func unpack(in io.Reader, fn func(h Header, from io.Reader) error) error {
 			return err
 		}
 		if size > maxHeaderBytes {
-			return fmt.Errorf("stream of files: %w: header of %d bytes", object.ErrMalformed, size)
+			return problem.Explain(fmt.Errorf("stream of files: %w: header of %d bytes", object.ErrMalformed, size),
+				"the files did not arrive intact",
+				"run the command again; if it still fails, use the same version of aergo on both sides")
 		}
 		head := make([]byte, size)
 		if _, err := io.ReadFull(r, head); err != nil {

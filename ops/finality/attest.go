@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"aergo/consensus/lightclient"
+	"aergo/internal/hint"
 	"aergo/ops/plumbing"
 )
 
@@ -45,7 +46,9 @@ func ProveConsistency(ctx context.Context, r *plumbing.Repository, then, now uin
 		return lightclient.Consistency{}, err
 	}
 	if uint64(len(ids)) < now {
-		return lightclient.Consistency{}, fmt.Errorf("log of %d blocks: %w: only the network's nodes have the complete log", now, ErrNoFinality)
+		return lightclient.Consistency{}, hint.With(
+			fmt.Errorf("log of %d blocks: %w: only the network's nodes have the complete log", now, ErrNoFinality),
+			"use a node of the network instead of a clone; aergo network status lists their addresses")
 	}
 	return lightclient.ProveConsistency(ids[:now], then)
 }

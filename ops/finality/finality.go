@@ -14,7 +14,6 @@ import (
 	"github.com/go-git/go-billy/v5"
 
 	"aergo/consensus/lightclient"
-	"aergo/internal/hint"
 	"aergo/internal/problem"
 	"aergo/ops/plumbing"
 	"aergo/repo/durable"
@@ -58,11 +57,14 @@ func Set(ctx context.Context, r *plumbing.Repository, f *lightclient.Finality, n
 	}
 	data := f.Encode()
 	if len(data) > r.Opts.Limits.FinalityBytes {
-		return fmt.Errorf("finality certificate of %d bytes: %w", len(data), plumbing.ErrTooLarge)
+		return problem.Explain(fmt.Errorf("finality certificate of %d bytes: %w", len(data), plumbing.ErrTooLarge),
+			"the network's proof that its commits are final is too large to store",
+			"install the newest version of aergo; if it still fails, tell the operators of the network")
 	}
 	n := uint64(len(newBlocks))
 	if n == 0 || n > f.Height() || newBlocks[n-1] != f.ID() {
-		return hint.With(fmt.Errorf("the certificate for height %d does not match the last of the %d new blocks", f.Height(), n),
+		return problem.Explain(fmt.Errorf("the certificate for height %d does not match the last of the %d new blocks", f.Height(), n),
+			"cannot confirm that the new commits are final",
 			"run aergo verify; if it passes, fetch from another node of the network")
 	}
 	if err := r.FS.MkdirAll(plumbing.NetworkFolder, 0o777); err != nil {

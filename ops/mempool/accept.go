@@ -132,7 +132,9 @@ func rehearseGroup(
 			continue
 		}
 		if q.contents.OpenBytes+freshBytes+req.SizeBytes() > r.Opts.Limits.PoolBytes {
-			req.err = fmt.Errorf("branch %s: %w: %d bytes are waiting to be committed", b.Name, ErrFull, q.contents.OpenBytes+freshBytes)
+			req.err = hint.With(
+				fmt.Errorf("branch %s: %w: %d bytes are waiting to be committed", b.Name, ErrFull, q.contents.OpenBytes+freshBytes),
+				"submit it again after the branch's next commit")
 			continue
 		}
 		var accepted *branch.AcceptedBatch

@@ -218,7 +218,7 @@ func checkSeals(ctx context.Context, keys *key.Cache, workers int, group []*requ
 // readUnverified is ReadBatch, but for the signature.
 func readUnverified(ctx context.Context, r *plumbing.Repository, s Submission) (*branch.AcceptedBatch, *branch.Ledger, error) {
 	if size := s.SizeBytes(); size > MaxSubmissionBytes {
-		return nil, nil, fmt.Errorf("%d bytes: %w: the limit is %d", size, plumbing.ErrTooLarge, MaxSubmissionBytes)
+		return nil, nil, fmt.Errorf("submission of %d bytes: %w: the limit is %d", size, plumbing.ErrTooLarge, MaxSubmissionBytes)
 	}
 	a, err := branch.ReadAcceptedBatch(s.Batch, s.Seal, s.Chunks)
 	if err != nil {

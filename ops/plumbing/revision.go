@@ -11,6 +11,7 @@ import (
 
 	"aergo/branch"
 	"aergo/internal/dates"
+	"aergo/internal/hint"
 	"aergo/internal/problem"
 	"aergo/repo/object"
 	"aergo/repo/ref"
@@ -25,6 +26,9 @@ var (
 	// ErrDetached means that a change needs a branch, but a tag is checked out.
 	ErrDetached = problem.New("repo.detached", "a tag is checked out, which is read-only")
 )
+
+// hintRevisions is the hint for a revision that is written in a form that does not exist.
+const hintRevisions = "aergo help revisions lists the ways to name a commit"
 
 // minPrefix is the minimum number of hex digits in a hash prefix.
 const minPrefix = 4
@@ -63,7 +67,8 @@ func (r *Repository) Resolve(ctx context.Context, rev string) (branch.Block, err
 	}
 	b, err = l.Back(ctx, b, back)
 	if errors.Is(err, store.ErrNotFound) {
-		return branch.Block{}, fmt.Errorf("%q: %w: the history does not go back that far", rev, ErrNoRevision)
+		return branch.Block{}, hint.With(fmt.Errorf("%q: %w: the history does not go back that far", rev, ErrNoRevision),
+			"go back fewer commits; aergo log lists them")
 	}
 	return b, err
 }
@@ -85,11 +90,13 @@ func SplitAncestor(rev string) (base string, back uint64, err error) {
 		if number := rest[1:end]; number != "" {
 			n, err = strconv.ParseUint(number, 10, 32)
 			if err != nil {
-				return "", 0, fmt.Errorf("%q: %w: ~ must be followed by a number, as in master~3", rev, ErrNoRevision)
+				return "", 0, hint.With(fmt.Errorf("%q: %w: ~ must be followed by a number, as in master~3", rev, ErrNoRevision),
+					hintRevisions)
 			}
 			if sign == '^' && n > 1 {
-				return "", 0, fmt.Errorf("%q: %w: a merge's other parents have no short name; find their hashes with aergo log --graph",
-					rev, ErrNoRevision)
+				return "", 0, hint.With(
+					fmt.Errorf("%q: %w: a merge's other parents have no short name; find their hashes with aergo log --graph",
+						rev, ErrNoRevision), hintRevisions)
 			}
 		}
 		back += n
@@ -133,10 +140,12 @@ func (r *Repository) resolveBase(ctx context.Context, l *branch.Ledger, base str
 		return r.resolveTime(ctx, l, base, "HEAD", base)
 	}
 	if name, _, found := strings.Cut(base, ":"); found {
-		return object.Hash{}, fmt.Errorf("%q: %w: REV:FILE is not supported; to get a table at that commit, run aergo export TABLE --at %s",
-			base, ErrNoRevision, cmp.Or(name, "REV"))
+		return object.Hash{}, hint.With(
+			fmt.Errorf("%q: %w: REV:FILE is not supported; to get a table at that commit, run aergo export TABLE --at %s",
+				base, ErrNoRevision, cmp.Or(name, "REV")), hintRevisions)
 	} else if strings.HasPrefix(base, ".") {
-		return object.Hash{}, fmt.Errorf("%q: %w: a range is written with two dots, as in master..side", base, ErrNoRevision)
+		return object.Hash{}, hint.With(fmt.Errorf("%q: %w: a range is written with two dots, as in master..side", base, ErrNoRevision),
+			hintRevisions)
 	}
 	if slash {
 		return object.Hash{}, fmt.Errorf("%q: %w: no branch, tag or remote branch has this name", base, ErrNoRevision)
@@ -177,7 +186,8 @@ func (r *Repository) resolveHeight(ctx context.Context, l *branch.Ledger, name, 
 	}
 	b, err := l.AtHeight(ctx, head, n)
 	if errors.Is(err, store.ErrNotFound) {
-		return object.Hash{}, fmt.Errorf("%q: %w: its head is at height %d", name+"@"+height, ErrNoRevision, head.Height)
+		return object.Hash{}, hint.With(fmt.Errorf("%q: %w: its head is at height %d", name+"@"+height, ErrNoRevision, head.Height),
+			"the number after @ counts commits from the first; give a smaller one, or a hash from aergo log")
 	}
 	return b.ID, err
 }
@@ -187,8 +197,8 @@ func (r *Repository) resolveHeight(ctx context.Context, l *branch.Ledger, name, 
 func (r *Repository) resolveTime(ctx context.Context, l *branch.Ledger, asked, rev, text string) (object.Hash, error) {
 	at, ok := dates.Parse(text, r.Opts.Clock())
 	if !ok {
-		return object.Hash{}, fmt.Errorf("%q: %w: @ must be followed by a height or a time, as in master@12 or master@2026-01-31",
-			asked, ErrNoRevision)
+		return object.Hash{}, hint.With(fmt.Errorf("%q: %w: @ must be followed by a height or a time, as in master@12 or master@2026-01-31",
+			asked, ErrNoRevision), hintRevisions)
 	}
 	id, err := r.resolveBase(ctx, l, rev)
 	if err != nil {
@@ -198,12 +208,14 @@ func (r *Repository) resolveTime(ctx context.Context, l *branch.Ledger, asked, r
 	for err == nil && int64(b.TimeMillis) > at.Last.UnixMilli() {
 		if b.Parent.IsZero() {
 			began := time.UnixMilli(int64(b.TimeMillis)).Format("2006-01-02 15:04")
-			return object.Hash{}, fmt.Errorf("%q: %w: the history begins at %s", asked, ErrNoRevision, began)
+			return object.Hash{}, hint.With(fmt.Errorf("%q: %w: the history begins at %s", asked, ErrNoRevision, began),
+				"give a later time; aergo log lists the commits with their times")
 		}
 		b, err = l.Back(ctx, b, 1)
 	}
 	if errors.Is(err, store.ErrNotFound) {
-		return object.Hash{}, fmt.Errorf("%q: %w: this clone's history does not go back that far", asked, ErrNoRevision)
+		return object.Hash{}, hint.With(fmt.Errorf("%q: %w: this clone's history does not go back that far", asked, ErrNoRevision),
+			"run aergo fetch --unshallow to get the whole history, or give a later time")
 	}
 	return b.ID, err
 }
@@ -294,8 +306,8 @@ func (r *Repository) resolveOperation(ctx context.Context, l *branch.Ledger, nam
 	rev := name + "@{" + operation
 	operation, closed := strings.CutSuffix(operation, "}")
 	if !closed {
-		return object.Hash{}, fmt.Errorf("%q: %w: @{ must be followed by a number or a time, and then }, as in master@{1}",
-			rev, ErrNoRevision)
+		return object.Hash{}, hint.With(fmt.Errorf("%q: %w: @{ must be followed by a number or a time, and then }, as in master@{1}",
+			rev, ErrNoRevision), hintRevisions)
 	}
 	n, err := strconv.ParseUint(operation, 10, 32)
 	if err != nil {
@@ -333,5 +345,6 @@ func (r *Repository) resolveOperation(ctx context.Context, l *branch.Ledger, nam
 			}
 		}
 	}
-	return object.Hash{}, fmt.Errorf("%q: %w: the operation log does not go back that far", rev, ErrNoRevision)
+	return object.Hash{}, hint.With(fmt.Errorf("%q: %w: the operation log does not go back that far", rev, ErrNoRevision),
+		"give a smaller number; aergo op log lists the commands that have moved branches")
 }

@@ -50,7 +50,7 @@ func (r *Repository) selectUndone(ctx context.Context, req UndoRequest) ([]oplog
 			"aergo op log lists the commands that can be undone")
 	case found < req.Count:
 		return nil, hint.With(fmt.Errorf("undo %d: %w: the operation log has only %d", req.Count, ErrNothing, found),
-			"aergo op log lists the commands that can be undone")
+			"nothing was undone; give a smaller number: aergo op log lists the commands that can be undone")
 	}
 	if err := r.checkNoDaemon(entries); err != nil {
 		return nil, err

@@ -8,6 +8,7 @@ import (
 	"unicode/utf8"
 
 	"aergo/branch/approval"
+	"aergo/internal/hint"
 	"aergo/ops/mempool"
 	"aergo/ops/plumbing"
 	"aergo/repo/key"
@@ -144,8 +145,9 @@ func (a *Act) check() error {
 
 	switch {
 	case len(a.Title) > MaxTitleBytes || len(a.Text) > MaxTextBytes || max(len(c.Table), len(c.Row), len(c.Field)) > maxCellBytes:
-		return fmt.Errorf("%w: the limits are %d bytes for a title, %d for a text and %d for a key",
-			plumbing.ErrTooLarge, MaxTitleBytes, MaxTextBytes, maxCellBytes)
+		return hint.With(fmt.Errorf("%w: the limits are %d bytes for a title, %d for a text and %d for a key",
+			plumbing.ErrTooLarge, MaxTitleBytes, MaxTextBytes, maxCellBytes),
+			"shorten the title or the text, and try again; nothing was changed")
 	case !slices.Contains([]Kind{Open, Comment, Approve, RequestChanges, Close, Reopen, Merge}, a.Kind):
 		return bad(fmt.Sprintf("unknown action %q", a.Kind))
 	case slices.ContainsFunc([]string{a.Title, a.Text, c.Table, c.Row, c.Field}, isInvalid):

@@ -337,7 +337,8 @@ func requireFiles(ctx context.Context, r *plumbing.Repository, from exchange.Sou
 
 // missingError returns the error for file contents that the other side lacks too.
 func missingError(missing []object.FileRef) error {
-	return fmt.Errorf("file %s and %d more: %w, or on the remote", missing[0].Hash.Short(), len(missing)-1, blobstore.ErrNotHere)
+	return hint.With(fmt.Errorf("file %s and %d more: %w, or on the remote", missing[0].Hash.Short(), len(missing)-1, blobstore.ErrNotHere),
+		"run aergo fetch ADDRESS with a repository that has the content, or store the file again with aergo file put")
 }
 
 // fetchRemainingFiles runs after a fetch, and gets the contents that prefetchFiles skipped: in a partial

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"aergo/branch"
+	"aergo/internal/hint"
 	"aergo/ops/exchange"
 	"aergo/ops/plumbing"
 	"aergo/repo/object"
@@ -29,7 +30,8 @@ func (cl *cloneJob) resolveAt(ctx context.Context, rc *Receiver) (ref.Branch, er
 	}
 	start, err = rc.chain().Back(ctx, start, back)
 	if errors.Is(err, store.ErrNotFound) {
-		err = fmt.Errorf("%q: %w: the history does not go back that far", cl.req.At, plumbing.ErrNoRevision)
+		err = hint.With(fmt.Errorf("%q: %w: the history does not go back that far", cl.req.At, plumbing.ErrNoRevision),
+			"go back fewer commits, or clone without --at and list them with aergo log")
 	}
 	if err != nil {
 		return ref.Branch{}, err
@@ -64,10 +66,12 @@ func (cl *cloneJob) resolveBase(ctx context.Context, rc *Receiver, base string) 
 	}
 	n, err := strconv.ParseUint(height, 10, 64)
 	if err != nil {
-		return b, at, fmt.Errorf("%q: %w: @ must be followed by a height, as in master@12", base, plumbing.ErrNoRevision)
+		return b, at, hint.With(fmt.Errorf("%q: %w: @ must be followed by a height, as in master@12", base, plumbing.ErrNoRevision),
+			"the number after @ counts commits from the first; you can also give a branch, a tag or a commit's hash")
 	}
 	if n > at.Height {
-		return b, at, fmt.Errorf("%q: %w: its head is at height %d", base, plumbing.ErrNoRevision, at.Height)
+		return b, at, hint.With(fmt.Errorf("%q: %w: its head is at height %d", base, plumbing.ErrNoRevision, at.Height),
+			"the number after @ counts commits from the first; give a smaller one, or a commit's hash")
 	}
 	at, err = rc.chain().AtHeight(ctx, at, n)
 	return b, at, err
@@ -118,7 +122,9 @@ func (cl *cloneJob) findByPrefix(ctx context.Context, rc *Receiver, prefix strin
 		open = append(open, b.Parent, b.Absorbed)
 	}
 	if found.IsZero() {
-		return found, fmt.Errorf("remote: %q: %w: no commit on its branches has this hash prefix", prefix, plumbing.ErrNoRevision)
+		return found, hint.With(
+			fmt.Errorf("remote: %q: %w: no commit on its branches has this hash prefix", prefix, plumbing.ErrNoRevision),
+			"check the hash with aergo log --all in the remote repository, or give a branch or tag")
 	}
 	return found, nil
 }

@@ -136,7 +136,8 @@ func openSubmitTarget(
 	}
 	tracked, _, err := lookUp(r, remote)
 	if err == nil && tracked == "" {
-		err = fmt.Errorf("%q: %w: give a remote that you have fetched from", remote, ErrNoRemote)
+		err = hint.With(fmt.Errorf("%q: %w: give a remote that you have fetched from", remote, ErrNoRemote),
+			"run aergo remote add NAME ADDRESS and aergo fetch NAME, then submit with --to NAME")
 	}
 	if err != nil {
 		return nil, on, nil, err

@@ -11,6 +11,7 @@ import (
 
 	"github.com/go-git/go-billy/v5"
 
+	"aergo/internal/hint"
 	"aergo/internal/problem"
 	"aergo/repo/durable"
 )
@@ -119,7 +120,8 @@ func (k *Keyring) Load(ctx context.Context, name string) (Private, error) {
 		return Private{}, err
 	}
 	if inside != name {
-		return Private{}, fmt.Errorf("%s:2: %w: it is the key of %s", path, ErrBadKeyFile, inside)
+		return Private{}, hint.With(fmt.Errorf("%s:2: %w: it is the key of %s", path, ErrBadKeyFile, inside),
+			"if the file was renamed, give it its old name back; otherwise restore it from a backup")
 	}
 	return priv, nil
 }
