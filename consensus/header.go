@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"fmt"
 
+	"aergo/internal/problem"
 	"aergo/repo/key"
 	"aergo/repo/object"
 )
@@ -51,14 +52,14 @@ type Block struct {
 // body, but does not verify the seal.
 func NewBlock(read HeaderDecoder, raw []byte, seal key.Signature, body []byte) (*Block, error) {
 	if len(raw) > MaxRawBytes || len(body) > MaxBodyBytes {
-		return nil, fmt.Errorf("%w: block of %d and %d bytes", object.ErrMalformed, len(raw), len(body))
+		return nil, malformedBlock(fmt.Errorf("%w: block of %d and %d bytes", object.ErrMalformed, len(raw), len(body)))
 	}
 	h, err := read(raw)
 	if err != nil {
 		return nil, err
 	}
 	if h.Operations != HashBody(body) {
-		return nil, fmt.Errorf("%w: the body does not match the header", object.ErrMalformed)
+		return nil, malformedBlock(fmt.Errorf("%w: the body does not match the header", object.ErrMalformed))
 	}
 	return &Block{Header: *h, ID: object.Sum(raw), Raw: raw, Seal: seal, Body: body}, nil
 }
@@ -159,4 +160,10 @@ func ReadSignature(r *object.Reader) key.Signature {
 		return key.Signature{}
 	}
 	return key.Signature(b)
+}
+
+// malformedBlock explains that err is about a block of the network, and not about the repository's data.
+func malformedBlock(err error) error {
+	return problem.Explain(err, "a block of the network is malformed or too large, so it was rejected",
+		"aergo network status shows whether the network still works; if this repeats, compare aergo version on all delegates")
 }

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"aergo/format/locale"
+	"aergo/internal/hint"
 	"aergo/repo/state/key"
 	"aergo/table/keytext"
 	"aergo/table/rowcodec"
@@ -220,7 +221,9 @@ func (c *csvLineEncoder) loadCells(tuple, row []byte) (err error) {
 		}
 		kind := value.KindOf(field.Value)
 		if kind == value.KindLong {
-			return fmt.Errorf("key %s: field %q: %w: its long value was not loaded", describeKey(tuple), field.Name, ErrType)
+			return hint.With(
+				fmt.Errorf("key %s: field %q: %w: its long value was not loaded", describeKey(tuple), field.Name, ErrType),
+				"your data is not at fault; report this as a bug, with your command and the output of aergo version")
 		}
 		c.loadCell(rest[0], kind, field.Value)
 	}

@@ -34,7 +34,8 @@ func (d *Directory) MayAct(k Key, name string, now func() uint64) error {
 	case record.State == Revoked:
 		return fmt.Errorf("%s: %w: its key is revoked", name, ErrMayNotAct)
 	case !isCurrent:
-		return fmt.Errorf("%s: %w: its key has been replaced", name, ErrMayNotAct)
+		return hint.With(fmt.Errorf("%s: %w: its key has been replaced", name, ErrMayNotAct),
+			"choose the identity that has the new key with AERGO_IDENTITY; aergo directory show lists the current keys")
 	case i.Kind == Server && d.network == nil:
 		return fmt.Errorf("%s: %w: it is a server, not a client", name, ErrMayNotAct)
 	case i.Since == 0 && i.Until == 0:
@@ -43,8 +44,9 @@ func (d *Directory) MayAct(k Key, name string, now func() uint64) error {
 	at := now()
 	switch {
 	case at < i.Since:
-		return fmt.Errorf("%s: %w: it is not valid before %s",
-			name, ErrMayNotAct, time.UnixMilli(int64(i.Since)).UTC().Format(time.DateTime))
+		return hint.With(fmt.Errorf("%s: %w: it is not valid before %s",
+			name, ErrMayNotAct, time.UnixMilli(int64(i.Since)).UTC().Format(time.DateTime)),
+			"wait until then, or ask an administrator to run aergo directory add NAME --since DATE")
 	case !i.isValidAt(at):
 		return fmt.Errorf("%s: %w: it expired at %s", name, ErrMayNotAct, time.UnixMilli(int64(i.Until)).UTC().Format(time.DateTime))
 	}
@@ -81,7 +83,8 @@ func (a *specBuilder) checkAddressesFree(i Identity) error {
 		}
 		for _, at := range i.Addresses {
 			if slices.Contains(other.Addresses, at) {
-				return fmt.Errorf("address %s: %w: it belongs to %s", at, ErrBadChange, other.Name)
+				return hint.With(fmt.Errorf("address %s: %w: it belongs to %s", at, ErrBadChange, other.Name),
+					"give each server its own address; aergo directory show lists the identities")
 			}
 		}
 	}

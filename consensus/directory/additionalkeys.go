@@ -44,11 +44,13 @@ func (v *View) currentKeys(name string) []KeyRecord {
 func (a *specBuilder) attach(k KeyOf) ([]table.Spec, error) {
 	switch known := a.identities[k.Name]; {
 	case k.Name == a.Owner.Name, known != nil && known.Kind == Server:
-		return nil, fmt.Errorf("identity %s: %w: the owner and servers can have only one key", k.Name, ErrBadChange)
+		return nil, hint.With(fmt.Errorf("identity %s: %w: the owner and servers can have only one key", k.Name, ErrBadChange),
+			"to replace the key, run aergo directory rotate NAME --key KEY")
 	case known == nil:
 		return nil, fmt.Errorf("%q: %w", k.Name, ErrUnknown)
 	case known.Key == Key{}:
-		return nil, fmt.Errorf("identity %s: %w: its key is revoked", k.Name, ErrBadChange)
+		return nil, hint.With(fmt.Errorf("identity %s: %w: its key is revoked", k.Name, ErrBadChange),
+			"give it a new key first: aergo directory rotate NAME --key KEY")
 	case k.Key == Key{}:
 		return nil, hint.With(fmt.Errorf("identity %s: %w: it needs a key", k.Name, ErrBadChange),
 			"give the key with --key KEY; aergo directory key prints the key of the person who runs it")
@@ -62,7 +64,8 @@ func (a *specBuilder) attach(k KeyOf) ([]table.Spec, error) {
 
 func (a *specBuilder) detach(k KeyOf) ([]table.Spec, error) {
 	if r := a.keys[k.Key]; r == nil || r.Identity != k.Name || r.State != Current {
-		return nil, fmt.Errorf("key %x: %w: it is not a current key of %s", k.Key[:4], ErrBadChange, k.Name)
+		return nil, hint.With(fmt.Errorf("key %x: %w: it is not a current key of %s", k.Key[:4], ErrBadChange, k.Name),
+			"check the key and the name; aergo directory show lists the identities and their keys")
 	}
 	specs := []table.Spec{a.keySpec(k.Key, k.Name, Revoked, 0)}
 	if a.identities[k.Name].Key != k.Key {

@@ -32,7 +32,8 @@ func (a *specBuilder) propose(p Amendment) ([]table.Spec, error) {
 			fmt.Errorf("%w: only delegates and administrators can propose new settings, and %s is neither", ErrBadChange, p.By),
 			"ask a delegate to run the command; aergo network status lists them")
 	case p.Number > maxAmendments:
-		return nil, fmt.Errorf("%w: a network can have at most %d changes of its settings", ErrBadChange, maxAmendments)
+		return nil, hint.With(fmt.Errorf("%w: a network can have at most %d changes of its settings", ErrBadChange, maxAmendments),
+			"the settings of this network can no longer be changed; other settings need a new network")
 	}
 
 	var settings []string
@@ -69,7 +70,8 @@ func (a *specBuilder) castBallot(b Ballot) ([]table.Spec, error) {
 		return nil, hint.With(fmt.Errorf("change %d: %w: %s was not a delegate when it was proposed", b.Number, ErrBadChange, b.Name),
 			"only those delegates can vote on it; aergo network changes shows their votes")
 	case m.Enacted != 0:
-		return nil, hintedError{fmt.Errorf("change %d: %w: it is already in effect", b.Number, ErrBadChange), listAmendments}
+		return nil, hintedError{fmt.Errorf("change %d: %w: it is already in effect", b.Number, ErrBadChange),
+			"no vote is needed; to undo it, propose the earlier settings with aergo network change"}
 	case b.Yes && m.ballotOf(b.Name) == "no":
 		return nil, hintedError{
 			fmt.Errorf("change %d: %w: %s has already voted against it", b.Number, ErrBadChange, b.Name),

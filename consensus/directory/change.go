@@ -156,14 +156,17 @@ func (a *specBuilder) add(i Identity) ([]table.Spec, error) {
 	}
 	a.added[i.Name] = true
 	if i.Key == a.Owner.Key && (i.Since != 0 || i.Until != 0) {
-		return nil, fmt.Errorf("identity %s: %w: the owner's validity cannot be limited", i.Name, ErrBadChange)
+		return nil, hint.With(fmt.Errorf("identity %s: %w: the owner's validity cannot be limited", i.Name, ErrBadChange),
+			"leave out --since and --until")
 	}
 	specs := []table.Spec{identitySpec(i)}
 	if known != nil && known.Key == i.Key {
 		return specs, nil
 	}
 	if known != nil && known.Key != (Key{}) {
-		return nil, fmt.Errorf("identity %s: %w: it already has another key; to replace that key, use aergo directory rotate", i.Name, ErrBadChange)
+		return nil, hint.With(
+			fmt.Errorf("identity %s: %w: it already has another key; to replace that key, use aergo directory rotate", i.Name, ErrBadChange),
+			"run aergo directory rotate NAME --key KEY if it is the same person, or else choose another name")
 	}
 	if err := a.checkKeyFree(i.Key, i.Name); err != nil {
 		return nil, err
@@ -246,7 +249,8 @@ func (a *specBuilder) replace(by Identity) ([]table.Spec, error) {
 	}
 	known := a.identities[by.Name]
 	if known == nil || known.Kind != Server {
-		return nil, fmt.Errorf("identity %s: %w: it is not a server", by.Name, ErrBadChange)
+		return nil, hint.With(fmt.Errorf("identity %s: %w: it is not a server", by.Name, ErrBadChange),
+			"give the name of a server; aergo directory show lists the identities")
 	}
 
 	next := *known
@@ -264,7 +268,8 @@ func (a *specBuilder) revoke(name string) ([]table.Spec, error) {
 	case known == nil:
 		return nil, fmt.Errorf("%q: %w", name, ErrUnknown)
 	case known.Key == (Key{}):
-		return nil, fmt.Errorf("identity %s: %w: its key is already revoked", name, ErrBadChange)
+		return nil, hint.With(fmt.Errorf("identity %s: %w: its key is already revoked", name, ErrBadChange),
+			"no action is needed; to give it a new key, run aergo directory rotate NAME --key KEY")
 	}
 	specs := []table.Spec{{
 		Code: table.Put, Table: tableIdentities, Key: []rowkey.Component{rowkey.Text(name)}, Unset: []string{fieldKey},

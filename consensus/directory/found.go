@@ -132,7 +132,8 @@ func (a *specBuilder) setName(n Name) ([]table.Spec, error) {
 	known, there := a.Name(n.Identity, n.Name)
 	if len(n.Addresses) == 0 {
 		if !there {
-			return nil, fmt.Errorf("%w: the name %s/%s is not registered", ErrBadChange, n.Identity, n.Name)
+			return nil, hint.With(fmt.Errorf("%w: the name %s/%s is not registered", ErrBadChange, n.Identity, n.Name),
+				"there is nothing to remove; aergo directory show lists the registered names")
 		}
 		spec.Code = table.Del
 		return []table.Spec{spec}, nil

@@ -3,6 +3,7 @@ package directory
 import (
 	"fmt"
 
+	"aergo/internal/hint"
 	"aergo/internal/problem"
 	"aergo/repo/editions"
 )
@@ -48,7 +49,8 @@ func (d *Directory) Allows(edition uint64, c Change) error {
 	case c.Found != nil && c.Found.Engine != DPoS && !c.Found.isOfFirstEditions():
 		return fmt.Errorf("engine %s: %w", c.Found.EngineName(), ErrEdition)
 	case c.Rotate != nil && d.identities[c.Rotate.Name] != nil && d.keyOf(c.Rotate.Name) == Key{}:
-		return fmt.Errorf("identity %s: %w: its key is revoked; add it again with a new key", c.Rotate.Name, ErrBadChange)
+		return hint.With(fmt.Errorf("identity %s: %w: its key is revoked; add it again with a new key", c.Rotate.Name, ErrBadChange),
+			"run aergo directory add NAME --key KEY")
 	}
 	return nil
 }

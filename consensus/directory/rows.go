@@ -9,6 +9,7 @@ import (
 	"unicode"
 	"unicode/utf8"
 
+	"aergo/internal/hint"
 	"aergo/repo/key"
 	"aergo/repo/object"
 	"aergo/repo/state"
@@ -225,7 +226,8 @@ func CheckIdentity(name string) error {
 		return err
 	}
 	if name == Anyone || strings.Contains(name, ownSeparator) {
-		return fmt.Errorf("%q: %w: it must not be %q or contain %q", name, key.ErrBadName, Anyone, ownSeparator)
+		return hint.With(fmt.Errorf("%q: %w: it must not be %q or contain %q", name, key.ErrBadName, Anyone, ownSeparator),
+			"choose another name, of letters, digits and . _ - @")
 	}
 	return nil
 }

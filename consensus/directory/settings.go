@@ -113,11 +113,11 @@ func (n *Network) set(s Setting) error {
 	number, err := strconv.ParseUint(s.Value, 10, 31)
 	if err != nil {
 		return hint.With(fmt.Errorf("setting %s: %w: %q is not a number, or is too large", s.Name, ErrBadChange, s.Value),
-			"aergo network settings shows the settings and their values")
+			"give a whole number without a unit, below 2147483648; aergo network settings shows the current values")
 	}
 	if (s.Name == SettingTerm || s.Name == SettingWindow) && number > maxRounds {
 		return hint.With(fmt.Errorf("setting %s: %w: %d rounds exceed the limit of %d", s.Name, ErrBadChange, number, maxRounds),
-			"aergo network settings shows the settings and their values")
+			"choose a smaller number; aergo network settings shows the current values")
 	}
 
 	switch s.Name {

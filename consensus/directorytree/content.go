@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"aergo/internal/hint"
 	"aergo/repo/object"
 	"aergo/repo/ref"
 )
@@ -84,16 +85,19 @@ func (t *Tree) With(c Change) *Tree {
 func (t *Tree) Apply(c Change) (*Tree, error) {
 	next := t.With(c)
 	if _, known := next.Branch(next.Default); !known {
-		return nil, fmt.Errorf("%w: the default branch %q does not exist", ErrInvalid, next.Default)
+		return nil, hint.With(fmt.Errorf("%w: the default branch %q does not exist", ErrInvalid, next.Default),
+			"nothing was changed; a network needs its default branch, so do not delete it")
 	}
 	for _, tag := range c.Tags {
 		if _, both := next.Branch(tag.Name); both {
-			return nil, fmt.Errorf("%w: %q is both a branch and a tag", ErrInvalid, tag.Name)
+			return nil, hint.With(fmt.Errorf("%w: %q is both a branch and a tag", ErrInvalid, tag.Name),
+				"nothing was changed; choose a name that is not in use; aergo branch and aergo tag list the names")
 		}
 	}
 	for _, b := range c.Branches {
 		if _, both := next.Tag(b.Name); both {
-			return nil, fmt.Errorf("%w: %q is both a branch and a tag", ErrInvalid, b.Name)
+			return nil, hint.With(fmt.Errorf("%w: %q is both a branch and a tag", ErrInvalid, b.Name),
+				"nothing was changed; choose a name that is not in use; aergo branch and aergo tag list the names")
 		}
 	}
 	// This also refuses redundant and contradictory changes.

@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"aergo/consensus"
+	"aergo/internal/problem"
 	"aergo/repo/key"
 	"aergo/repo/object"
 )
@@ -48,7 +49,9 @@ func decodeStatement(data []byte) (statement, *consensus.Header, error) {
 		return statement{}, nil, err
 	}
 	if len(h.Extra) != 1 || kind(h.Extra[0]) < wish || kind(h.Extra[0]) > precommit {
-		return statement{}, nil, fmt.Errorf("%w: unknown kind of statement", object.ErrMalformed)
+		return statement{}, nil, problem.Explain(fmt.Errorf("%w: unknown kind of statement", object.ErrMalformed),
+			"a vote of a delegate is malformed, so it was rejected",
+			"aergo network status shows whether the network still works; if this repeats, compare aergo version on all delegates")
 	}
 	return statement{kind: kind(h.Extra[0]), height: h.Height, round: h.Slot, subject: h.Content}, h, nil
 }

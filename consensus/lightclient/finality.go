@@ -7,6 +7,7 @@ import (
 
 	"aergo/consensus"
 	"aergo/consensus/directorytree"
+	"aergo/internal/hint"
 	"aergo/repo/key"
 	"aergo/repo/object"
 )
@@ -155,7 +156,8 @@ func (f *Finality) firstDelegates(t Trust, lineage object.Hash) (object.Hash, er
 	case !t.Owner.IsZero():
 		return hashOf([]key.Public{t.Owner}), nil
 	case t.Lineage.IsZero():
-		return object.Hash{}, fmt.Errorf("no trusted signer was given")
+		return object.Hash{}, hint.With(fmt.Errorf("no trusted signer was given"),
+			"say whom you trust: give aergo verify-proof the option --lineage HASH, --key KEY or --delegates HASH")
 	case object.Sum(f.Genesis) != t.Lineage:
 		return object.Hash{}, fmt.Errorf("%w: lineage %s", ErrFounders, lineage.Short())
 	}

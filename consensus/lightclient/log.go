@@ -60,14 +60,14 @@ func ProveConsistency(blocks []object.Hash, size uint64) (Consistency, error) {
 // Verify verifies that the log with head now extends c.Then. The error wraps ErrUnproven.
 func (c Consistency) Verify(now LogHead) error {
 	if c.Then.Size < 1 || c.Then.Size > now.Size || now.Size > 1<<62 || len(c.Path) > maxPath {
-		return fmt.Errorf("consistency of %d blocks with %d: %w", c.Then.Size, now.Size, ErrUnproven)
+		return inconsistent(fmt.Errorf("consistency of %d blocks with %d: %w", c.Then.Size, now.Size, ErrUnproven))
 	}
 	path := make(tlog.TreeProof, len(c.Path))
 	for i, h := range c.Path {
 		path[i] = tlog.Hash(h)
 	}
 	if err := tlog.CheckTree(path, int64(now.Size), tlog.Hash(now.Root), int64(c.Then.Size), tlog.Hash(c.Then.Root)); err != nil {
-		return fmt.Errorf("consistency of %d blocks with %d: %w", c.Then.Size, now.Size, ErrUnproven)
+		return inconsistent(fmt.Errorf("consistency of %d blocks with %d: %w", c.Then.Size, now.Size, ErrUnproven))
 	}
 	return nil
 }
@@ -104,7 +104,8 @@ func Compare(old, now LogHead, c Consistency) error {
 	case now.Size < old.Size && c.Then.Size == 0:
 		return &Contradiction{Kind: ErrRolledBack, Old: old, New: now}
 	case c.Then.Size != shorter.Size:
-		return fmt.Errorf("consistency of %d blocks with %d: %w: it is about %d", shorter.Size, longer.Size, ErrUnproven, c.Then.Size)
+		return inconsistent(
+			fmt.Errorf("consistency of %d blocks with %d: %w: it is about %d", shorter.Size, longer.Size, ErrUnproven, c.Then.Size))
 	}
 	if err := c.Verify(longer); err != nil {
 		return err
@@ -168,4 +169,11 @@ func ReadConsistency(r *object.Reader) Consistency {
 		}
 	}
 	return c
+}
+
+// inconsistent explains what a failed proof of consistency means.
+func inconsistent(err error) error {
+	return problem.Explain(err,
+		"the proof is invalid, so do not rely on what it claims: it does not show that the newer history extends the older one",
+		"ask its sender for a new proof; if a remote sent it, fetch again, and tell the remote's owner if this repeats")
 }

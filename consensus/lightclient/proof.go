@@ -6,6 +6,7 @@ import (
 	"fmt"
 
 	"aergo/consensus/directorytree"
+	"aergo/internal/hint"
 	"aergo/repo/key"
 	"aergo/repo/object"
 	"aergo/repo/ref"
@@ -214,9 +215,12 @@ func (o *Ownership) verify(t Trust, h *object.Header, id object.Hash, name ref.N
 	case !t.Owner.IsZero() && t.Owner != h.Producer.Key:
 		return none, fmt.Errorf("block %s was signed by %x, not by %s", id.Short(), h.Producer.Key[:4], t.Owner.Short())
 	case t.Owner.IsZero() && t.Lineage.IsZero():
-		return none, errors.New("no trusted owner was given")
+		return none, hint.With(errors.New("no trusted owner was given"),
+			"say whom you trust: give aergo verify-proof the option --lineage HASH or --key KEY")
 	case t.Owner.IsZero() && genesis != lineage:
-		return none, fmt.Errorf("block %s was created in a clone, so the lineage alone cannot verify its owner", id.Short())
+		return none, hint.With(
+			fmt.Errorf("block %s was created in a clone, so the lineage alone cannot verify its owner", id.Short()),
+			"ask the owner of that clone for their public key, and give it to aergo verify-proof as --key KEY")
 	case t.Owner.IsZero() && g.Producer.Key != h.Producer.Key:
 		return none, fmt.Errorf("block %s was signed by %x, but the repository was founded by %x", id.Short(), h.Producer.Key[:4], g.Producer.Key[:4])
 	case name != "" && object.BranchID(genesis, o.Root, string(name), o.Nonce) != h.Branch:

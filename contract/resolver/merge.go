@@ -9,6 +9,7 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"aergo/internal/hint"
 	"aergo/repo/state/key"
 	"aergo/table"
 	"aergo/table/execution"
@@ -18,7 +19,8 @@ import (
 const MaxMergeSteps = 500_000_000
 
 // ErrMergeSteps says that the conflicts of one merge took more than MaxMergeSteps.
-var ErrMergeSteps = errors.New("resolving this merge's conflicts takes too many steps")
+var ErrMergeSteps = hint.With(errors.New("resolving this merge's conflicts takes too many steps"),
+	"merge fewer changes at a time: merge an earlier commit of the source first, and then the rest")
 
 // Logic runs a resolver for the conflicts of one merge. It is a execution.Resolver.
 type Logic struct {
@@ -102,6 +104,10 @@ func (l *Logic) Resolve(c *execution.Conflict) (execution.Resolution, error) {
 	})
 	if errors.Is(err, ErrNoRule) {
 		return execution.Resolution{Unruled: true}, nil
+	}
+	if errors.Is(err, ErrAnswer) {
+		err = hint.With(err, "the branch's merge logic, which aergo branch shows, gives no usable value for this conflict, and cannot "+
+			"be changed; change the row on the source and merge again, or merge into a new branch with corrected logic")
 	}
 	if err != nil {
 		return execution.Resolution{}, fmt.Errorf("%w: %w", execution.ErrResolver, err)

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"aergo/contract/rule"
+	"aergo/internal/hint"
 	"aergo/repo/object"
 	"aergo/repo/state/key"
 	"aergo/table"
@@ -88,8 +89,10 @@ func (rt *Runtime) repairField(
 		return false, nil
 	}
 	if reason := schema.FitsIn(rt.Edition(), c.Field, answer.Value); reason != object.ReasonNone {
-		return false, fmt.Errorf("%w: %s.%s: the answer %s does not fit: %v",
-			execution.ErrResolver, c.Table, c.Field, value.AppendJSON(nil, answer.Value), reason)
+		return false, hint.With(fmt.Errorf("%w: %s.%s: the answer %s does not fit: %v",
+			execution.ErrResolver, c.Table, c.Field, value.AppendJSON(nil, answer.Value), reason),
+			"the branch's merge logic gives a value that the column does not allow; aergo branch shows the logic, "+
+				"and aergo schema TABLE the columns; change the row or the column, and try again")
 	}
 	set := execution.Effect{Kind: execution.EffectFields, Ensure: true}
 	roweffect.AddField(&set, c.Field, answer.Value)

@@ -11,6 +11,7 @@ import (
 	"aergo/format"
 	"aergo/format/workbook"
 	"aergo/format/zipedit"
+	"aergo/internal/hint"
 )
 
 // Kind is the workbook.Kind of OpenDocument spreadsheets.
@@ -99,7 +100,8 @@ func checkUnencrypted(manifest *zip.File) error {
 }
 
 func damagedError(err error) error {
-	return &format.Error{Err: format.NewError(format.ErrFormat, "spreadsheet cannot be read: %v", err)}
+	return &format.Error{Err: hint.With(format.NewError(format.ErrFormat, "spreadsheet cannot be read: %v", err),
+		"open the file in a spreadsheet program, save it as .ods, and try again; to import another format, use --format")}
 }
 
 // locateSheets notes where the sheets begin. It looks at few tags, and leaves the rest to whoever reads a

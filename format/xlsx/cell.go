@@ -14,6 +14,7 @@ import (
 	"aergo/format/formula"
 	sheets "aergo/format/workbook"
 	"aergo/format/xmledit"
+	"aergo/internal/hint"
 )
 
 // cell is one in a sheet's XML.
@@ -242,7 +243,8 @@ func (b *document) readCell(c *cell) (out sheets.Cell, err error) {
 	case v.kind == "s":
 		i, err := strconv.Atoi(strings.TrimSpace(v.raw))
 		if err != nil || i < 0 || i >= len(b.texts) {
-			return out, fmt.Errorf("shared string %q is missing", v.raw)
+			return out, hint.With(fmt.Errorf("shared string %q is missing", v.raw),
+				"the workbook is damaged; open it in a spreadsheet program, save it, and try again")
 		}
 		out.Text, out.IsText = b.texts[i], true
 	case v.kind == "inlineStr":
@@ -260,7 +262,8 @@ func (b *document) readCell(c *cell) (out sheets.Cell, err error) {
 		out.IsText = out.IsMoment
 	}
 	if !utf8.ValidString(out.Text) {
-		return out, errors.New("text is not in UTF-8")
+		return out, hint.With(errors.New("text is not in UTF-8"),
+			"the workbook is damaged; open it in a spreadsheet program, save it, and try again")
 	}
 	return out, err
 }

@@ -14,6 +14,7 @@ import (
 	sheets "aergo/format/workbook"
 	"aergo/format/xmledit"
 	"aergo/format/zipedit"
+	"aergo/internal/hint"
 )
 
 // document is an open workbook.
@@ -77,7 +78,8 @@ func openDocument(in *io.SectionReader) (*document, error) {
 func isTrue(attribute string) bool { return attribute == "1" || attribute == "true" }
 
 func damagedError(err error) error {
-	return &format.Error{Err: format.NewError(format.ErrFormat, "workbook cannot be read: %v", err)}
+	return &format.Error{Err: hint.With(format.NewError(format.ErrFormat, "workbook cannot be read: %v", err),
+		"open the file in a spreadsheet program, save it as .xlsx, and try again; to import another format, use --format")}
 }
 
 // readTexts reads the texts that cells refer to.

@@ -6,6 +6,7 @@ import (
 	"maps"
 	"slices"
 
+	"aergo/internal/hint"
 	"aergo/repo/object"
 	"aergo/repo/state/key"
 	"aergo/table"
@@ -66,7 +67,9 @@ func (r *resolver) join(c cellmerge.Conflict) ([]byte, bool) {
 	}
 	if parsed, err := table.ParseSchema(schema); schema != nil && err == nil {
 		if reason := parsed.FitsIn(table.TypesEdition, c.Field, resolution.Value); reason != object.ReasonNone {
-			r.fail(fmt.Errorf("%w: %s.%s: the answer does not fit: %v", execution.ErrResolver, name, c.Field, reason))
+			r.fail(hint.With(fmt.Errorf("%w: %s.%s: the answer does not fit: %v", execution.ErrResolver, name, c.Field, reason),
+				"the branch's merge logic gives a value that the column does not allow; aergo branch shows the logic, "+
+					"and aergo schema TABLE the columns; change the row or the column, and merge again"))
 		}
 	}
 	return nilIfAbsent(resolution.Value), true

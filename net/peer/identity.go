@@ -71,7 +71,8 @@ func NewIdentity(random io.Reader) (Identity, error) {
 	}
 	var seed [ed25519.SeedSize]byte
 	if _, err := io.ReadFull(random, seed[:]); err != nil {
-		return Identity{}, fmt.Errorf("identity: read random bytes: %w", err)
+		return Identity{}, hint.With(fmt.Errorf("identity: read random bytes: %w", err),
+			"the system's source of random numbers failed; check that /dev/urandom is readable, and try again")
 	}
 	return identityFromSeed(seed)
 }

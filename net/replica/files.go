@@ -210,7 +210,7 @@ func (n *Node) backfillFromPeers(ctx context.Context) error {
 		}
 		failed = err
 		if err == nil {
-			failed = hint.With(fmt.Errorf("%d files are also missing at %s", missing, id),
+			failed = hint.With(fmt.Errorf("%d stored files are missing on this node, and the node %s lacks them too", missing, id),
 				"run aergo file get on a node that can reach the files, or store them again with aergo file put")
 		}
 	}

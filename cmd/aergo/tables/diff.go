@@ -106,7 +106,7 @@ func (o *diffOptions) parseArgs(ctx context.Context, r repo.API) (from, to strin
 	case 2:
 		from, to = revs[0], revs[1]
 	case 3:
-		return "", "", cli.Usagef("name the table once", "diff: too many arguments")
+		return "", "", cli.Usagef("give at most two revisions and one table: aergo diff [REV [REV]] [TABLE]", "diff: too many arguments")
 	}
 	if o.table != "" {
 		errFrom := checkTableExists(ctx, r, o.table, to)

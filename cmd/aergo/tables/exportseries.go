@@ -42,7 +42,7 @@ func (a Commands) exportSeries(ctx context.Context, names []string, o exportOpti
 			}
 		}
 		if len(names) == 0 {
-			return cli.Usagef("aergo ls shows the tables", "export: there are no tables")
+			return cli.Usagef("there is nothing to export; aergo import FILE creates a table", "export: there are no tables")
 		}
 		counts, err := a.updateDatabase(ctx, r, db, path, names, o)
 		if err != nil {

@@ -60,12 +60,19 @@ func (e *expansion) add(text string) error {
 		if err := e.include(in.File); errors.As(err, new(*Error)) {
 			return err
 		} else if err != nil {
-			return e.wrapError(lang.ErrorAt(text, in.From, "paths are relative to the folder of the including file", "%s", err))
+			advice := "paths are relative to the folder of the including file"
+			if errors.As(err, new(limitError)) {
+				advice = "include fewer or smaller files, or split the contract into several contracts"
+			}
+			return e.wrapError(lang.ErrorAt(text, in.From, advice, "%s", err))
 		}
 	}
 	e.out.WriteString(text[from:])
 	return nil
 }
+
+// limitError says that a source includes too much.
+type limitError struct{ error }
 
 // include adds a file that the innermost one names.
 func (e *expansion) include(name string) error {
@@ -79,7 +86,7 @@ func (e *expansion) include(name string) error {
 		e.out.WriteString(syntax.IncludeMark + file + above)
 		return nil
 	case len(e.done) == maxFiles:
-		return fmt.Errorf("a contract can include at most %d files", maxFiles)
+		return limitError{fmt.Errorf("a contract can include at most %d files", maxFiles)}
 	}
 
 	text, err := e.read(file)
@@ -87,7 +94,7 @@ func (e *expansion) include(name string) error {
 		return fmt.Errorf("%s cannot be read: %w", file, err)
 	}
 	if e.out.Len()+len(text) > syntax.MaxSourceBytes {
-		return fmt.Errorf("including %s makes the source larger than %d bytes", file, syntax.MaxSourceBytes)
+		return limitError{fmt.Errorf("including %s makes the source larger than %d bytes", file, syntax.MaxSourceBytes)}
 	}
 
 	e.out.WriteString(syntax.IncludeMark + file + begins + "\n")

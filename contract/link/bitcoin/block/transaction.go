@@ -4,11 +4,15 @@ import (
 	"encoding/binary"
 	"errors"
 	"slices"
+
+	"aergo/internal/hint"
 )
 
 var (
-	errTransaction = errors.New("this is not a Bitcoin transaction")
-	errBlock       = errors.New("this is not a Bitcoin block")
+	errTransaction = hint.With(errors.New("this is not a Bitcoin transaction"),
+		"check that the link gets its data from a Bitcoin node, or try another node")
+	errBlock = hint.With(errors.New("this is not a Bitcoin block"),
+		"check that the link gets its data from a Bitcoin node, or try another node")
 )
 
 // maxSatoshis is all the money that there can be.
