@@ -111,7 +111,8 @@ func TestOnlyForcedOperationsOfEdition3RestoreMisfits(t *testing.T) {
 			for _, field := range []string{"integer", "dropped", "wasInteger", "wasText", "unknown"} {
 				r := NewRunner()
 				r.schemas.setEdition(edition)
-				if r.checkArg(&Op{Code: Put, Flags: flags, Fields: []Arg{{Name: field, Value: value.AppendText(nil, "x")}}}, s, 0) == object.ReasonNone {
+				op := Op{Code: Put, Flags: flags, Fields: []Arg{{Name: field, Value: value.AppendText(nil, "x")}}}
+				if r.checkArg(&op, s, 0) == object.ReasonNone {
 					accepted = append(accepted, fmt.Sprint(edition, flags == Force, " ", field))
 				}
 			}
