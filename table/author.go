@@ -84,7 +84,8 @@ func (s *Spec) toOp() (Op, error) {
 		return op, err
 	}
 	if len(s.Unset) > 0 && !s.Code.IsFieldwise() {
-		return op, hint.With(errors.New("only put and define unset fields"), "leave the fields to unset out of this operation")
+		return op, hint.With(errors.New("only put and define unset fields"),
+			"to remove fields from a row, use the operation put; otherwise leave out the fields to unset")
 	}
 	op.Fields = make([]Arg, 0, len(s.Fields)+len(s.Unset))
 	for _, f := range s.Fields {

@@ -15,6 +15,7 @@ import (
 
 	"github.com/klauspost/compress/zstd"
 
+	"aergo/internal/hint"
 	"aergo/internal/pieces"
 	"aergo/ops/importer"
 )
@@ -61,7 +62,8 @@ func pathOfPiece(p pieces.Piece) string { return path.Join(piecesFolder, hex.Enc
 var errDamaged = errors.New("damaged")
 
 func damagedError(name string) error {
-	return fmt.Errorf("the saved copy %.8s of a working file is %w", name, errDamaged)
+	return hint.With(fmt.Errorf("the saved copy %.8s of a working file is %w", name, errDamaged),
+		"aergo needs it to find your edits; run aergo clone to get a fresh copy of the file, and repeat your edits there")
 }
 
 // storeContent stores a content and returns its name.

@@ -9,6 +9,7 @@ import (
 
 	"aergo/format/form"
 	"aergo/format/formats"
+	"aergo/internal/hint"
 	"aergo/ops/importer"
 	"aergo/ops/importer/change"
 )
@@ -149,7 +150,8 @@ func (t *Tree) fill(ctx context.Context, w *fileState, shown *importer.Table, f 
 	// The results of formulas in a workbook are the spreadsheet's to compute.
 	differ, err := shown.Beyond(ctx, c, importer.TableChanges{})
 	if added, changed, removed := differ.Count(); err == nil && (added+removed > 0 || changed > 0 && f.Workbook == nil) {
-		err = fmt.Errorf("row %s would be read back with different values", change.KeyText(differ[0].Tuple))
+		err = hint.With(fmt.Errorf("row %s would be read back with different values", change.KeyText(differ[0].Tuple)),
+			"this file format cannot hold that row exactly; use another format, or change the row with aergo put")
 	}
 	return c, err
 }

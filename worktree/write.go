@@ -10,6 +10,7 @@ import (
 
 	"aergo/format"
 	"aergo/format/formats"
+	"aergo/internal/hint"
 	"aergo/ops/importer"
 	"aergo/ops/importer/change"
 	"aergo/repo"
@@ -377,7 +378,8 @@ func edit(c importer.File, all change.List) (data []byte, notes []string, err er
 	done, err := importer.Between(c, now)
 	// Without a key, a row of which most has changed reads as one that is removed and one that is added.
 	if err == nil && len(done) > len(all) && (!c.HidesKey() || len(done) > 2*len(all)) {
-		err = fmt.Errorf("%w: its rows cannot be updated individually", ErrPath)
+		err = hint.With(fmt.Errorf("%w: its rows cannot be updated individually", ErrPath),
+			"save the data as CSV, and track that file instead: aergo add FILE --table TABLE")
 	}
 	return data, notes, err
 }

@@ -87,7 +87,8 @@ func (l *Log) Last(ctx context.Context) (Entry, error) {
 	for e, err := range l.List(ctx) {
 		return e, err
 	}
-	return Entry{}, fmt.Errorf("operation log is empty: %w", ErrNotFound)
+	return Entry{}, hint.With(fmt.Errorf("operation log is empty: %w", ErrNotFound),
+		"no command has changed this repository yet, so there is nothing to show or undo")
 }
 
 // At returns entry n; the error wraps ErrNotFound. The cost grows with the number of

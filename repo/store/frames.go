@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"aergo/internal/problem"
 	"aergo/repo/object"
 	"aergo/repo/store/packfile"
 )
@@ -178,7 +179,8 @@ func (w *diskWriter) PutFrame(b []byte) (objects, sizeBytes int, err error) {
 	for i := range f.Objects {
 		o := &f.Objects[i]
 		if actual, ok := f.Verify(i); !ok {
-			return 0, 0, fmt.Errorf("%w: %s %s: its bytes have the hash %s", ErrRefused, o.Kind, o.Hash, actual)
+			return 0, 0, problem.Explain(fmt.Errorf("%w: %s %s: its bytes have the hash %s", ErrRefused, o.Kind, o.Hash, actual),
+				summaryAltered, hintAltered)
 		}
 		if actual, err := object.KindOf(f.Data(i)); err != nil || actual != o.Kind {
 			return 0, 0, fmt.Errorf("%w: %s is a %s, not a %s", ErrRefused, o.Hash.Short(), actual, o.Kind)

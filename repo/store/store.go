@@ -146,10 +146,17 @@ func checkPut(kind object.Kind, h object.Hash, data, seal []byte, verify bool) e
 	}
 	if verify {
 		if actual := object.Sum(data); actual != h {
-			return fmt.Errorf("%w: %s %s: its bytes have the hash %s", ErrRefused, kind, h, actual)
+			return problem.Explain(fmt.Errorf("%w: %s %s: its bytes have the hash %s", ErrRefused, kind, h, actual),
+				summaryAltered, hintAltered)
 		}
 	}
 	return nil
 }
 
 func notFound(h object.Hash) error { return fmt.Errorf("%s: %w", h, ErrNotFound) }
+
+// What the user reads when an object does not match its hash. The fault is usually at its source.
+const (
+	summaryAltered = "the data does not match its hash, so it was not stored"
+	hintAltered    = "if it came from a remote, try again, then ask its owner to run aergo fsck there; otherwise run aergo fsck here"
+)

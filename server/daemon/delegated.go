@@ -131,7 +131,8 @@ func (d *delegatedRepo) Commit(ctx context.Context, req repo.CommitRequest) (rep
 	}
 	if !s.Held() {
 		return repo.CommitResult{},
-			hint.With(fmt.Errorf("commit: %w: the delegates rejected batch %s: %s", repo.ErrRefused, s.Batch.Short(), s.Refusal),
+			hint.With(fmt.Errorf("commit: %w: the delegates rejected your changes (batch %s): %s",
+				repo.ErrRefused, s.Batch.Short(), s.Refusal),
 				"run aergo pull to see the present rows, and make the change again")
 	}
 	return repo.CommitResult{

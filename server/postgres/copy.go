@@ -11,6 +11,7 @@ import (
 
 	"github.com/jackc/pgx/v5/pgproto3"
 
+	"aergo/internal/hint"
 	"aergo/server/postgres/command"
 	"aergo/server/postgres/copyformat"
 	"aergo/server/postgres/wiretype"
@@ -129,7 +130,8 @@ func (s *session) copyFrom(ctx context.Context, tableName string, all *statement
 		case in.Line > 1 || !format.HasHeader:
 			err = b.add(cells)
 		case format.MatchHeader && !slices.EqualFunc(cells, all.names(), slices.Equal):
-			err = fmt.Errorf("%w: the header does not name the columns", copyformat.ErrRow)
+			err = hint.With(fmt.Errorf("%w: the header does not name the columns", copyformat.ErrRow),
+				"make the first line list the columns in the order of the COPY, or use HEADER true to skip it")
 		}
 		if err != nil {
 			return 0, &positionError{error: err, where: sanitize(fmt.Sprintf("COPY %s, line %d", tableName, in.Line))}

@@ -328,7 +328,8 @@ func (x *executor) chargeSize(specs []table.Spec) error {
 		}
 	}
 	if x.writtenBytes > x.mostBytes {
-		return fmt.Errorf("%w: a transaction's changes are limited to %d MiB here", plumbing.ErrTooLarge, x.mostBytes>>20)
+		return hint.With(fmt.Errorf("%w: a transaction's changes are limited to %d MiB here", plumbing.ErrTooLarge, x.mostBytes>>20),
+			"make the changes in several smaller transactions")
 	}
 	return nil
 }

@@ -226,7 +226,7 @@ func (s *Session) translateError(q *dialect.Query, err error) error {
 	case errors.Is(err, sqlite3.TOOBIG):
 		return fmt.Errorf("%w: a value is larger than %d MB", ErrLimit, s.valueBytes>>20)
 	}
-	help := ""
+	help := adviceForArgument(detail)
 	if name, ok := strings.CutPrefix(detail, "no such column: "); ok {
 		help = q.Help(name)
 		detail, _, _ = strings.Cut(detail, " - ") // with SQLite's own hint
@@ -242,6 +242,31 @@ func (s *Session) translateError(q *dialect.Query, err error) error {
 		at = len(q.Text) - len(e.SQL())
 	}
 	return q.ErrorAt(at, help, "%s", detail)
+}
+
+// adviceForArgument returns what to try when a function has rejected a value, or "" for any other error. It
+// goes by the text, because SQLite keeps nothing else of a function's error.
+func adviceForArgument(detail string) string {
+	for _, a := range [...]struct{ text, advice string }{
+		{" is not a unit of time", "use second, minute, hour, day, week, month, quarter, year or decade"},
+		{" is not a part of a date", "use year, isoyear, quarter, month, week, day, dow, isodow, doy, hour, minute, second or epoch"},
+		{"the date is outside the years ", "use a smaller interval or number of seconds, or exclude such rows with WHERE"},
+		{" is not an interval", "write numbers with units, as in '1 month 2 days', or a time, as in '01:30:00'"},
+		{"only whole months can be added", "give the interval in days, as in '45 days'"},
+		{"to_char does not support the pattern ", "use fields such as YYYY, MM, DD, HH24, MI and SS; put other letters in double quotes"},
+		{"a number has more than ", "round the intermediate results, or exclude such rows with WHERE"},
+		{"which bitwise operators need", "use whole numbers that fit in 64 bits, or exclude such rows with WHERE"},
+		{"a time has no date", "give a date with the time, as in '2024-01-31 14:30:00'"},
+		{" is not a date or time in ISO 8601", "write it as in '2024-01-31' or '2024-01-31 14:30:00', or exclude such rows with WHERE"},
+		{"the pattern has more than ", "use a shorter pattern, or several joined with OR"},
+		{"ends with its escape character", "double the escape character to match it, or remove it"},
+		{"split_part numbers the parts from 1", "use 1 for the first part, as in split_part('a,b', ',', 1)"},
+	} {
+		if strings.Contains(detail, a.text) {
+			return a.advice
+		}
+	}
+	return ""
 }
 
 // bind gives a statement the values of its parameters. One that gets none is NULL.

@@ -8,6 +8,7 @@ import (
 
 	"github.com/ncruces/go-sqlite3"
 
+	"aergo/internal/hint"
 	"aergo/sql/dialect"
 	"aergo/table/value"
 )
@@ -60,7 +61,8 @@ func (s *Session) callRoutine(to sqlite3.Context, args ...sqlite3.Value) {
 
 	answer, err := f.Call(values, &s.leftSteps)
 	if errors.Is(err, ErrStepBudget) {
-		err = fmt.Errorf("%w: the contract functions take more than %d steps", ErrLimit, s.steps)
+		err = hint.With(fmt.Errorf("%w: the contract functions take more than %d steps", ErrLimit, s.steps),
+			"call the functions on fewer rows: narrow the query with WHERE or LIMIT")
 	}
 	if e := new(dialect.Error); errors.As(callErrorWithHint(err), &e) {
 		err = s.query.ErrorAt(0, e.Help, "%s", e.Detail)

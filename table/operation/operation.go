@@ -46,7 +46,7 @@ func ParseCode(name string) (Code, error) {
 		}
 	}
 	return 0, hint.With(fmt.Errorf("no operation is called %.40q: want put, insert, replace, del, incr, append, remove or define", name),
-		"correct the operation's name")
+		"use one of these names; aergo apply --help shows the format of changes")
 }
 
 // IsDelta reports whether c changes fields relative to their current values, without a precondition.

@@ -7,6 +7,7 @@ import (
 	"math/bits"
 	"unicode/utf8"
 
+	"aergo/internal/hint"
 	"aergo/repo/object"
 )
 
@@ -66,7 +67,8 @@ func AppendDecimal(dst []byte, coefficient *big.Int, scale int) ([]byte, error) 
 		return AppendBigInt(dst, coefficient)
 	}
 	if scale < 0 || scale > MaxScale || coefficient.BitLen() > StoredBits {
-		return dst, fmt.Errorf("decimal of %d bits and scale %d: %w", coefficient.BitLen(), scale, ErrRange)
+		return dst, hint.With(fmt.Errorf("decimal of %d bits and scale %d: %w", coefficient.BitLen(), scale, ErrRange),
+			"round the number: it can have about 150 digits, at most 64 of them after the point")
 	}
 	sign := byte(0)
 	if coefficient.Sign() < 0 {

@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"strings"
 
+	"aergo/internal/hint"
 	"aergo/repo/object"
 )
 
@@ -62,7 +63,8 @@ func tooLargeError(at, sizeBytes int) error {
 	if sizeBytes <= maxGivenBytes {
 		return nil
 	}
-	return &JSONError{at, fmt.Errorf("value of %d bytes: %w of %d", sizeBytes, ErrLimit, MaxLongBytes)}
+	return &JSONError{at, hint.With(fmt.Errorf("value of %d bytes: %w of %d", sizeBytes, ErrLimit, MaxLongBytes),
+		"store it as a file with aergo file put, or split it into smaller values; nothing was changed")}
 }
 
 func tooDeepError(at, most int) error {

@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 
+	"aergo/internal/hint"
 	"aergo/repo/object"
 )
 
@@ -94,7 +95,8 @@ func AppendLong(dst, enc []byte, put object.PutBlob) ([]byte, error) {
 	case !ok || len(data) == 0:
 		return dst, fmt.Errorf("long value: %w: %v", ErrType, KindOf(enc))
 	case len(data) > MaxLongBytes:
-		return dst, fmt.Errorf("value of %d bytes: %w of %d", len(data), ErrLimit, MaxLongBytes)
+		return dst, hint.With(fmt.Errorf("value of %d bytes: %w of %d", len(data), ErrLimit, MaxLongBytes),
+			"store it as a file with aergo file put, or split it into smaller values; nothing was changed")
 	}
 	root, err := object.CutValue(data, put)
 	if err != nil {

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"strings"
 	"unicode/utf8"
+
+	"aergo/internal/hint"
 )
 
 // MaxNameBytes is the length of the longest field name.
@@ -14,15 +16,18 @@ const MaxNameBytes = 256
 func CheckName(name string) error {
 	switch {
 	case name == "":
-		return fmt.Errorf("field name is empty: %w", ErrSyntax)
+		return hint.With(fmt.Errorf("field name is empty: %w", ErrSyntax), "give every field a name, and try again")
 	case len(name) > MaxNameBytes:
-		return fmt.Errorf("field name of %d bytes: %w of %d", len(name), ErrLimit, MaxNameBytes)
+		return hint.With(fmt.Errorf("field name of %d bytes: %w of %d", len(name), ErrLimit, MaxNameBytes),
+			"shorten the field's name, and try again")
 	case !utf8.ValidString(name):
-		return fmt.Errorf("field name %q: %w: not valid UTF-8", name, ErrSyntax)
+		return hint.With(fmt.Errorf("field name %q: %w: not valid UTF-8", name, ErrSyntax),
+			"save the input as UTF-8, or name its encoding with --encoding")
 	}
 	for _, r := range name {
 		if r < 0x20 || r >= 0x7f && r < 0xa0 {
-			return fmt.Errorf("field name %q: %w: contains a control character", name, ErrSyntax)
+			return hint.With(fmt.Errorf("field name %q: %w: contains a control character", name, ErrSyntax),
+				"remove tabs, line breaks and other control characters from the name")
 		}
 	}
 	for i := 0; i < len(name); i++ {
@@ -30,7 +35,8 @@ func CheckName(name string) error {
 			continue
 		}
 		if i++; i == len(name) || name[i] != '.' && name[i] != '\\' {
-			return fmt.Errorf("field name %q: %w: write a '\\' as '\\\\'", name, ErrSyntax)
+			return hint.With(fmt.Errorf("field name %q: %w: write a '\\' as '\\\\'", name, ErrSyntax),
+				"double the backslash, or remove it from the name")
 		}
 	}
 	return nil

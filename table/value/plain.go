@@ -8,6 +8,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"aergo/internal/hint"
 	"aergo/repo/object"
 )
 
@@ -50,7 +51,8 @@ func ParsePlain(dst []byte, t Type, cell []byte) ([]byte, error) {
 	switch t {
 	case TypeText:
 		if !utf8.Valid(cell) {
-			return dst, fmt.Errorf("text: %w: not valid UTF-8", ErrSyntax)
+			return dst, hint.With(fmt.Errorf("text: %w: not valid UTF-8", ErrSyntax),
+				"save the input as UTF-8, or name its encoding with --encoding")
 		}
 		return appendTextBytes(dst, cell), nil
 	case TypeInteger:

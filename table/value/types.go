@@ -1,6 +1,10 @@
 package value
 
-import "fmt"
+import (
+	"fmt"
+
+	"aergo/internal/hint"
+)
 
 // Type is what a column of a table holds.
 type Type uint8
@@ -40,8 +44,10 @@ func ParseType(name string) (Type, error) {
 			return Type(i), nil
 		}
 	}
-	return 0, fmt.Errorf("type %.40q: %w: want any, bool, integer, decimal, text, date, time, timestamp, timestamptz, bytes, list or file",
-		name, ErrSyntax)
+	return 0, hint.With(
+		fmt.Errorf("type %.40q: %w: want any, bool, integer, decimal, text, date, time, timestamp, timestamptz, bytes, list or file",
+			name, ErrSyntax),
+		"use one of these types; any accepts every value")
 }
 
 // IsNumber reports whether the type is integer or decimal.

@@ -16,6 +16,7 @@ import (
 	"aergo/format/findkey"
 	"aergo/format/formats"
 	"aergo/format/keyless"
+	"aergo/internal/hint"
 	rowkey "aergo/repo/state/key"
 	"aergo/worktree"
 )
@@ -71,7 +72,8 @@ func (im *importer) choose(w selection, commits []*commit, newest *commit) error
 			last = commits[i].steps[0].changes[f.path].after
 		}
 		if last.id == "" {
-			return fmt.Errorf("%s: %w: no commit contains this file", f.path, ErrNoData)
+			return hint.With(fmt.Errorf("%s: %w: no commit contains this file", f.path, ErrNoData),
+				"give FILE as a path from the top of the git repository; git ls-files lists the paths")
 		}
 		switch err := im.findKey(f, last, len(w.files) > 0); {
 		case err == nil:
@@ -79,7 +81,8 @@ func (im *importer) choose(w selection, commits []*commit, newest *commit) error
 		case errors.Is(err, ErrGit):
 			return err
 		case len(w.files) > 0 && (errors.Is(err, errLFS) || errors.Is(err, errLink) || errors.Is(err, errMissing)):
-			return fmt.Errorf("%s: %w: %w", f.path, ErrNoData, err)
+			return hint.With(fmt.Errorf("%s: %w: %w", f.path, ErrNoData, err),
+				"name a regular file whose content git has, or leave this one out")
 		case len(w.files) > 0:
 			return fmt.Errorf("%s: %w", f.path, err)
 		default:

@@ -13,6 +13,7 @@ import (
 	"strconv"
 	"strings"
 
+	"aergo/internal/hint"
 	"aergo/internal/problem"
 )
 
@@ -133,7 +134,7 @@ func (s *source) object(name string) (id string, data []byte, err error) {
 	}
 	size, err := strconv.Atoi(f[2])
 	if err != nil || size < 0 {
-		return "", nil, fmt.Errorf("%w: unexpected output from cat-file: %q", ErrGit, line)
+		return "", nil, hint.With(fmt.Errorf("%w: unexpected output from cat-file: %q", ErrGit, line), hintGitOutput)
 	}
 	data = make([]byte, size+1) // with the line's end
 	if _, err := io.ReadFull(s.answers, data); err != nil {
@@ -189,3 +190,6 @@ func causeIn(text string) string {
 	line, _, _ := strings.Cut(strings.TrimSpace(text), "\n")
 	return line
 }
+
+// hintGitOutput is the advice when git runs, but prints something that does not add up.
+const hintGitOutput = "run git fsck in the git repository; if it finds nothing, report this as a bug, with the output of git version"

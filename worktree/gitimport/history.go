@@ -6,6 +6,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"aergo/internal/hint"
 )
 
 // commit is a commit of git.
@@ -59,7 +61,7 @@ func (s *source) commits(pointers []gitRef) ([]*commit, error) {
 		}
 		for _, id := range strings.Fields(f[1]) {
 			if known[id] == nil {
-				return nil, fmt.Errorf("%w: rev-list printed %.8s without its parent %.8s", ErrGit, c.id, id)
+				return nil, hint.With(fmt.Errorf("%w: rev-list printed %.8s without its parent %.8s", ErrGit, c.id, id), hintGitOutput)
 			}
 			c.parents, c.steps = append(c.parents, known[id]), append(c.steps, &step{from: id, to: c.id})
 		}
@@ -95,7 +97,7 @@ func (s *source) compare(commits []*commit, matters func(path string) bool) erro
 		}
 		f := strings.Fields(strings.TrimPrefix(head, ":")) // the modes and ids before and after, and a letter
 		if at == nil || len(f) != 5 {
-			return fmt.Errorf("%w: unexpected output from diff-tree: %q", ErrGit, head)
+			return hint.With(fmt.Errorf("%w: unexpected output from diff-tree: %q", ErrGit, head), hintGitOutput)
 		}
 		if path, rest, _ = strings.Cut(rest, "\x00"); matters(path) {
 			if at.changes == nil {
@@ -105,7 +107,7 @@ func (s *source) compare(commits []*commit, matters func(path string) bool) erro
 		}
 	}
 	if len(steps) > 0 {
-		return fmt.Errorf("%w: diff-tree omitted commit %.8s", ErrGit, steps[0].to)
+		return hint.With(fmt.Errorf("%w: diff-tree omitted commit %.8s", ErrGit, steps[0].to), hintGitOutput)
 	}
 	return nil
 }

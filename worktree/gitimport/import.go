@@ -12,6 +12,7 @@ import (
 	"unicode"
 
 	"aergo/format"
+	"aergo/internal/hint"
 	"aergo/repo"
 	"aergo/repo/object"
 	"aergo/repo/ref"
@@ -88,7 +89,7 @@ func (im *importer) plan(w selection, pointers []gitRef) ([]*commit, error) {
 	}
 	at := slices.IndexFunc(commits, func(c *commit) bool { return c.id == pointers[0].commit })
 	if at < 0 {
-		return nil, fmt.Errorf("%w: rev-list omitted commit %.8s", ErrGit, pointers[0].commit)
+		return nil, hint.With(fmt.Errorf("%w: rev-list omitted commit %.8s", ErrGit, pointers[0].commit), hintGitOutput)
 	}
 	if err := im.git.compare(commits, w.isRelevant); err != nil {
 		return nil, err

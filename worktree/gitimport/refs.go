@@ -64,7 +64,9 @@ func (im *importer) listRefs(fallback ref.Name) ([]gitRef, error) {
 	case head != "":
 		all = slices.Insert(all, 0, gitRef{name: nameOf(string(fallback), false, taken), commit: head})
 	case len(remote) > 0:
-		return nil, fmt.Errorf("%w: it has only remote branches; run git checkout %s to create a local one", ErrNoData, remote[0])
+		return nil, hint.With(
+			fmt.Errorf("%w: it has only remote branches; run git checkout %s to create a local one", ErrNoData, remote[0]),
+			"run that command in the git repository, then run aergo import-git again")
 	case len(all) > 0:
 		all = slices.Insert(all, 0, gitRef{name: nameOf(string(fallback), false, taken), commit: all[len(all)-1].commit})
 	default:

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"unicode/utf8"
 
+	"aergo/internal/hint"
 	"aergo/internal/problem"
 )
 
@@ -60,7 +61,7 @@ var (
 func CheckTable(name string) error {
 	switch {
 	case name == "":
-		return fmt.Errorf("table name is empty: %w", ErrBadName)
+		return hint.With(fmt.Errorf("table name is empty: %w", ErrBadName), "give the table a name of letters, digits and - _ .")
 	case len(name) > MaxTableBytes:
 		return fmt.Errorf("table name of %d bytes: %w: at most %d", len(name), ErrTooLong, MaxTableBytes)
 	case !utf8.ValidString(name):

@@ -1,6 +1,7 @@
 package bucket
 
 import (
+	"aergo/internal/hint"
 	"crypto/rand"
 	"encoding/binary"
 	"errors"
@@ -248,7 +249,8 @@ func (s *FS) Remove(name string) error {
 	case s.folders[at] == nil:
 		return pathError("remove", name, fs.ErrNotExist)
 	case at == "" || len(s.folders[at]) > 0:
-		return pathError("remove", name, errors.New("folder is not empty"))
+		return pathError("remove", name, hint.With(errors.New("folder is not empty"),
+			"remove the files in that folder first, or leave it in place"))
 	default:
 		s.removeFolder(at)
 	}

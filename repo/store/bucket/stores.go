@@ -7,6 +7,7 @@ import (
 	"slices"
 	"sync"
 
+	"aergo/internal/hint"
 	"aergo/internal/problem"
 )
 
@@ -50,7 +51,8 @@ func (s *stores) connect(place string) (Objects, error) {
 		return objects, nil
 	}
 	if s.open == nil {
-		return nil, fmt.Errorf("%w: this repository cannot be extended to other locations", ErrAddress)
+		return nil, hint.With(fmt.Errorf("%w: this repository cannot be extended to other locations", ErrAddress),
+			"only a repository opened at an object store address can be extended; see aergo store extend --help")
 	}
 	objects, err := s.open(place)
 	if err == nil {
@@ -104,7 +106,8 @@ func (f *Folder) Extend(ctx context.Context, place string) ([]string, error) {
 	case err != nil:
 		return nil, err
 	case home == "" || f.currentView().tag == "":
-		return nil, fmt.Errorf("%w: the repository does not exist yet", ErrAddress)
+		return nil, hint.With(fmt.Errorf("%w: the repository does not exist yet", ErrAddress),
+			"create the repository at its first address, then run aergo store extend again")
 	case taken:
 		return nil, fmt.Errorf("%s: %w by this repository", place, ErrOccupied)
 	}

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"sort"
 
+	"aergo/internal/hint"
 	"aergo/repo/object"
 )
 
@@ -361,7 +362,8 @@ func PrefixRange(hexPrefix string) (low, high object.Hash, err error) {
 		case 'a' <= c && c <= 'f':
 			digit = c - 'a' + 10
 		default:
-			return low, high, fmt.Errorf("prefix %q: %w: want lower-case hex", hexPrefix, object.ErrBadHash)
+			return low, high, hint.With(fmt.Errorf("prefix %q: %w: want lower-case hex", hexPrefix, object.ErrBadHash),
+				"write the hash with only 0-9 and a-f, as aergo log shows it")
 		}
 		if i%2 == 0 {
 			low[i/2], high[i/2] = digit<<4, digit<<4|0x0f

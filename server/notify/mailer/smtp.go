@@ -125,7 +125,7 @@ type loginAuth struct{ answers []string }
 func (*loginAuth) Start(server *smtp.ServerInfo) (string, []byte, error) {
 	if !server.TLS {
 		return "", nil, hint.With(errors.New("the connection is not encrypted"),
-			"use an smtps:// address, or turn smtp_clear on if the network is trusted")
+			"the mail server's password is sent only with encryption; use an smtps:// address, or a server that offers STARTTLS")
 	}
 	return "LOGIN", nil, nil
 }

@@ -112,7 +112,7 @@ func (f *Follower) Admit(ctx context.Context, name string, r *repo.Repo, k key.P
 	}
 	if p != nil && d.grantsMore(p, k) {
 		return hint.With(
-			fmt.Errorf("%s: %w: the repository's Directory does not have the latest team changes yet", p.Name, repo.ErrNotPermitted),
+			fmt.Errorf("%s: %w: the repository's permissions do not reflect the latest team changes yet", p.Name, repo.ErrNotPermitted),
 			"try again in a moment")
 	}
 	return nil

@@ -72,7 +72,8 @@ type safeTransport struct{ next http.RoundTripper }
 // RoundTrip implements http.RoundTripper.
 func (g safeTransport) RoundTrip(r *http.Request) (*http.Response, error) {
 	if !IsSafe(r.URL) {
-		return nil, errors.New("the address must start with https://")
+		return nil, hint.With(errors.New("the address must start with https://"),
+			"ask the operator to check the sign-in provider's addresses; http:// is allowed only on this machine")
 	}
 	return g.next.RoundTrip(r)
 }
@@ -206,7 +207,9 @@ func (p *Provider) account(subject string, said map[string]any) (people.Account,
 	a := people.Account{ID: "oidc " + p.config.Issuer + " " + subject}
 	a.Email, _ = said["email"].(string)
 	if a.Name, _ = said[p.config.NameClaim].(string); a.Name == "" {
-		return a, fmt.Errorf("%w: the provider did not send the claim %s, which oidc_name requires", ErrRefused, p.config.NameClaim)
+		return a, hint.With(
+			fmt.Errorf("%w: the provider did not send the claim %s, which oidc_name requires", ErrRefused, p.config.NameClaim),
+			"ask the operator to set oidc_name to a claim that the provider sends")
 	}
 
 	switch groups := said[p.config.GroupsClaim].(type) {

@@ -3,6 +3,8 @@ package catalogexec
 import (
 	"errors"
 	"slices"
+
+	"aergo/internal/hint"
 )
 
 // maxSeries bounds the rows of generate_series.
@@ -86,7 +88,8 @@ func series(from, to, step int64) []any {
 func generateSeries(v []any) any {
 	from, to, step := v[0].(int64), v[1].(int64), append(v, int64(1))[2].(int64)
 	if step == 0 {
-		return errors.New("the step of a series must not be 0")
+		return hint.With(errors.New("the step of a series must not be 0"),
+			"give generate_series a positive or negative step, or leave it out to count by 1")
 	} else if (to-from)/step >= maxSeries {
 		return tooLarge()
 	}

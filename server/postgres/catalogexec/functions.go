@@ -8,6 +8,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"aergo/internal/hint"
 	"aergo/server/postgres/pgparse"
 	"aergo/sql/lexer"
 )
@@ -96,7 +97,8 @@ func substringOf(v []any) any {
 	case len(v) == 2:
 		return substring(text, max(checkRange(from, Int4), 1), runes(text))
 	case v[2].(int64) < 0:
-		return errors.New("the length of a substring is negative")
+		return hint.With(errors.New("the length of a substring is negative"),
+			"give substring a length of 0 or more, or leave it out to get the rest of the text")
 	}
 	return substring(text, checkRange(from, Int4), v[2].(int64))
 }
@@ -132,7 +134,7 @@ func split(text, separator string) []string {
 func splitPart(v []any) any {
 	parts, n := split(v[0].(string), v[1].(string)), int(v[2].(int64))
 	if n == 0 {
-		return errors.New("the position in split_part must be at least 1")
+		return hint.With(errors.New("the position in split_part must be at least 1"), "use 1 for the first part, or -1 for the last")
 	} else if n < 0 {
 		n += len(parts) + 1
 	}
@@ -211,7 +213,8 @@ func format(v []any) any {
 		case rest == "" || !strings.Contains("sIL", rest[:1]):
 			return pgparse.Unsupported("%%%.1s in format", rest)
 		case len(args) == 0 || args[0] == nil && rest[0] == 'I':
-			return errors.New("too few arguments for format")
+			return hint.With(errors.New("too few arguments for format"),
+				"give format one argument for each %s, %I and %L; that of %I must not be NULL")
 		}
 
 		switch text, isText := args[0].(string); {
@@ -241,7 +244,8 @@ func buildObject(v []any) any {
 	for pair := range slices.Chunk(v, 2) {
 		name := pair[0].(string)
 		if len(pair) < 2 || name == "null" {
-			return errors.New("json_build_object takes names and values in pairs")
+			return hint.With(errors.New("json_build_object takes names and values in pairs"),
+				"write json_build_object('name', value, ...), with no NULL as a name")
 		} else if !strings.HasPrefix(name, `"`) {
 			name = quoteJSON(name)
 		}

@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"io"
 	"math"
+
+	"aergo/internal/hint"
 )
 
 // The format binary begins with a signature, 32 bits of flags and the length of an extension, which are zero.
@@ -40,7 +42,8 @@ func (r *Reader) readBinary() ([][]byte, error) {
 			return nil, err
 		}
 		if string(beginning) != binaryBeginning {
-			return nil, fmt.Errorf("%w: the data lacks the header of the binary format", ErrRow)
+			return nil, hint.With(fmt.Errorf("%w: the data lacks the header of the binary format", ErrRow),
+				"send data that COPY ... TO wrote with FORMAT binary, or use FORMAT csv or text")
 		}
 	}
 	if _, err := r.in.Peek(1); err != nil { // pgx sends nothing after its last row

@@ -68,7 +68,8 @@ func FormatOf(options map[string]string) (Format, error) {
 
 	const escapes = `\.abcdefghijklmnopqrstuvwxyz0123456789`
 	if f.delimiter == f.quote || strings.IndexByte(f.null, f.delimiter) >= 0 || !f.isCSV && strings.IndexByte(escapes, f.delimiter) >= 0 {
-		return f, fmt.Errorf("%w: %q cannot be the delimiter", ErrOption, f.delimiter)
+		return f, hint.With(fmt.Errorf("%w: %q cannot be the delimiter", ErrOption, f.delimiter),
+			"choose a DELIMITER such as ',' or '|' that is neither the quote nor a part of the text for NULL")
 	}
 	return f, nil
 }

@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"aergo/branch"
+	"aergo/internal/hint"
 	"aergo/internal/problem"
 	"aergo/ops/edit"
 	"aergo/ops/mempool"
@@ -25,7 +26,8 @@ func Sign(
 	in, s := r.Inside(), repo.Submission{Branch: name}
 	if len(message) > object.MaxMessageBytes {
 		return s, repo.PendingSummary{},
-			fmt.Errorf("%w: a commit message can have at most %d bytes", repo.ErrTooLarge, object.MaxMessageBytes)
+			hint.With(fmt.Errorf("%w: a commit message can have at most %d bytes", repo.ErrTooLarge, object.MaxMessageBytes),
+				"shorten the commit message, and commit again")
 	}
 	ground, err := mempool.BaseStateOf(ctx, in, name)
 	if err != nil {
