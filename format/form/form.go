@@ -168,7 +168,7 @@ func FromRow(row []byte, whole func(enc []byte) ([]byte, error)) (f Form, err er
 		case name == TemplateField && isBytes:
 			f.Template = append([]byte{}, book...) // which may be empty
 		case name != LayoutField || !isText || json.Unmarshal(text, &f.Layout) != nil:
-			return f, hint.With(fmt.Errorf("the stored layout is damaged: its field %s is invalid", name),
+			return f, hint.With(fmt.Errorf("its field %s is not a valid layout", name),
 				"the rows are not affected; aergo export TABLE writes them without the stored layout")
 		}
 	}
