@@ -1,7 +1,6 @@
 package bucket
 
 import (
-	"aergo/internal/hint"
 	"crypto/rand"
 	"encoding/binary"
 	"errors"
@@ -13,6 +12,8 @@ import (
 	"time"
 
 	"github.com/go-git/go-billy/v5"
+
+	"aergo/internal/hint"
 )
 
 // FS is a Folder, or a folder in one, as a billy filesystem.
