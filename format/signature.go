@@ -50,7 +50,9 @@ func (t *Table) Witnesses() []int {
 }
 
 func (t *Table) misfitLines() (lines []int) {
-	isOnMisfits := func(note string) bool { return strings.Contains(note, " exception") || strings.Contains(note, " error") }
+	isOnMisfits := func(note string) bool {
+		return strings.Contains(note, " exception") || strings.Contains(note, " error")
+	}
 	if !slices.ContainsFunc(t.notes, isOnMisfits) { // which spares most tables the pass
 		return nil
 	}
