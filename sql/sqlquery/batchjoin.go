@@ -81,7 +81,7 @@ func (b *batchJoinPlanner) readPlans(s *Session, text string) bool {
 	if err != nil {
 		return false
 	}
-	defer st.Close()
+	defer func() { _ = st.Close() }() // only repeats the error of Step
 
 	for st.Step() {
 		name, p := s.parsePlanLine(st.ColumnText(3))
