@@ -81,6 +81,9 @@ func (a *actor) newReversal(target *edit, isDoubtful bool) edit {
 		e.kind = removal
 		e.cell = target.wholeRow()
 	}
+	if target.kind == remark { // the model makes no claim about it, and so none about its reversal
+		e.kind = remark
+	}
 	older := a.edits().filter(func(old *edit) bool { return old != target && old.word != "" && e.contains(old.cell) })
 	if target.kind != element {
 		e.revives = setOf(older...)
