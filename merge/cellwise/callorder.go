@@ -9,7 +9,6 @@ import (
 	"aergo/table/execution"
 	"aergo/table/operation"
 	"aergo/table/rowcodec"
-	"aergo/table/roweffect"
 	"aergo/table/value"
 )
 
@@ -29,7 +28,8 @@ import (
 //
 // A contract keeps invariants between rows, such as their sum, so a revert that puts several rows is only
 // right for the values that its author saw. Such a revert is marked as strict. It waits after any change
-// of these values other than an addition, and nobody can force it: that would destroy other payments.
+// of these values other than an addition, and nobody can force it: that would destroy other payments. For the
+// same reason it stays where it has run, as a call does.
 
 // overtakenRevert is the text of the exclusion for a strict transaction.
 const overtakenRevert = "it reverts a call whose rows have changed since; drop it, and reverse the call by another call"
@@ -85,7 +85,7 @@ func (o callOrder) recordEffects(in *incomingTx, effects []execution.Effect) {
 // checkCalledPuts returns an exclusion if the transaction would replace a value other than its author saw in
 // a table that calls write, and must not. Otherwise it returns nil.
 func (t *trial) checkCalledPuts(in *incomingTx) *object.Exclusion {
-	if t.isStrict(in) && !t.isInPlace(in) {
+	if t.isStrict(in.tx) && !t.isInPlace(in) {
 		x := t.findChangedCell(in, func(rowField) bool { return true })
 		if x != nil {
 			x.Reason, x.Found = object.ReasonContract, []byte(overtakenRevert)
@@ -128,7 +128,7 @@ func (t *trial) findChangedCell(in *incomingTx, isChecked func(rowField) bool) *
 func (t *trial) changesAlike(in *incomingTx, row []byte, f operation.Arg, now []byte) bool {
 	share, hasShare := t.shareOf(in.Tx, rowField{string(row), f.Name})
 	if !hasShare {
-		return operation.SeenMatches(f.Seen, now) && (t.found.Rulings[in.Tx] == nil || !t.isStrict(in))
+		return operation.SeenMatches(f.Seen, now) && (t.found.Rulings[in.Tx] == nil || !t.isStrict(in.tx))
 	}
 	if value.Same(share, f.Value) || !value.IsNumber(share) || !value.IsNumber(f.Value) || !value.IsNumber(now) {
 		return operation.SeenMatches(f.Seen, now)
@@ -145,7 +145,9 @@ func (t *trial) changesAlike(in *incomingTx, row []byte, f operation.Arg, now []
 	return err == nil && operation.SeenMatches(f.Seen, seen)
 }
 
-func (p *planner) isStrict(in *incomingTx) bool { return p.rules.WritesAfterCalls && in.tx.IsStrict() }
+func (p *planner) isStrict(tx *object.Transaction) bool {
+	return p.rules.WritesAfterCalls && tx.IsStrict()
+}
 
 // isInPlace reports whether the transaction's values are there already and its ruling changes none, as after
 // another revert of the same call.
@@ -192,19 +194,4 @@ func (t *trial) mayRunLate(in *incomingTx) bool {
 func (t *trial) overwritesCalled(op operation.Op) bool {
 	hadValue := func(f operation.Arg) bool { return len(f.Seen) > 0 }
 	return op.Code == operation.Put && slices.ContainsFunc(op.Fields, hadValue) && t.mayBeCalled(string(op.Key))
-}
-
-// isUnderCall reports whether a call on the target may have changed a value since tx put it. To undo tx would
-// undo that part of the call as well.
-func (p *planner) isUnderCall(tx cellmerge.Tx, ops []operation.Op) bool {
-	if !p.rules.WritesAfterCalls {
-		return false
-	}
-	return slices.ContainsFunc(ops, func(op operation.Op) bool {
-		row := string(op.Key)
-		hasChanged := func(f operation.Arg) bool {
-			return !value.Same(roweffect.Value(p.shownRow(p.ours, row), f.Name), f.Value)
-		}
-		return op.Code == operation.Put && slices.ContainsFunc(op.Fields, hasChanged) && p.Call(p.ours.ID, p.Before(tx), row) != cellmerge.Tx{}
-	})
 }

@@ -41,13 +41,14 @@ func (h *history) eachTransaction(
 		})))
 }
 
-// operations returns the table operations of a transaction. Calls and malformed transactions have none.
-func (h *history) operations(id cellmerge.Tx) (ops []operation.Op, isCall bool) {
+// operations returns a transaction and its table operations. Calls and malformed transactions have none.
+func (h *history) operations(id cellmerge.Tx) (ops []operation.Op, body *object.Transaction) {
 	h.origin(id) // extends the horizon to its batch
+	body = &object.Transaction{}
 	h.eachTransaction(&h.chunks, h.batch(id.Batch), id.Index, 1, func(_ cellmerge.Tx, tx *object.Transaction, dict any) {
-		ops, isCall = h.decode(tx, dict), tx.Kind == object.TransactionCall
+		ops, body = h.decode(tx, dict), tx
 	})
-	return ops, isCall
+	return ops, body
 }
 
 // decode returns a copy of the table operations of tx that the caller may retain.

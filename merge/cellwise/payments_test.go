@@ -168,6 +168,27 @@ func TestPutsKeepTheirPlaceAmongCalls(t *testing.T) {
 			[3]int{95, 100, 105},
 		},
 		{
+			"additions that are given up after a call has built on them",
+			"ann move a b 50; ben pay a b 54; ben merge ann; ben drop; ann pay c b 52; ann merge ben",
+			[3]int{46, 206, 48},
+		},
+		{
+			"a put that is given up after a call has built on it",
+			"ann pay a b 20; ann put b 100; ben pay b c 10; ann merge ben; ben merge ann; ben drop; ann merge ben",
+			[3]int{80, 90, 110},
+		},
+		{
+			"a revert that is given up after another has been forced",
+			"cyd pay c a 70; ann merge cyd; cyd revert; ann pay b c 70; ann revert; cyd merge ann; ann merge cyd; ann replay; " +
+				"cyd drop; ann merge cyd",
+			[3]int{100, 100, 100},
+		},
+		{
+			"merge bases with different calls",
+			"cyd pay c b 60; ben merge cyd; cyd revert; ann pay c a 20; cyd merge ann; ben merge ann; cyd merge ben",
+			[3]int{120, 100, 80},
+		},
+		{
 			"two reverts of one call",
 			"ann pay a b 20; ben merge ann; ann revert; ben revert; ben merge ann",
 			[3]int{100, 100, 100},
@@ -195,15 +216,15 @@ func TestPutsKeepTheirPlaceAmongCalls(t *testing.T) {
 // Amounts are drawn from a few, so that balances often coincide.
 func TestPaymentsAndTheirRevertsKeepTheSum(t *testing.T) {
 	first := random.Seed(t)
-	for seed := first; seed < first+uint64(histories.For(t)/4); seed++ {
+	for seed := first; seed < first+uint64(histories.For(t)/6); seed++ {
 		b, draw := newBank(t), rand.New(rand.NewPCG(seed, 0))
 		mayRevert := map[string]bool{}
-		for range 16 {
+		for range 24 {
 			order, parties := draw.Perm(3), draw.Perm(3)
 			who := bankBranches[order[0]]
-			payment := fmt.Sprint(accounts[parties[0]], " ", accounts[parties[1]], " ", []int{10, 20, 50, 60}[draw.IntN(4)])
+			payment := fmt.Sprint(accounts[parties[0]], " ", accounts[parties[1]], " ", []int{10, 20, 60, 60, 70}[draw.IntN(5)])
 			pay, merge := "pay "+payment, "merge "+bankBranches[order[1]]
-			step := []string{pay, pay, "move " + payment, "drop", "replay", merge, merge, merge}[draw.IntN(8)]
+			step := []string{pay, pay, "move " + payment, "drop", "drop", "replay", merge, merge, merge}[draw.IntN(9)]
 			if mayRevert[who] && draw.IntN(2) == 0 {
 				step = "revert"
 			}

@@ -181,8 +181,8 @@ func (p *planner) findDecided() {
 		}
 		d := cellmerge.DecidedTx{IncomingTx: cellmerge.IncomingTx{Tx: tx}, Ours: ours.Decision, Theirs: theirs.Decision}
 		if has := p.Has(p.ours.ID, tx); has != p.Has(p.theirs.ID, tx) {
-			ops, isCall := p.operations(tx)
-			p.kept[tx] = has && (isCall || p.isUnderCall(tx, ops)) // a call cannot be undone
+			ops, body := p.operations(tx)
+			p.kept[tx] = has && (body.Kind == object.TransactionCall || p.isStrict(body)) // neither can be undone
 			for _, op := range ops {
 				d.Rows, p.contested[string(op.Key)] = append(d.Rows, string(op.Key)), true
 			}

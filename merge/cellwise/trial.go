@@ -72,6 +72,9 @@ func (t *trial) All() (refused []cellmerge.Tx) {
 func (t *trial) makeRulings() (rest []execution.Effect) {
 	for _, row := range slices.Sorted(maps.Keys(t.contested)) {
 		merged := t.merge.Row(row)
+		if merged.CannotUndo && t.keepUndone(row) {
+			return nil
+		}
 		txs := slices.DeleteFunc(slices.Clone(t.byRow[row]), func(in *incomingTx) bool {
 			return t.merge.Left[in.Tx] || t.byTx[in.Tx] == nil || !t.needsRuling(in)
 		})
@@ -90,7 +93,7 @@ func (t *trial) makeRulings() (rest []execution.Effect) {
 func (t *trial) addShares(s *rowSplit) {
 	// A row that a call has created is created by that call, or not at all.
 	isKnown := func(b cellmerge.Block) bool { return t.Row(b, s.key).Fields != nil }
-	s.mustRun = func(in *incomingTx) bool { return (in.followsCall || t.isStrict(in)) && t.mayBeCalled(s.key) }
+	s.mustRun = func(in *incomingTx) bool { return (in.followsCall || t.isStrict(in.tx)) && t.mayBeCalled(s.key) }
 	s.divide(s.from != nil || !t.hasCalls || !t.mayBeCalled(s.key) || isKnown(t.ours.ID) ||
 		slices.ContainsFunc(t.Bases(t.ours.ID, t.theirs.ID), isKnown))
 	for _, in := range s.txs {
@@ -165,14 +168,21 @@ func (t *trial) restSpan(effects []execution.Effect) *branch.Span {
 // refuseRest handles a row whose unaccounted change was rejected. If the change undoes a transaction, that
 // transaction stays in effect; otherwise the row is frozen.
 func (t *trial) refuseRest(row string) {
-	t.mustRestart = true
+	if !t.keepUndone(row) {
+		t.mustRestart, t.frozen[row] = true, true
+	}
+}
+
+// keepUndone lets a transaction on row that the merge would undo stay in effect, and reports whether there
+// was one.
+func (t *trial) keepUndone(row string) bool {
 	for _, tx := range sortedTxs(t.undone) {
 		if slices.Contains(t.undone[tx], row) {
-			t.kept[tx] = true
-			return
+			t.mustRestart, t.kept[tx] = true, true
+			return true
 		}
 	}
-	t.frozen[row] = true
+	return false
 }
 
 // run runs a transaction on the overlay, and reports whether it applies. If not, it records the reason.

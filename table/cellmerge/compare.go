@@ -108,7 +108,8 @@ func (c *cellMerge) findBase() cellBase {
 		since := filterOps(c.cellOps(c.opsOnlyIn(c.Ours, b)), func(a *CellOp) bool { return c.Has(c.Theirs, a.Tx) })
 		cell := c.rowAt(b).cell(c.field).withAdditions(since)
 		isAhead := len(c.cellOps(c.opsOnlyIn(b, c.Ours)))+len(c.cellOps(c.opsOnlyIn(b, c.Theirs))) > 0
-		if !isAhead && c.isUsableBase(b) && !slices.ContainsFunc(since, func(a *CellOp) bool { return !a.isAddition() || c.Lacks(b, a.Tx) }) {
+		isBehind := c.lacksSharedCall(b) || slices.ContainsFunc(since, func(a *CellOp) bool { return !a.isAddition() || c.Lacks(b, a.Tx) })
+		if !isAhead && !isBehind && c.isUsableBase(b) {
 			return cellBase{cell: cell, block: b, isSingle: true}
 		}
 		_, written := c.liveWrites(since)
@@ -118,6 +119,14 @@ func (c *cellMerge) findBase() cellBase {
 		return cellBase{cell: Cell{{}}, isSingle: true}
 	}
 	return out
+}
+
+// lacksSharedCall reports whether another merge base has a call that base b lacks, and another value. That
+// value may then be the one that both sides have had.
+func (c *cellMerge) lacksSharedCall(b Block) bool {
+	return c.Options(c.key).KeepsWritesAfterCalls && slices.ContainsFunc(c.Bases(c.Ours, c.Theirs), func(other Block) bool {
+		return other != b && c.lastCall(other, b) != Tx{} && !c.rowAt(other).cell(c.field).sameValues(c.rowAt(b).cell(c.field))
+	})
 }
 
 // isUsableBase reports whether the sides' values can be derived from the cell in block b. They cannot if b

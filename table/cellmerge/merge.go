@@ -113,6 +113,9 @@ type RowResult struct {
 	Forced []string
 	// Ours and Theirs are the row on each side before the merge.
 	Ours, Theirs Row
+	// CannotUndo is set if a call has built on an excluded write of the target. The caller must include that
+	// transaction, and merge again.
+	CannotUndo bool
 
 	byTx   map[Tx][]*CellOp // built on demand by opsOf
 	merge  *rowMerge
@@ -161,6 +164,7 @@ func (m *Merge) Row(row string) *RowResult {
 		} else {
 			m.rows[row] = r.run()
 		}
+		m.rows[row].CannotUndo = r.cannotUndo
 		if m.Amend != nil {
 			m.Amend(row, m.rows[row])
 		}
@@ -225,6 +229,9 @@ type rowMerge struct {
 	sides [2]Block // ours and theirs
 	owned [2]*opList
 	void  map[Tx]bool // transactions that cancel out on this row: see findVoid
+
+	cannotUndo bool // see RowResult.CannotUndo
+
 	// Caches of the History's answers. They are short, so a linear search is faster than a map.
 	rows  []*indexedRow
 	lists []*opList

@@ -22,6 +22,10 @@ func (c *cellMerge) replay() Cell {
 	if isKnown {
 		cell = c.rowAt(start).cell(c.field)
 	}
+	if c.missesTargetCalls(start) {
+		start, cell = c.undoBesideCalls()
+		isKnown = true
+	}
 	missing := c.missingOps(start)
 	if len(missing) == 0 {
 		return c.attributeStart(start, cell)
