@@ -86,7 +86,7 @@ func (o callOrder) recordEffects(in *incomingTx, effects []execution.Effect) {
 // a table that calls write, and must not. Otherwise it returns nil.
 func (t *trial) checkCalledPuts(in *incomingTx) *object.Exclusion {
 	if t.isStrict(in.tx) && !t.isInPlace(in) {
-		x := t.findChangedCell(in, func(rowField) bool { return true })
+		x := cmp.Or(t.findChangedCell(in, func(rowField) bool { return true }), t.findWaitingEdit(in))
 		if x != nil {
 			x.Reason, x.Found = object.ReasonContract, []byte(overtakenRevert)
 		}
@@ -118,6 +118,18 @@ func (t *trial) findChangedCell(in *incomingTx, isChecked func(rowField) bool) *
 					Reason: object.ReasonFieldChanged, Op: uint64(i), Key: op.Key, Field: f.Name, Found: operation.SeenHash(now),
 				}
 			}
+		}
+	}
+	return nil
+}
+
+// findWaitingEdit returns an exclusion if the transaction's author saw an edit of one of its rows that waits
+// here. The values may be those that the author saw by chance, and the put would count as replacing the edit.
+func (t *trial) findWaitingEdit(in *incomingTx) *object.Exclusion {
+	waits := func(other *incomingTx) bool { return !other.isOut && t.merge.Left[other.Tx] && t.Saw(in.Tx, other.Tx) }
+	for i, op := range in.ops {
+		if slices.ContainsFunc(t.byRow[string(op.Key)], waits) {
+			return &object.Exclusion{Op: uint64(i), Key: op.Key}
 		}
 	}
 	return nil

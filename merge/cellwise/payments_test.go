@@ -184,6 +184,11 @@ func TestPutsKeepTheirPlaceAmongCalls(t *testing.T) {
 			[3]int{100, 100, 100},
 		},
 		{
+			"a revert that finds its values by chance, behind an addition that waits",
+			"ben move c b 60; cyd pay c b 60; ben pay a c 60; ben revert; ben revert; cyd merge ben",
+			[3]int{40, 220, 40},
+		},
+		{
 			"merge bases with different calls",
 			"cyd pay c b 60; ben merge cyd; cyd revert; ann pay c a 20; cyd merge ann; ben merge ann; cyd merge ben",
 			[3]int{120, 100, 80},

@@ -26,7 +26,7 @@ func (p *planner) Options(row string) cellmerge.RowOptions {
 		KeepsJoins:    p.rules.KeepsJoins,
 		TracksMoves:   p.rules.ListMoves && key.Kind(row[0]) == key.KindRow,
 
-		KeepsWritesAfterCalls: p.rules.WritesAfterCalls,
+		KeepsWritesAfterCalls: p.rules.WritesAfterCalls && key.Kind(row[0]) == key.KindRow,
 		ReplaysUnseenWrites:   p.rules.KeepsUnseenWrites,
 	}
 }

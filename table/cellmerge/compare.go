@@ -82,7 +82,7 @@ func (c *cellMerge) mergeByValue() Cell {
 // hasLostWrite reports whether the source has written the cell, and shows a value that none of its writes
 // explains. If that is the base value, a call has restored it by chance, and the write must not be skipped.
 func (c *cellMerge) hasLostWrite(theirs *cellSide) bool {
-	if !c.Options(c.key).KeepsWritesAfterCalls || c.lastCall(c.Theirs, c.Ours) == (Tx{}) {
+	if !c.Options(c.key).KeepsWritesAfterCalls || theirs.cell.IsOpen() || c.lastCall(c.Theirs, c.Ours) == (Tx{}) {
 		return false
 	}
 	written := c.writtenValues(c.Theirs, theirs.ops)
