@@ -84,7 +84,7 @@ func (s *Spec) toOp() (Op, error) {
 		return op, err
 	}
 	if len(s.Unset) > 0 && !s.Code.IsFieldwise() {
-		return op, hint.With(errors.New("only put and define unset fields"),
+		return op, hint.With(errors.New("only the operations put and define can unset fields"),
 			"to remove fields from a row, use the operation put; otherwise leave out the fields to unset")
 	}
 	op.Fields = make([]Arg, 0, len(s.Fields)+len(s.Unset))

@@ -112,7 +112,9 @@ func (t *Tree) checkFormIsCurrent(ctx context.Context, name string) error {
 	w := t.record.Files[name]
 	shared, err := t.sharedDetails(ctx, name)
 	if err == nil && (t.hasNewerForm(name, w) || !maps.Equal(shared, w.Form.Details)) {
-		err = fmt.Errorf("%s: %w: it is missing other people's changes, and will be updated once you add its edits", name, ErrForm)
+		err = hint.With(
+			fmt.Errorf("%s: %w: it is missing other people's changes, and will be updated once you add its edits", name, ErrForm),
+			"run aergo add FILE first, and then this command again")
 	}
 	return err
 }

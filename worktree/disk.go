@@ -125,7 +125,8 @@ func (t *Tree) put(name string, data []byte) error {
 	}
 	if then, wasRead := t.seen[pathOf(name)]; wasRead {
 		if now, _ := t.stamp(name); now != then {
-			return hint.With(errors.New("another program is saving it"), "wait until it is saved, and run the command again")
+			return hint.With(errors.New("another program is saving the file"),
+				"wait until it is saved, and run the command again")
 		}
 	}
 	delete(t.seen, pathOf(name))

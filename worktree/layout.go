@@ -324,7 +324,7 @@ func (w *fileState) readArranged(e *edits, a importer.Arrangement) (arranged imp
 	differ, err := importer.Between(e.Copy, arranged)
 	if err == nil && (len(differ) > 0 || len(arranged.UnknownTo(e.Table.Schema)) > len(e.Copy.UnknownTo(e.Table.Schema)) ||
 		a.Reading.IsText() && len(arranged.Names) != len(e.Copy.Names)) {
-		err = errors.New("it would be read back with different values")
+		err = errors.New("with the new layout, the file would be read back with different values")
 	}
 	return arranged, err
 }

@@ -245,8 +245,8 @@ func (t *Tree) addTable(ctx context.Context, name string, req Request) ([]StageR
 	}
 	if !editions.Of(main.Edition).LongValues {
 		return nil, hint.With(
-			fmt.Errorf("%s: %w: it already holds table %s; for several tables in one file, run aergo upgrade", path, ErrPath, main.Name),
-			"run aergo upgrade, or keep each table in a file of its own")
+			fmt.Errorf("%s: %w: it already holds table %s", path, ErrPath, main.Name),
+			"run aergo upgrade to allow several tables in one file, or keep each table in a file of its own")
 	}
 	if _, err := t.importFile(ctx, &StageResult{Path: name}, req, true); err != nil {
 		return nil, err

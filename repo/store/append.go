@@ -279,7 +279,7 @@ func (w *diskWriter) endGroup() error {
 	copy(o.last[:], o.buf[before:])
 	o.offset += packfile.CommitBytes
 	if o.offset > packfile.MaxPackBytes {
-		return hint.With(fmt.Errorf("%s: pack of %d bytes is too large", g.pack.name, o.offset),
+		return hint.With(fmt.Errorf("the change is too large to store at once: %s would have %d bytes", g.pack.name, o.offset),
 			"make the change in several smaller commits")
 	}
 	if err := w.writeOut(); err != nil {

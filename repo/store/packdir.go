@@ -10,6 +10,7 @@ import (
 	"github.com/go-git/go-billy/v5"
 
 	"aergo/internal/atomicfile"
+	"aergo/internal/hint"
 	"aergo/repo/durable"
 )
 
@@ -183,7 +184,8 @@ func (d *packDir) ReadAll(name string, maxBytes int64) ([]byte, error) {
 	}
 	size, err := d.Size(f)
 	if err == nil && size > maxBytes {
-		err = fmt.Errorf("%s: %d bytes, above the limit of %d", name, size, maxBytes)
+		err = hint.With(fmt.Errorf("%s: %d bytes, above the limit of %d", name, size, maxBytes),
+			"that file of the repository is too large to be valid; run aergo fsck to list the damage")
 	}
 	if err != nil {
 		return nil, errors.Join(err, f.Close())

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 
+	"aergo/internal/hint"
 	"aergo/internal/problem"
 	"aergo/repo/object"
 	"aergo/repo/store/packfile"
@@ -140,9 +141,12 @@ func checkPut(kind object.Kind, h object.Hash, data, seal []byte, verify bool) e
 	case len(data) == 0:
 		return fmt.Errorf("%w: %s %s: empty", ErrRefused, kind, h.Short())
 	case len(data) > MaxObjectBytes:
-		return fmt.Errorf("%w: %s %s: %d bytes, above the limit of %d", ErrRefused, kind, h.Short(), len(data), MaxObjectBytes)
+		return hint.With(fmt.Errorf("%w: %s %s: %d bytes, above the limit of %d", ErrRefused, kind, h.Short(), len(data), MaxObjectBytes),
+			"aergo never writes an object this large; if it came from a remote, ask its owner to run aergo fsck there")
 	case len(seal) > MaxSealBytes:
-		return fmt.Errorf("%w: %s %s: seal of %d bytes, above the limit of %d", ErrRefused, kind, h.Short(), len(seal), MaxSealBytes)
+		return hint.With(
+			fmt.Errorf("%w: %s %s: seal of %d bytes, above the limit of %d", ErrRefused, kind, h.Short(), len(seal), MaxSealBytes),
+			"aergo never writes an object this large; if it came from a remote, ask its owner to run aergo fsck there")
 	}
 	if verify {
 		if actual := object.Sum(data); actual != h {

@@ -55,7 +55,7 @@ func (d *ldapAction) readForSignIn(s *Settings) (source string, err error) {
 		return "", fmt.Errorf("ldap.groups: %w", err)
 	}
 	if d.Attributes != nil {
-		return "", errors.New("ldap.attributes cannot be used with signin")
+		return "", errors.New("ldap.attributes cannot be used with signin; remove it from this job")
 	}
 	return d.URL, nil
 }
@@ -78,7 +78,7 @@ func (d *ldapAction) read(s *Settings, j *jobSettings) (source string, err error
 	case len(d.Attributes) == 0 || slices.ContainsFunc(d.Attributes, isUnfit):
 		return "", errors.New("ldap.attributes must list the attributes to read, and must not include passwords")
 	case d.Name != "" || d.Groups != "":
-		return "", errors.New("ldap.name and ldap.groups need a job with signin")
+		return "", errors.New("ldap.name and ldap.groups need a job with signin; set signin = true, or remove them")
 	}
 	return d.URL, nil
 }

@@ -238,7 +238,7 @@ func (j *jobSettings) readTrigger() error {
 	case j.On != "" && (j.contract == "" || j.event == ""):
 		return errors.New(`the setting on must have the format "CONTRACT.EVENT"`)
 	case j.On == "" && (j.When != nil || j.After != ""):
-		return errors.New("the settings when and after need the setting on")
+		return errors.New(`the settings when and after need the setting on; add on = "CONTRACT.EVENT", or remove them`)
 	case j.Every != 0 && (j.Every < time.Second || j.Every%time.Second != 0):
 		return errors.New(`the setting every must be whole seconds, such as "90s" or "1h"`)
 	case j.Missed != "" && (j.Every == 0 || j.Missed != missedLast && j.Missed != missedAll):
@@ -294,7 +294,8 @@ func (j *jobSettings) pattern(setting, typed string, s *Settings) (pattern, erro
 	for i, each := range p {
 		switch {
 		case each.isSecret() && s == nil:
-			return nil, fmt.Errorf("%s: {%s} is a secret, and would be visible to others there", setting, each.name)
+			return nil, fmt.Errorf("%s: {%s} is a secret, and would be visible to others there; remove it from that setting",
+				setting, each.name)
 		case each.isSecret():
 			secret, err := s.lookUp(each.name)
 			if err != nil {

@@ -210,8 +210,8 @@ func (d signInHandler) write(ctx context.Context, v values) (block string, err e
 	case err != nil:
 		return "", err
 	case out.Applied == 0:
-		return "", hint.With(fmt.Errorf("%w when it was committed", repo.ErrRefused),
-			"aergo contract show NAME shows the function's conditions")
+		return "", hint.With(fmt.Errorf("the sign-in was not recorded: %w when it was committed", repo.ErrRefused),
+			"sign in again; if it keeps failing, check the function's conditions with aergo contract show NAME")
 	}
 	return out.Batch.Block.String(), nil
 }

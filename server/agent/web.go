@@ -147,7 +147,7 @@ func mapLeaves[T any](tree any, fn func(T) (any, error)) (_ any, err error) {
 		return out, nil
 	case float64:
 		if math.IsNaN(tree) || math.IsInf(tree, 0) {
-			return nil, errors.New("the body has a number that JSON cannot represent")
+			return nil, errors.New("the body has a number that JSON cannot represent; replace nan and inf")
 		}
 	case []map[string]any:
 		return nil, errors.New("write a list of tables in the body with brackets: [{...}, {...}]")

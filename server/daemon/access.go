@@ -67,7 +67,7 @@ func asDenial(err error) error {
 func checkPatterns(patterns []string) error {
 	for _, p := range patterns {
 		if _, err := path.Match(p, ""); err != nil {
-			return fmt.Errorf("readable: %w: %q is not a valid pattern", ErrBadSetting, p)
+			return fmt.Errorf("readable: %w: %q is not a valid pattern, such as shop or shop-*", ErrBadSetting, p)
 		}
 	}
 	return nil

@@ -13,6 +13,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"aergo/internal/hint"
 	"aergo/internal/problem"
 	"aergo/net/peer"
 	"aergo/net/rpc"
@@ -246,7 +247,9 @@ func (d *Daemon) lockRoot() (own string, err error) {
 		return "", err
 	}
 	if _, err := os.Stat(filepath.Join(root, repositoryFolder)); err == nil {
-		return "", fmt.Errorf("root %s: %w: it is a repository, but the root must be a folder that contains repositories", root, ErrBadSetting)
+		return "", hint.With(
+			fmt.Errorf("root %s: %w: it is a repository, but the root must be a folder that contains repositories", root, ErrBadSetting),
+			"give the folder that contains this repository as the root")
 	}
 	own = filepath.Join(root, ownFolder)
 	if err := os.MkdirAll(own, 0o700); err != nil {

@@ -126,12 +126,12 @@ func (d *delegatedRepo) Commit(ctx context.Context, req repo.CommitRequest) (rep
 	s, err := d.Submission(ctx, accepted.Branch, accepted.Batch, repo.UntilFinal)
 	if err != nil {
 		return repo.CommitResult{},
-			withUndecidedHint(fmt.Errorf("commit: the changes were submitted as batch %s: %w: %w",
+			withUndecidedHint(fmt.Errorf("commit: the changes were submitted (ID %s): %w: %w",
 				accepted.Batch.Short(), replica.ErrUndecided, err))
 	}
 	if !s.Held() {
 		return repo.CommitResult{},
-			hint.With(fmt.Errorf("commit: %w: the delegates rejected your changes (batch %s): %s",
+			hint.With(fmt.Errorf("commit: %w: the delegates rejected your changes (ID %s): %s",
 				repo.ErrRefused, s.Batch.Short(), s.Refusal),
 				"run aergo pull to see the present rows, and make the change again")
 	}

@@ -79,7 +79,8 @@ func (h transferHost) Allow(ctx context.Context, from, name string, action trans
 	}
 	err = h.d.allowByName(ctx, Request{who, name, action, branch})
 	if errors.Is(err, repo.ErrNoRepository) {
-		err = hint.With(fmt.Errorf("%w: there is no such repository", transfer.ErrDenied), "check the repository's name in the address")
+		err = hint.With(fmt.Errorf("%w: there is no such repository", transfer.ErrDenied),
+			"check the repository's name in the address, or ask the host's operator to create it")
 	}
 	if errors.Is(err, transfer.ErrDenied) {
 		h.d.metrics.denials.WithLabelValues(string(action)).Inc()

@@ -155,14 +155,14 @@ func (t Tokens) read() ([]tokenLine, error) {
 			"remove lines that are no longer needed from that file")
 	}
 	var all []tokenLine
-	for line := range strings.Lines(string(text)) {
+	for i, line := range strings.Split(string(text), "\n") {
 		words := strings.Fields(line)
 		if len(words) == 0 || words[0][0] == '#' {
 			continue
 		}
 		line, err := parseToken(words)
 		if err != nil {
-			err = fmt.Errorf("%s: %w: %w", t.path, ErrBadTokens, err)
+			err = fmt.Errorf("%s: %w: line %d: %w", t.path, ErrBadTokens, i+1, err)
 			return nil, problem.WithHint("remove the line, and create a new token with aergo daemon token NAME", err)
 		}
 		all = append(all, line)

@@ -91,7 +91,7 @@ func (s *Server) createDevBranch(ctx context.Context) error {
 	err := s.visit(ctx, at, func(v *visit) error {
 		if v.repo.Inside().Config().Network {
 			return problem.WithHint("run aergo clone, and use the clone for development",
-				fmt.Errorf("%w: a network's blocks cannot be reverted", repo.ErrNotPermitted))
+				fmt.Errorf("%w: a network's commits cannot be reverted", repo.ErrNotPermitted))
 		}
 		if _, err := v.repo.CreateBranch(ctx, v.branch, ""); err != nil && !errors.Is(err, ref.ErrExists) {
 			return err

@@ -14,6 +14,7 @@ import (
 	"slices"
 	"time"
 
+	"aergo/internal/hint"
 	"aergo/net/peer"
 	"aergo/ops/archive"
 	"aergo/ops/backup"
@@ -142,7 +143,8 @@ func nextName(into string) (string, error) {
 	last := numbers[len(numbers)-1]
 	newest, err := archive.Open(durable.Disk(into), archive.SeriesName(last))
 	if err == nil && newest.Manifest.Kind != Kind {
-		err = fmt.Errorf("%s holds backups of a single repository: %w", into, archive.ErrTaken)
+		err = hint.With(fmt.Errorf("%s holds backups of a single repository: %w", into, archive.ErrTaken),
+			"back up the host into a new or empty folder, or into one with its earlier backups")
 	}
 	return archive.SeriesName(last + 1), ignoreBroken(err)
 }

@@ -66,8 +66,8 @@ func readRecord(root string) (record daemonRecord, err error) {
 		return record, err
 	}
 	if err := json.Unmarshal(text, &record); err != nil {
-		return record, hint.With(fmt.Errorf("%s: %w; the daemon writes it again when it starts", at, err),
-			"start aergo daemon once, and make the backup again")
+		return record, hint.With(fmt.Errorf("cannot read the daemon's record of its settings: %s: %w", at, err),
+			"start aergo daemon once, which writes the file again, and make the backup again")
 	}
 	return record, nil
 }

@@ -38,9 +38,10 @@ func newGuests(names []string, owner string) ([]guest, error) {
 		isTaken := func(g guest) bool { return strings.EqualFold(g.who.Name, name) }
 		switch {
 		case name == "" || len(name) > maxGuestBytes || name != strings.TrimSpace(name) || strings.ContainsFunc(name, isUnprintable):
-			return nil, fmt.Errorf("%w: %.80q is not a name of 1 to %d bytes", ErrGuests, name, maxGuestBytes)
+			return nil, fmt.Errorf("%w: %.80q is not a name of 1 to %d bytes, printable and without spaces at its ends",
+				ErrGuests, name, maxGuestBytes)
 		case strings.EqualFold(name, owner) || slices.ContainsFunc(out, isTaken):
-			return nil, fmt.Errorf("%w: two people are called %s", ErrGuests, name)
+			return nil, fmt.Errorf("%w: two people are called %s; you and each guest need different names", ErrGuests, name)
 		}
 		out = append(out, guest{object.Identity{Name: name, Key: object.Sum([]byte("guest " + name))}, newSecret()})
 	}

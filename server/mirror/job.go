@@ -79,7 +79,7 @@ func parseMerge(line string) (job, error) {
 	case j.source.Check() != nil, strings.Contains(source, "://") && strings.Count(j.remote, "/") < 3:
 		return job{}, errors.New("its source must end with a branch name, as in origin:master")
 	case j.remote == "" && j.source == j.into:
-		return job{}, errors.New("it merges a branch into itself")
+		return job{}, errors.New("it merges a branch into itself; name another branch or a remote as its source")
 	case j.remote != "" && ref.Name(j.remote).CheckPart() != nil:
 		err = checkAddress(j.remote)
 	}

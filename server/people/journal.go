@@ -56,7 +56,8 @@ func (r *Registry) scanEntries(offset int64, fn func(e Entry, end int64) error) 
 func (r *Registry) errDamaged(offset int64, err error) error {
 	// What is wrong with the line is not wrapped: it would be taken for a mistake in the request.
 	err = fmt.Errorf("%s: %w: the entry at byte %d cannot be read: %s", r.journal, repo.ErrFormat, offset, err.Error())
-	return problem.WithHint("restore the file from a backup, or use the version of aergo that wrote it", err)
+	return problem.Explain(err, "the host's list of people is damaged, or was written by a newer version of aergo",
+		"restore the file from a backup, or use the version of aergo that wrote it")
 }
 
 // refresh reads what has been written since the last time, by any process. If nothing has, that takes one

@@ -15,6 +15,7 @@ import (
 	"github.com/go-git/go-billy/v5"
 
 	"aergo/consensus/directory"
+	"aergo/internal/hint"
 	"aergo/net/transfer"
 	"aergo/ops/blobstore"
 	"aergo/ops/plumbing"
@@ -168,7 +169,8 @@ func populate(
 // detach makes a clone independent of its source, which the host cannot reach.
 func detach(ctx context.Context, r *repo.Repo, cloned repo.CloneResult) error {
 	if blobstore.IsIncomplete(r.Inside()) {
-		return fmt.Errorf("some files were not received: %w", blobstore.ErrNotHere)
+		return hint.With(fmt.Errorf("some files were not received: %w", blobstore.ErrNotHere),
+			"fetch the missing files in the source repository with aergo pull, and try again")
 	}
 	if _, err := r.RemoveRemote(ctx, remote.DefaultName); err != nil {
 		return err

@@ -63,7 +63,8 @@ func Of(values ...any) ([]Param, error) {
 
 func encode(v any, depth int) ([]byte, error) {
 	if depth > value.MaxDepth {
-		return nil, hint.With(fmt.Errorf("more than %d levels are nested", value.MaxDepth), "pass a value with fewer levels of nesting")
+		return nil, hint.With(fmt.Errorf("a parameter's value has lists nested more than %d levels deep", value.MaxDepth),
+			"pass a value with fewer levels of nesting")
 	}
 	in := reflect.ValueOf(v)
 	if v == nil || in.Kind() == reflect.Pointer && in.IsNil() {

@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"iter"
 
+	"aergo/internal/hint"
 	"aergo/internal/problem"
 	"aergo/repo/object"
 	"aergo/table/value"
@@ -26,7 +27,8 @@ var ErrTooLarge = problem.New("table.row-too-large", "row is too large")
 // Check returns an error unless row is an encoded row within the limits.
 func Check(row []byte) error {
 	if len(row) > MaxBytes {
-		return fmt.Errorf("row of %d bytes: %w: at most %d", len(row), ErrTooLarge, MaxBytes)
+		return hint.With(fmt.Errorf("row of %d bytes: %w: at most %d", len(row), ErrTooLarge, MaxBytes),
+			"shorten the row's values, store long ones as files with aergo file put, or split its columns between two tables")
 	}
 	r := object.ReaderOf(row)
 	n := r.Array(MaxBytes)

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"slices"
 
+	"aergo/internal/hint"
 	"aergo/internal/problem"
 	"aergo/repo/object"
 	"aergo/table/execution"
@@ -50,7 +51,8 @@ func ApplyWithin(dst, row []byte, exists bool, e *execution.Effect, most int) ([
 		return dst, exists, fmt.Errorf("effect of kind %d", e.Kind)
 	}
 	if size := len(dst) - start; size > most {
-		return dst[:start], exists, fmt.Errorf("row of %d bytes: %w: at most %d", size, rowcodec.ErrTooLarge, most)
+		return dst[:start], exists, hint.With(fmt.Errorf("row of %d bytes: %w: at most %d", size, rowcodec.ErrTooLarge, most),
+			"shorten the row's values, store long ones as files with aergo file put, or split its columns between two tables")
 	}
 	return dst, true, nil
 }

@@ -80,7 +80,7 @@ func (im *importer) choose(w selection, commits []*commit, newest *commit) error
 			im.files, newest.files = append(im.files, f), append(newest.files, f.location)
 		case errors.Is(err, ErrGit):
 			return err
-		case len(w.files) > 0 && (errors.Is(err, errLFS) || errors.Is(err, errLink) || errors.Is(err, errMissing)):
+		case len(w.files) > 0 && lacksContent(err):
 			return hint.With(fmt.Errorf("%s: %w: %w", f.path, ErrNoData, err),
 				"name a regular file whose content git has, or leave this one out")
 		case len(w.files) > 0:
@@ -96,7 +96,11 @@ func (im *importer) choose(w selection, commits []*commit, newest *commit) error
 				fault = fmt.Errorf("%s: %s", l.File, l.Reason)
 			}
 		}
-		return errors.Join(fmt.Errorf("%s: %w", im.from, ErrNoData), fault)
+		err := errors.Join(fmt.Errorf("%s: %w", im.from, ErrNoData), fault)
+		if errors.Is(fault, worktree.ErrKey) && (lacksContent(fault) || errors.Is(fault, errSettings)) { // a missing key matters more
+			return hint.With(err, "name the key column: aergo import-git PATH --key FILE=COLUMN")
+		}
+		return err
 	}
 	for _, p := range slices.Sorted(maps.Keys(w.keys)) {
 		if !slices.ContainsFunc(all, func(f *dataFile) bool { return f.path == p }) {
@@ -144,7 +148,8 @@ func (im *importer) candidates(w selection, newest *commit) ([]*dataFile, error)
 // minNestedRows is how many rows a member of a document needs to be imported without being named.
 const minNestedRows = 10
 
-var errSettings = errors.New("it looks like a configuration file; to import it, name it as a FILE")
+var errSettings = hint.With(errors.New("it looks like a configuration file; to import it, name it as a FILE"),
+	"to import it anyway, name it: aergo import-git PATH FILE")
 
 // findKey gives a file its key, by a revision, unless it has one.
 func (im *importer) findKey(f *dataFile, revision blob, isAskedFor bool) error {

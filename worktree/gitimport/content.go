@@ -8,14 +8,24 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+
+	"aergo/internal/hint"
 )
 
 // Why a revision of a file has no content. None of them stops an import.
 var (
-	errLFS     = errors.New("its content is in Git LFS and has not been fetched; run git lfs fetch --all in a clone")
-	errLink    = errors.New("it is a symbolic link")
-	errMissing = errors.New("git does not have its content; run git fsck for details")
+	errLFS = hint.With(errors.New("its content is in Git LFS and has not been fetched; run git lfs fetch --all in a clone"),
+		"run git lfs fetch --all in a clone of the git repository, and import from that clone")
+	errLink = hint.With(errors.New("it is a symbolic link"),
+		"import the file that the link points to instead: aergo import-git PATH FILE")
+	errMissing = hint.With(errors.New("git does not have its content; run git fsck for details"),
+		"if the git repository is a partial or damaged clone, clone it again, and import from the new clone")
 )
+
+// lacksContent reports whether err wraps one of those reasons.
+func lacksContent(err error) bool {
+	return errors.Is(err, errLFS) || errors.Is(err, errLink) || errors.Is(err, errMissing)
+}
 
 // content returns what a revision of a file holds. An error that does not wrap ErrGit is about that revision
 // alone.

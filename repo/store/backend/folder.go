@@ -15,7 +15,7 @@ import (
 
 	"github.com/go-git/go-billy/v5"
 
-	"aergo/internal/hint"
+	"aergo/internal/problem"
 	"aergo/repo/durable"
 	"aergo/repo/object"
 	"aergo/repo/store/bucket"
@@ -149,7 +149,8 @@ func Extend(ctx context.Context, path string, to bucket.Address, detail func(lin
 		return nil, err
 	}
 	if at == nil {
-		return nil, hint.With(fmt.Errorf("%s: %w: this repository is stored on this machine", path, bucket.ErrAddress),
+		return nil, problem.Explain(fmt.Errorf("%s: %w: this repository is stored on this machine", path, bucket.ErrAddress),
+			"this command works only on a repository in an object store",
 			"give the address of a repository in an object store, such as s3://BUCKET/PATH")
 	}
 	if err := CheckServer(ctx, to); err != nil {

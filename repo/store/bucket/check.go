@@ -113,7 +113,7 @@ func loadConsistent(ctx context.Context, objects Objects, name string) (data []b
 			return data, tag, err
 		}
 	}
-	return nil, "", fmt.Errorf("%s: %w: its ETag never matches its content", name, ErrDamaged)
+	return nil, "", fmt.Errorf("%s: %w: the checksum that the server reports (ETag) never matches its content", name, ErrDamaged)
 }
 
 // count makes each writer increment one number so many times, and returns the sum.

@@ -251,7 +251,7 @@ func (f *Folder) loadHome(ctx context.Context, tag string) (*view, error) {
 		}
 		return f.decode(ctx, data, now)
 	}
-	return nil, fmt.Errorf("%s: %w: its ETag never matches its content", rootName, ErrDamaged)
+	return nil, fmt.Errorf("%s: %w: the checksum that the server reports (ETag) never matches its content", rootName, ErrDamaged)
 }
 
 // tagMatches reports whether a tag may belong to an object.
@@ -297,7 +297,8 @@ func (f *Folder) setView(next *view) error {
 	old := f.view
 	if old != nil && next.root.Number < old.root.Number {
 		f.mu.Unlock()
-		return fmt.Errorf("%s: %w: it was rolled back from change %d to %d", rootName, ErrDamaged, old.root.Number, next.root.Number)
+		return fmt.Errorf("%s: %w: it was replaced with an older version (rolled back from change %d to %d)",
+			rootName, ErrDamaged, old.root.Number, next.root.Number)
 	}
 	f.view, f.checked = next, time.Now()
 	if old == nil {

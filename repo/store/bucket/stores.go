@@ -7,7 +7,6 @@ import (
 	"slices"
 	"sync"
 
-	"aergo/internal/hint"
 	"aergo/internal/problem"
 )
 
@@ -40,7 +39,7 @@ func (s *stores) at(n int) (Objects, error) {
 	case n == 0:
 		return s.root, nil
 	case n > len(s.others):
-		return nil, fmt.Errorf("%w: a part refers to location %d of %d", ErrDamaged, n, len(s.others))
+		return nil, fmt.Errorf("%w: some data is recorded at location %d, but only %d were added", ErrDamaged, n, len(s.others))
 	}
 	return s.connect(s.others[n-1])
 }
@@ -51,7 +50,8 @@ func (s *stores) connect(place string) (Objects, error) {
 		return objects, nil
 	}
 	if s.open == nil {
-		return nil, hint.With(fmt.Errorf("%w: this repository cannot be extended to other locations", ErrAddress),
+		return nil, problem.Explain(fmt.Errorf("%w: it was not opened at an object store address", ErrAddress),
+			"this repository cannot be extended to other locations",
 			"only a repository opened at an object store address can be extended; see aergo store extend --help")
 	}
 	objects, err := s.open(place)
@@ -106,7 +106,7 @@ func (f *Folder) Extend(ctx context.Context, place string) ([]string, error) {
 	case err != nil:
 		return nil, err
 	case home == "" || f.currentView().tag == "":
-		return nil, hint.With(fmt.Errorf("%w: the repository does not exist yet", ErrAddress),
+		return nil, problem.Explain(fmt.Errorf("%w: the repository does not exist yet", ErrAddress), "there is nothing to extend",
 			"create the repository at its first address, then run aergo store extend again")
 	case taken:
 		return nil, fmt.Errorf("%s: %w by this repository", place, ErrOccupied)

@@ -120,7 +120,7 @@ func (x *Index) with(fn func(*leveldb.DB) error) error {
 		return fmt.Errorf("derived index: %w", err)
 	}
 	if remakeErr := x.remake(); remakeErr != nil {
-		return hint.With(fmt.Errorf("derived index: replace damaged one: %w", remakeErr),
+		return hint.With(fmt.Errorf("cannot rebuild a damaged local index: %w", remakeErr),
 			"check the disk's free space and permissions, and run the command again; no data was lost")
 	}
 	return fmt.Errorf("%w: %w", ErrLost, err)

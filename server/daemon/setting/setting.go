@@ -100,9 +100,24 @@ func (s Setting) set(typed ...string) error {
 		*v, err = time.ParseDuration(last)
 	}
 	if err != nil {
-		return fmt.Errorf("%s: %w: %q is not a valid value", s.Name, ErrBad, last)
+		return fmt.Errorf("%s: %w: %q is not a valid value; expected %s", s.Name, ErrBad, last, s.expected())
 	}
 	return nil
+}
+
+// expected describes the values that the setting accepts.
+func (s Setting) expected() string {
+	switch s.Into.(type) {
+	case *[]string:
+		return `a list of strings, such as ["a", "b"]`
+	case *bool:
+		return "true or false"
+	case *int, *int64:
+		return "a whole number"
+	case *time.Duration:
+		return `a duration, such as "30s" or "5m"`
+	}
+	return "a string in quotes"
 }
 
 // Sources are where settings come from. Later fields override earlier ones.
@@ -127,7 +142,8 @@ func Load(all []Setting, from Sources) error {
 			delete(inFile, each.Name)
 			typed, ok := each.formatFileValue(v)
 			if !ok {
-				return fmt.Errorf("%s: %s: %w: the value has the wrong type", from.FileName, each.Name, ErrBad)
+				return fmt.Errorf("%s: %s: %w: the value has the wrong type; expected %s",
+					from.FileName, each.Name, ErrBad, each.expected())
 			}
 			if err := each.set(typed...); err != nil {
 				return fmt.Errorf("%s: %w", from.FileName, err)

@@ -112,7 +112,7 @@ func quantity(text []byte, bits int) (*big.Int, error) {
 	}
 	n, err := Integer(text)
 	if err != nil || n.Sign() < 0 || n.BitLen() > bits {
-		return nil, fmt.Errorf("%.80s is not a quantity of at most %d bits", text, bits)
+		return nil, fmt.Errorf("%.80s is not a quantity (a whole number from 0) of at most %d bits", text, bits)
 	}
 	return n, nil
 }

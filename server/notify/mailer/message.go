@@ -13,6 +13,8 @@ import (
 	"strings"
 	"time"
 	"unicode/utf8"
+
+	"aergo/internal/hint"
 )
 
 const (
@@ -37,7 +39,8 @@ type Message struct {
 func CheckAddress(typed string) error {
 	a, err := mail.ParseAddress(typed)
 	if err != nil || a.Address != typed || len(typed) > maxAddressBytes || !isPlain(typed) {
-		return fmt.Errorf("%.80q is not an address such as ben@example.org", typed)
+		return hint.With(fmt.Errorf("%.80q is not an address such as ben@example.org", typed),
+			"correct the mail address: write it as NAME@DOMAIN, without a display name")
 	}
 	return nil
 }

@@ -72,7 +72,7 @@ type safeTransport struct{ next http.RoundTripper }
 // RoundTrip implements http.RoundTripper.
 func (g safeTransport) RoundTrip(r *http.Request) (*http.Response, error) {
 	if !IsSafe(r.URL) {
-		return nil, hint.With(errors.New("the address must start with https://"),
+		return nil, hint.With(errors.New("the sign-in provider's address must start with https://"),
 			"ask the operator to check the sign-in provider's addresses; http:// is allowed only on this machine")
 	}
 	return g.next.RoundTrip(r)

@@ -134,7 +134,7 @@ func split(text, separator string) []string {
 func splitPart(v []any) any {
 	parts, n := split(v[0].(string), v[1].(string)), int(v[2].(int64))
 	if n == 0 {
-		return hint.With(errors.New("the position in split_part must be at least 1"), "use 1 for the first part, or -1 for the last")
+		return hint.With(errors.New("the position in split_part must not be 0"), "use 1 for the first part, or -1 for the last")
 	} else if n < 0 {
 		n += len(parts) + 1
 	}

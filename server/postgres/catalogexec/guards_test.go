@@ -166,7 +166,7 @@ func TestRefusesWrongValues(t *testing.T) {
 	checkRefusals(t, pgparse.CodeInvalidArgument, []refusal{
 		{"SELECT generate_series(1, 2, @)", "1", "0", "the step of a series must not be 0"},
 		{"SELECT substr('abc', 1, @)", "0", "-1", "the length of a substring is negative"},
-		{"SELECT split_part('a,b', ',', @)", "1", "0", "must be at least 1"},
+		{"SELECT split_part('a,b', ',', @)", "1", "0", "must not be 0"},
 		{"SELECT format('%s'@)", ", 1", "", "too few arguments"},
 		{"SELECT format('@', NULL)", "%L", "%I", "too few arguments"},
 		{"SELECT json_build_object(@)", "'a', 1", "'a'", "in pairs"},

@@ -67,7 +67,8 @@ func (r *Reader) readBinary() ([][]byte, error) {
 		var cell []byte
 		if length := binary.BigEndian.Uint32(head); length != math.MaxUint32 {
 			if int64(length) > int64(left) {
-				return nil, fmt.Errorf("%w: it has more than %d bytes", ErrRow, r.mostBytes)
+				return nil, hint.With(fmt.Errorf("%w: it has more than %d bytes", ErrRow, r.mostBytes),
+					"shorten or leave out the longest values of that row, and run COPY again")
 			}
 			if cell, err = r.take(int(length)); err != nil {
 				return nil, err

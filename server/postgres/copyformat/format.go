@@ -14,7 +14,8 @@ import (
 
 var (
 	// ErrOption is wrapped by errors about options.
-	ErrOption = hint.With(errors.New("invalid COPY option"), "correct or leave out that option")
+	ErrOption = hint.With(errors.New("invalid COPY option"),
+		"COPY takes FORMAT text, csv or binary; text and csv take HEADER, DELIMITER and NULL, and csv also QUOTE and ESCAPE")
 	// ErrRow is wrapped by errors about input that is not in the format.
 	ErrRow = hint.With(errors.New("invalid row"), "correct that row of the data, and run COPY again")
 )
@@ -34,7 +35,8 @@ type Format struct {
 func FormatOf(options map[string]string) (Format, error) {
 	if strings.EqualFold(options["format"], "binary") {
 		if len(options) > 1 {
-			return Format{}, fmt.Errorf("%w: the binary format takes no other options", ErrOption)
+			return Format{}, hint.With(fmt.Errorf("%w: the binary format takes no other options", ErrOption),
+				"leave out the other options, or use FORMAT csv or text")
 		}
 		return Format{IsBinary: true}, nil
 	}

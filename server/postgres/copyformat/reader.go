@@ -7,6 +7,8 @@ import (
 	"io"
 	"strconv"
 	"strings"
+
+	"aergo/internal/hint"
 )
 
 // maxCells is more than a table has columns in a query.
@@ -75,7 +77,8 @@ func (r *Reader) split() ([][]byte, error) {
 		case err != nil:
 			return nil, err
 		case size >= r.mostBytes || len(cells) >= maxCells:
-			return nil, fmt.Errorf("%w: it has more than %d bytes, or more than %d cells", ErrRow, r.mostBytes, maxCells)
+			return nil, hint.With(fmt.Errorf("%w: it has more than %d bytes, or more than %d cells", ErrRow, r.mostBytes, maxCells),
+				"check that row for a missing closing quote or line break, or shorten it, and run COPY again")
 		}
 
 		switch {

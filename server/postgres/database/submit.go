@@ -97,8 +97,9 @@ func baseOf(ctx context.Context, r *plumbing.Repository, ground mempool.BaseStat
 // atomically.
 func NotAtomicError(transactions uint64) error {
 	const hint = "commit each schema change separately, and up to 512 KiB of rows at a time; or make the changes in a clone, and push them"
-	return problem.WithHint(hint, fmt.Errorf("%w: a network applies only one ledger transaction atomically, but these changes need %d",
-		repo.ErrTooLarge, transactions))
+	return problem.WithHint(hint,
+		fmt.Errorf("%w: a network cannot commit these changes all at once: they would need %d separate transactions",
+			repo.ErrTooLarge, transactions))
 }
 
 // CheckApplied returns nil if a block has applied a submission, and otherwise an error that says what
@@ -112,7 +113,7 @@ func CheckApplied(s repo.SubmitResult) error {
 		return nil
 	}
 
-	const hint = "run aergo excluded to see it, and aergo excluded drop TX to discard it"
+	const hint = "its changes were not applied; run aergo excluded to see it, and aergo excluded drop TX to discard it"
 	return problem.WithHint(hint, fmt.Errorf("%w: commit %s excluded the transaction: %s",
 		sqledit.ErrOvertaken, s.Block.Short(), excluded[0].Reason))
 }
