@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"aergo/consensus/directory"
+	"aergo/internal/hint"
 	"aergo/repo/editions"
 	"aergo/repo/object"
 	"aergo/repo/state"
@@ -85,7 +86,8 @@ func isBranchOnly(e object.Extension) bool {
 func (p *preparedBlock) checkDirectory(ctx context.Context, after state.Tree) error {
 	n := p.body.Transactions()
 	if n > MaxDirectoryTransactions {
-		return fmt.Errorf("%w: a block of a Directory has %d transactions, and the limit is %d", FaultDirectorySize, n, MaxDirectoryTransactions)
+		return hint.With(fmt.Errorf("%w: a block of a Directory has %d transactions, and the limit is %d",
+			FaultDirectorySize, n, MaxDirectoryTransactions), "change fewer users or permissions at a time")
 	}
 	if err := checkNoneExcluded(p.body.Entries); err != nil {
 		return err
@@ -161,7 +163,8 @@ func (l *Ledger) checkDirectoryAuthor(ctx context.Context, c Chain, d *directory
 
 	isOwn := d.WritesOwn(author, atMillis)
 	if isOwn == nil {
-		return fmt.Errorf("%w: its author may not change the Directory", FaultDirectoryAuthor)
+		return hint.With(fmt.Errorf("%w: its author may not change the Directory", FaultDirectoryAuthor),
+			"only administrators can change users and permissions; ask one of them (aergo directory show lists them)")
 	}
 	if batch.Count > MaxDirectoryTransactions {
 		return fmt.Errorf("%w: it has %d transactions, and the limit is %d", FaultDirectorySize, batch.Count, MaxDirectoryTransactions)
@@ -173,8 +176,9 @@ func (l *Ledger) checkDirectoryAuthor(ctx context.Context, c Chain, d *directory
 			own = own && (isOwn(a.Key) || readsSchema(&a))
 		})
 		if !own {
-			return fmt.Errorf("%w: transaction %d changes entries that do not belong to %s",
-				FaultDirectoryAuthor, index, d.Holder(author, atMillis).Name)
+			return hint.With(fmt.Errorf("%w: transaction %d changes entries that do not belong to %s",
+				FaultDirectoryAuthor, index, d.Holder(author, atMillis).Name),
+				"only administrators can change other users' entries; ask one of them (aergo directory show lists them)")
 		}
 		return nil
 	}))
@@ -191,8 +195,9 @@ func readsSchema(a *execution.Access) bool {
 // the transactions would make the Directory invalid.
 func (l *Ledger) CommitDirectory(ctx context.Context, w store.Writer, p *PendingBatch, c CommitRequest) (Block, Batch, error) {
 	if p.Count() > MaxDirectoryTransactions {
-		return Block{}, Batch{}, fmt.Errorf("directory: %w: %d changes at once, and the limit is %d",
-			FaultDirectorySize, p.Count(), MaxDirectoryTransactions)
+		return Block{}, Batch{}, hint.With(fmt.Errorf("directory: %w: %d changes at once, and the limit is %d",
+			FaultDirectorySize, p.Count(), MaxDirectoryTransactions),
+			"change fewer users or permissions at a time")
 	}
 	x, err := l.runPending(ctx, p.atTime(c.Now), c.Head, w, c.Author.Identity)
 	if err != nil {

@@ -124,7 +124,7 @@ func (l *Ledger) FoundBranch(
 	if edition, err := l.EditionFor(&parent, nil); err != nil || logic.Language != 0 && !editions.Of(edition).LogicLanguages {
 		return Block{}, errors.Join(err, hint.With(
 			fmt.Errorf("merge logic %q: %w: edition 0 does not support its language", logic.Name, ErrNoLogic),
-			"run aergo upgrade, and create the branch again"))
+			"the repository's format (edition) is too old for this merge logic; run aergo upgrade, and create the branch again"))
 	}
 	if _, err := founding.Decode(f.Encode()); err != nil {
 		return Block{}, problem.Explain(fmt.Errorf("merge logic %q of %d bytes: %w", logic.Name, len(logic.Source), err),

@@ -65,7 +65,8 @@ func (l *Ledger) checkOrder(ctx context.Context, p *preparedBlock, o *object.Ord
 	case b.Branch.IsZero():
 		return fmt.Errorf("%w: a Directory does not accept orders", FaultOrderDirectory)
 	case o.Signer.Key != b.Producer.Key && !p.cited.MayWrite(o.Signer.Key, b.TimeMillis):
-		return fmt.Errorf("%w: its signer has no write access", FaultOrderSigner)
+		return hint.With(fmt.Errorf("%w: its signer has no write access", FaultOrderSigner),
+			"the signer needs write access; an administrator can give it with aergo directory grant NAME write")
 	case o.Expiry != 0 && b.Height > o.Expiry:
 		return fmt.Errorf("%w: it has expired", FaultOrderExpired)
 	case o.Mode != b.MergeMode:
@@ -190,7 +191,8 @@ func (l *Ledger) checkAuthor(ctx context.Context, p *preparedBlock, batch Batch)
 	}
 	may, err := l.mayStillWrite(ctx, p, batch)
 	if err == nil && !may {
-		err = fmt.Errorf("%w: its author has no write access", FaultBatchAuthor)
+		err = hint.With(fmt.Errorf("%w: its author has no write access", FaultBatchAuthor),
+			"the change's author needs write access; an administrator can give it with aergo directory grant NAME write")
 	}
 	return err
 }

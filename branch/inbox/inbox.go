@@ -232,7 +232,7 @@ func (b *Inbox) Compact(c *Contents) error {
 func (b *Inbox) write(c *Contents, records [][]byte) error {
 	frame := appendRecords(nil, records...)
 	if len(frame) > wal.MaxBytes {
-		return hint.With(fmt.Errorf("submissions: cannot store %d records of %d bytes at once", len(records), len(frame)),
+		return hint.With(fmt.Errorf("too much was submitted at once: %d records, %d bytes in all", len(records), len(frame)),
 			"make the change in several smaller steps")
 	}
 	if c.position.File == 0 {

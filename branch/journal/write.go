@@ -81,7 +81,7 @@ func (j *Journal) write(at wal.Position, fresh bool, records [][]byte) (wal.Posi
 	}
 	if sizeBytes+wal.HeadBytes > wal.MaxBytes || len(records) > maxRecords {
 		return wal.Position{}, hint.With(
-			fmt.Errorf("uncommitted changes: cannot store %d records of %d bytes at once", len(records), sizeBytes),
+			fmt.Errorf("the change is too large to save in one step: %d records, %d bytes in all", len(records), sizeBytes),
 			"make the change in several smaller steps")
 	}
 	payload := object.AppendArray(make([]byte, 0, sizeBytes+9), len(records))

@@ -41,7 +41,7 @@ func DiscoverFromProof(l *link.Link, wanted link.Trust, p *lightclient.Proof) er
 		return err
 	}
 	if l.Branch = string(p.Name); l.Branch == "" {
-		return hint.With(fmt.Errorf("%s: %w: the proof's block is on no branch of its ledger", l.Name, ErrUntrusted),
+		return hint.With(fmt.Errorf("%s: %w: the proof is for a commit that is on no branch", l.Name, ErrUntrusted),
 			"ask the sender for a proof of a commit on a branch: aergo prove BRANCH TABLE KEY -o FILE")
 	}
 	return s.discover(l, wanted)
@@ -61,7 +61,9 @@ func (c *Client) QuoteProof(ctx context.Context, name string, p *lightclient.Pro
 	}
 	facts, err := s.proof.Open(s.block.id, s.block.Header)
 	if err != nil || facts.Table.Key == nil {
-		return QuoteResult{}, fmt.Errorf("%w: it contains neither a call nor a row of a table with a declared key", lightclient.ErrUnproven)
+		return QuoteResult{}, hint.With(
+			fmt.Errorf("%w: it contains neither a call nor a row of a table with a declared key", lightclient.ErrUnproven),
+			"ask its sender for a proof of a row in a table that has a key: aergo prove BRANCH TABLE KEY -o FILE")
 	}
 
 	out := QuoteResult{Link: name, Table: facts.Table.Name, Block: facts.Block, Neighbours: neighbours(p.State, p.Table, s.proof.Keys)}
@@ -102,15 +104,17 @@ func (c *Client) linkProof(ctx context.Context, l *link.Link, s *Ledger) (_ []by
 	}
 
 	if now.block.Height < s.block.Height {
-		return nil, hint.With(fmt.Errorf("%s: %w: the proof is for height %d", l.Name, ErrTooEarly, s.block.Height),
+		return nil, hint.With(fmt.Errorf("%s: %w: the proof is for its commit #%d", l.Name, ErrTooEarly, s.block.Height),
 			"the proof is newer than the commits that the link follows; try again later, or lower --depth or --delay with aergo link set")
 	}
 	if err := now.downTo(ctx, s.block.Height); err != nil {
 		return nil, err
 	}
 	if now.block.id != s.block.id {
-		return nil, fmt.Errorf("%w: branch %s of %s does not contain block %s",
-			lightclient.ErrUnproven, l.Branch, l.Name, s.block.id.Short())
+		return nil, hint.With(fmt.Errorf("%w: branch %s of %s does not contain block %s",
+			lightclient.ErrUnproven, l.Branch, l.Name, s.block.id.Short()),
+			"the proof is for a commit that the linked branch does not have; ask its sender for a proof from that branch: aergo "+
+				"prove BRANCH TABLE KEY -o FILE")
 	}
 	now.proof.Contents = s.proof.Contents
 	return now.encode(&now.proof), nil

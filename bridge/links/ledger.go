@@ -107,7 +107,9 @@ func dialLedger(ctx context.Context, c *Client, l *link.Link, t link.Trust) (s *
 func (s *Ledger) askDelegates(ctx context.Context, l *link.Link, a repo.Attestation) (err error) {
 	tree := a.Finality.Tree
 	if tree == nil {
-		return fmt.Errorf("%w: it does not include the list of branches", lightclient.ErrUnproven)
+		return hint.With(fmt.Errorf("%w: it does not include the list of branches", lightclient.ErrUnproven),
+			"the node at the link's address sent an incomplete answer; try again, or use another node: aergo link set NAME "+
+				"--address ADDRESS")
 	}
 	if l.Branch == "" {
 		l.Branch = string(tree.Default)
@@ -227,8 +229,8 @@ func (s *Ledger) descend(ctx context.Context, l *link.Link, nowMillis uint64) (e
 	isYoung := func() bool { return l.DelayMillis > 0 && s.block.TimeMillis+l.DelayMillis > nowMillis }
 	for s.block.id != l.ID && (uint64(len(s.proof.Headers)) <= l.Depth || isYoung()) {
 		if s.block.Parent.IsZero() {
-			return hint.With(fmt.Errorf("%s: %w: it is only at height %d", l.Name, ErrTooEarly, s.head.Height),
-				"wait until it has more or older commits, or lower --depth or --delay with aergo link set NAME")
+			return hint.With(fmt.Errorf("%s: %w: its newest commit is #%d, and the link waits for more", l.Name, ErrTooEarly, s.head.Height),
+				"the link follows a commit only after --depth more commits and --delay; wait, or lower them with aergo link set NAME")
 		}
 		if s.block, err = s.header(ctx, s.block.Parent); err != nil {
 			return err

@@ -42,7 +42,7 @@ func (c *Client) Resume(ctx context.Context, l *link.Link, height uint64, wanted
 		if err == nil && height > kept && height <= l.Height {
 			return nil, hint.With(
 				fmt.Errorf("height %d of %s: %w; quotes up to height %d are still valid", height, l.Name, ErrDropped, kept),
-				fmt.Sprintf("give a lower height: aergo link resume %s --height %d", l.Name, kept))
+				fmt.Sprintf("its history was rewritten; give a lower height: aergo link resume %s --height %d", l.Name, kept))
 		}
 	}
 	return c.start(ctx, fmt.Sprintf("Resume link %s from height %d", l.Name, height), call, &next)

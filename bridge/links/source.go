@@ -67,7 +67,7 @@ func (c *Client) Open(ctx context.Context, l *link.Link) (Source, error) {
 	open := c.Kinds[l.Kind]
 	if open == nil {
 		return nil, hint.With(
-			fmt.Errorf("link %s: %w: proofs of kind %s cannot be fetched, and must be supplied", l.Name, errors.ErrUnsupported, l.Kind),
+			fmt.Errorf("link %s: %w: aergo cannot fetch proofs from a ledger of kind %s", l.Name, errors.ErrUnsupported, l.Kind),
 			"get a proof from the other ledger, and run aergo quote LINK --proof FILE")
 	}
 	return open(ctx, c, l)

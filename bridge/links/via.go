@@ -104,7 +104,7 @@ func (w *provenRoute) addHop(ctx context.Context, from Source, name string) erro
 	case next == nil:
 		return fmt.Errorf("%q of %s at height %d: %w", name, w.last().Name, s.block.Height, ErrNoLink)
 	case next.State.IsZero():
-		return hint.With(fmt.Errorf("%s: %w: %s has not followed a block of it yet", name, ErrTooEarly, w.last().Name),
+		return hint.With(fmt.Errorf("%s: %w: %s has not fetched any of its commits yet", name, ErrTooEarly, w.last().Name),
 			"run aergo link follow "+name+" in "+w.last().Name+", or ask its operator to; then try again")
 	}
 

@@ -17,7 +17,7 @@ import (
 
 // Why a message is stuck, besides the words of a refusal and what keeps a link from being opened.
 var (
-	ErrRests = hint.With(errors.New("the deadline has passed, but the target has no newer block to prove it"),
+	ErrRests = hint.With(errors.New("a message's deadline has passed, but the target ledger has no later commit to prove that"),
 		"commit anything in the target ledger, then run aergo relay again")
 	ErrNoLinkBack = hint.With(errors.New("the target does not accept messages from this ledger"),
 		"ask the target's administrator to link back with aergo link add, or to run aergo link resume")

@@ -25,8 +25,8 @@ import (
 
 // ErrFollowsDropped means that a timeout is not safe to report, because the target may have run an earlier
 // copy of the message.
-var ErrFollowsDropped = hint.With(errors.New("the target follows a block that this ledger has dropped"),
-	"ask the target's administrator to run aergo link resume NAME")
+var ErrFollowsDropped = hint.With(errors.New("the target's link points to a commit that is no longer in this ledger's history"),
+	"ask the target's administrator to run aergo link resume NAME for the link to this ledger")
 
 // rowReader returns the rows of a ledger's table: all of them, or the row with a key.
 type rowReader func(ctx context.Context, table string, key ...lang.Value) ([]message.Row, error)

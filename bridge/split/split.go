@@ -301,6 +301,6 @@ func (j *job) prove(ctx context.Context, function string, to, from side) (links.
 		}
 		time.Sleep(proofPause)
 	}
-	return links.Call{}, hint.With(fmt.Errorf("%s: %w: height %d is not proven", l.Name, links.ErrTooEarly, noted.Height),
+	return links.Call{}, hint.With(fmt.Errorf("%s: %w: the link has not reached its commit #%d", l.Name, links.ErrTooEarly, noted.Height),
 		"run the same aergo split command again to continue; aergo link shows what the link is waiting for")
 }

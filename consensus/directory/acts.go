@@ -28,7 +28,9 @@ func (d *Directory) MayAct(k Key, name string, now func() uint64) error {
 		return nil // which takes no identity
 	}
 	if !known {
-		return fmt.Errorf("%s: %w: its key %x is not in the Directory", name, ErrMayNotAct, k[:4])
+		return hint.With(fmt.Errorf("%s: %w: its key %x is not in the Directory", name, ErrMayNotAct, k[:4]),
+			"this key has no access to the repository; send the output of aergo directory key to an administrator, who runs "+
+				"aergo directory add NAME --key KEY --grant write, or choose another identity with AERGO_IDENTITY")
 	}
 	switch {
 	case record.State == Revoked:
@@ -37,7 +39,8 @@ func (d *Directory) MayAct(k Key, name string, now func() uint64) error {
 		return hint.With(fmt.Errorf("%s: %w: its key has been replaced", name, ErrMayNotAct),
 			"choose the identity that has the new key with AERGO_IDENTITY; aergo directory show lists the current keys")
 	case i.Kind == Server && d.network == nil:
-		return fmt.Errorf("%s: %w: it is a server, not a client", name, ErrMayNotAct)
+		return hint.With(fmt.Errorf("%s: %w: it is a server, not a client", name, ErrMayNotAct),
+			"a server cannot sign changes; choose a person's identity with AERGO_IDENTITY (aergo directory show lists them)")
 	case i.Since == 0 && i.Until == 0:
 		return nil
 	}

@@ -75,7 +75,7 @@ func (a *specBuilder) castBallot(b Ballot) ([]table.Spec, error) {
 	case b.Yes && m.ballotOf(b.Name) == "no":
 		return nil, hintedError{
 			fmt.Errorf("change %d: %w: %s has already voted against it", b.Number, ErrBadChange, b.Name),
-			"run aergo network change to propose it again",
+			"a vote against a change is final; run aergo network change to propose it again",
 		}
 	}
 	return []table.Spec{ballotSpec(b)}, nil

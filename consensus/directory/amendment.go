@@ -133,7 +133,7 @@ func (rows *amendmentRows) add(table string, comps []rowkey.Component, r row) er
 func parseSettings(texts []string) ([]Setting, error) {
 	if len(texts) == 0 || len(texts) > maxSettings {
 		return nil, hint.With(fmt.Errorf("%w: it has %d settings, want 1 to %d", ErrBadChange, len(texts), maxSettings),
-			"aergo network settings shows the settings and their values")
+			fmt.Sprintf("change 1 to %d settings at a time; aergo network settings shows them", maxSettings))
 	}
 
 	var all []Setting
@@ -144,7 +144,7 @@ func parseSettings(texts []string) ([]Setting, error) {
 		}
 		if slices.ContainsFunc(all, func(other Setting) bool { return other.Name == s.Name }) {
 			return nil, hint.With(fmt.Errorf("%w: it has the setting %s twice", ErrBadChange, s.Name),
-				"aergo network settings shows the settings and their values")
+				"give each setting once; aergo network settings shows them")
 		}
 		all = append(all, s)
 	}

@@ -221,7 +221,8 @@ func (a *specBuilder) rotate(r Rotation) ([]table.Spec, error) {
 		return nil, hint.With(fmt.Errorf("identity %s: %w: it needs a key", r.Name, ErrBadChange),
 			"give the key with --key KEY; aergo directory key prints the key of the person who runs it")
 	case known.Key == r.Key:
-		return nil, fmt.Errorf("key %x: %w: it is the current key of %s", r.Key[:4], ErrKeyTaken, r.Name)
+		return nil, hint.With(fmt.Errorf("key %x: %w: it is the current key of %s", r.Key[:4], ErrKeyTaken, r.Name),
+			"the new key must differ from the current one; aergo directory key NEWNAME creates a new key")
 	}
 	if err := a.checkKeyFree(r.Key, r.Name); err != nil {
 		return nil, err

@@ -79,7 +79,7 @@ func TestCall(t *testing.T) {
 	d.called.IsAnswer = true
 	m.Prints("95\n", "call bank.balance a")
 
-	m.Ends(problem.ExitUsage, "cannot change the past", "call bank.pay a 5 --at v1")
+	m.Ends(problem.ExitUsage, "so it cannot make changes", "call bank.pay a 5 --at v1")
 	if len(d.asked) != 3 {
 		t.Error("a call that may write was run in the past")
 	}

@@ -28,8 +28,8 @@ func hostTerminal(t *testing.T) (m *terminal.Terminal) {
 
 func TestUsageErrorsOfHost(t *testing.T) {
 	hostTerminal(t).Refuses(map[string]string{
-		"audit --csv --json":     "choose --csv or --json",
-		"audit --limit -1":       "a limit of 0 or more",
+		"audit --csv --json":     "--csv cannot be combined with --json",
+		"audit --limit -1":       "--limit must not be negative",
 		"audit --since whenever": "is not a time",
 		"backup b --keep -1":     "--keep must not be negative",
 		"backup root/b":          "would be lost with it",

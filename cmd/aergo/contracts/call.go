@@ -114,7 +114,8 @@ func (a Commands) printCalled(req repo.CallRequest, done repo.CallResult) error 
 }
 
 func errPast() error {
-	return cli.Usagef("add --dry-run to see what the call would have done then", "call: --at cannot change the past")
+	return cli.Usagef("add --dry-run to see what the call would have done then, or leave out --at",
+		"call: a call with --at runs on an earlier commit, so it cannot make changes")
 }
 
 // isReadOnly reports whether a call is of a function that is there and writes nothing by itself.

@@ -34,12 +34,12 @@ func (a Commands) close(ctx context.Context, r repo.API, name string, closed boo
 		return err
 	}
 	if !c.IsProgram() {
-		return cli.Usagef("aergo contract list shows the contracts and their kinds",
+		return cli.Usagef("name a contract that has functions; aergo contract list shows the contracts and their kinds",
 			"contract %s is a merge resolver, and cannot be closed or opened", name)
 	}
 	if c.Language == languages.First {
 		return cli.Usagef("store it again with aergo contract set "+name+" FILE; the repository may need aergo upgrade first",
-			"contract %s uses the first edition of the language, which cannot close contracts", name)
+			"contract %s is stored in the first edition of the contract language, so it cannot be closed or opened", name)
 	}
 
 	p, err := r.Apply(ctx, "contract", [][]table.Spec{{c.Closing(closed)}})

@@ -35,7 +35,7 @@ line.`,
 func (a Commands) printInterface(c repo.Contract) error {
 	offered, err := shape.OfInterface(c)
 	if err != nil {
-		return cli.Usagef("aergo contract list shows the contracts and their kinds",
+		return cli.Usagef("name a contract that has functions; aergo contract list shows the contracts and their kinds",
 			"contract %s is a merge resolver, and has no functions to call", c.Name)
 	}
 	if a.UI.JSON {

@@ -84,7 +84,7 @@ func (a Commands) getAll(ctx context.Context, r repo.API, o getOptions) error {
 	}
 	if o.to == "-" {
 		if len(all) != 1 {
-			return cli.Usagef("aergo file ls "+o.req.Path+" lists them",
+			return cli.Usagef("name one file; aergo file ls "+o.req.Path+" lists them",
 				"only one file can go to standard output, but %s matches %d", o.req.Path, len(all))
 		}
 		return copyContent(ctx, r, &all[0].File, a.UI.Out)

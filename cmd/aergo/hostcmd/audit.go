@@ -32,7 +32,7 @@ code is 1.`,
 		RunE: func(c *cobra.Command, _ []string) (err error) {
 			if csv && a.UI.JSON || f.Limit < 0 {
 				return cli.Usagef("for example: aergo daemon audit --limit 100 --csv",
-					"audit: choose --csv or --json, and a limit of 0 or more")
+					"audit: --csv cannot be combined with --json, and --limit must not be negative")
 			}
 			if f.Since, err = a.ParseTime(since); err != nil {
 				return err

@@ -52,8 +52,8 @@ func (a *commands) copyHost(ctx context.Context, typed string, keep int) error {
 		return err
 	}
 	if below, err := filepath.Rel(h.Root, into); err == nil && filepath.IsLocal(below) {
-		return cli.Usagef("for example: aergo daemon backup /var/backups/aergo",
-			"backup: %s is inside the root, and would be lost with it", typed)
+		return cli.Usagef("choose a place outside it, as in aergo daemon backup /var/backups/aergo",
+			"backup: %s is inside the folder that the daemon serves, and would be lost with it", typed)
 	}
 
 	what := hostbackup.Host{Root: h.Root, Home: h.user.Home, Identity: h.user.Identity, Settings: h.Settings, Repositories: h}

@@ -28,7 +28,7 @@ func (f *trustFlags) add(c *cobra.Command) {
 func (f *trustFlags) trust() (t link.Trust, err error) {
 	if f.key != "" {
 		if t.Key, err = key.ParsePublic(f.key); err != nil {
-			return t, cli.Usagef("aergo directory key prints the key of the person who runs it", "--key: %v", err)
+			return t, cli.Usagef("ask the other ledger's owner to run aergo directory key, and copy the whole key", "--key: %v", err)
 		}
 	}
 	if f.delegates != "" {

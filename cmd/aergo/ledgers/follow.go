@@ -115,7 +115,8 @@ sends one of them again, relays do not deliver it.`,
 
 // missingHeightError returns the error that asks for a height, and proposes one if it can.
 func missingHeightError(ctx context.Context, c *links.Client, l *link.Link) error {
-	hint := fmt.Sprintf("aergo link resume %s --height HEIGHT, at most %d", l.Name, l.Height)
+	hint := fmt.Sprintf("run aergo link resume %s --height HEIGHT, at most %d: the number of the other ledger's last unchanged commit",
+		l.Name, l.Height)
 	if l.Kind == link.Aergo {
 		if kept, err := c.IntactHeight(ctx, l); err == nil {
 			hint = fmt.Sprintf("all quotes up to height %d are still valid; run aergo link resume %s --height %[1]d", kept, l.Name)

@@ -63,7 +63,7 @@ may be omitted. Without ROWS, the folder's name is the value. Rows that match no
 
 // parseTargets reads the value of each --into.
 func (a Commands) parseTargets(texts []string) (all []split.Target, err error) {
-	const usage = "as in aergo split orders --by region --into ../eu=de,fr"
+	const usage = "name a folder on this machine and its rows, as in aergo split orders --by region --into ../eu=de,fr"
 	if len(texts) == 0 {
 		return nil, cli.Usagef(usage, "--into is missing")
 	}

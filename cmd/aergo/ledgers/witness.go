@@ -73,12 +73,12 @@ func (a Commands) fillWitnessTrust(ctx context.Context, c *links.Client, req *ad
 		return false, err
 	case !isWitnessed && t.NeedsWitnesses():
 		return false, cli.Usagef("leave out --witness, or give an address such as sqlite:PATH, postgres://USER@HOST/DATABASE or bitcoin:http://HOST:PORT",
-			"a repository proves its rows, and needs no witnesses")
+			"a link to a repository takes no witnesses, since a repository proves its own rows")
 	case !isWitnessed:
 		return false, nil
 	case req.trust != trustFlags{} || req.proof != "" || req.Branch != "":
 		return false, cli.Usagef("leave them out, and name the people to trust with --witness NAME",
-			"--key, --delegates, --proof and --branch are for repositories")
+			"--key, --delegates, --proof and --branch cannot be used for a link to a database or a Bitcoin node")
 	case attestor.IsDatabase(req.Address) && !t.NeedsWitnesses():
 		return false, cli.Usagef("add --witness NAME for each person who may attest to its rows",
 			"a database cannot prove its rows, so its link needs witnesses")

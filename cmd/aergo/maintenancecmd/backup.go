@@ -65,7 +65,7 @@ func (a Commands) backup(ctx context.Context, typed string, keep int) error {
 		return err
 	}
 	if slices.Contains(strings.Split(filepath.ToSlash(path), "/"), cli.RepositoryFolder) {
-		return cli.Usagef("for example: aergo backup /media/usb/ledger.backup",
+		return cli.Usagef("choose a place outside it, as in aergo backup /media/usb/ledger.backup",
 			"backup: %s is inside the repository, and would be lost with it", typed)
 	}
 	info, err := os.Stat(path)

@@ -79,7 +79,7 @@ are in volumes.`,
 		ValidArgs: []string{inVolumes, besideRows},
 		RunE: func(c *cobra.Command, args []string) error {
 			if args[0] != inVolumes && args[0] != besideRows {
-				return cli.Usagef("for example: aergo store values volumes, or aergo store values rows",
+				return cli.Usagef("aergo store values volumes moves long values to the volumes; aergo store values rows moves them back",
 					"store values: %q is neither %s nor %s", args[0], inVolumes, besideRows)
 			}
 			return a.WithRepository(c.Context(), func(r repo.API) error {

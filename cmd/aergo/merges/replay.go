@@ -111,14 +111,15 @@ func (a Commands) readChanges(ctx context.Context, r repo.API, story repo.Story,
 		case len(story.Operations) == 1 && story.Operations[0].Call != nil:
 			return nil, cli.Usagef("aergo "+story.Operations[0].CallText()+" calls it again with the arguments that you give; "+
 				"then discard this call with aergo excluded drop "+story.Transaction.String(),
-				"transaction %s calls a contract, and sets no fields itself", story.Transaction)
+				"transaction %s is a contract call, so --set has no field to change", story.Transaction)
 		case len(rows) == 0:
 			return nil, cli.Usagef("to discard it, run aergo excluded drop "+story.Transaction.String(),
 				"transaction %s cannot be read", story.Transaction)
 		case at < 0:
-			return nil, cli.Usagef("write "+rows[0].label+":FIELD=VALUE for a row that it changes", "%q does not say which row", ui.Clean(arg))
+			return nil, cli.Usagef("write "+rows[0].label+":FIELD=VALUE for a row that it changes",
+				"--set %q does not name a row that the transaction changes", ui.Clean(arg))
 		case !strings.Contains(field, "="):
-			return nil, cli.Usagef("write FIELD=VALUE", "%q sets nothing", ui.Clean(arg))
+			return nil, cli.Usagef("write FIELD=VALUE", "--set %q gives no value", ui.Clean(arg))
 		}
 		typed[at] = append(typed[at], field)
 	}

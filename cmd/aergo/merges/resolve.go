@@ -112,7 +112,8 @@ func parseResolveArgs(c *cobra.Command, args []string, req *repo.ResolveRequest)
 	}
 	switch {
 	case len(set) > 0 && req.Schema:
-		return nil, cli.Usagef("aergo schema "+ui.Clean(cli.ShellWord(req.Table))+" redefines a column, which resolves its conflict",
+		return nil, cli.Usagef("leave out the values; or aergo schema "+ui.Clean(cli.ShellWord(req.Table))+
+			" redefines a column, which resolves its conflict",
 			"%s: --schema takes no new values", c.CommandPath())
 	case req.Both && (len(set) > 0 || req.Field != "" || req.Schema):
 		return nil, usage("--both is for whole rows, and takes no field")

@@ -259,11 +259,11 @@ func (a Commands) checkConsistency(
 	}
 	if old.Lineage != c.Lineage {
 		return nil, cli.Usagef("give --against a checkpoint that aergo checkpoint wrote for the same repository",
-			"%s belongs to another ledger: its lineage is %s, not %s", ui.Clean(against), old.Lineage.Short(), c.Lineage.Short())
+			"%s belongs to another ledger: its repository ID is %s, not %s", ui.Clean(against), old.Lineage.Short(), c.Lineage.Short())
 	}
 	if q.Size != old.Log.Size && old.Log.Size < c.Log.Size {
 		return nil, cli.Usagef("ask a node for one: aergo checkpoint --since "+ui.Clean(against)+" -o FILE",
-			"the later checkpoint has no proof that it extends this one")
+			"cannot compare the checkpoints: the later one has no proof that it extends the earlier one")
 	}
 	return &old.Log.Size, q.After(old.Log, c.Log)
 }

@@ -357,7 +357,7 @@ func (a Commands) rotate(ctx context.Context, name, publicKey, to string, grace 
 		if name == d.Owner.Name {
 			if to == "" {
 				return cli.Usagef("run aergo directory rotate "+name+" --to IDENTITY",
-					"the owner signs the commits here, so the new key must belong to one of your identities")
+					"--to is missing: the owner signs the commits here, so the new key must belong to one of your identities")
 			}
 			req.Owner = to
 		}

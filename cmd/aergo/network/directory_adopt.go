@@ -27,7 +27,8 @@ replaces a lost repository.`,
 				}
 				if len(d.Former) == 0 {
 					return cli.WithHint("to give someone access, run aergo directory add NAME --key KEY --grant write",
-						fmt.Errorf("%w: this Directory already has identities, or the origin had another owner or gave nobody access", repo.ErrNothing))
+						fmt.Errorf("%w: this repository already has users, or the origin had another owner or no users to copy",
+							repo.ErrNothing))
 				}
 				return a.changeDirectoryOf(c.Context(), r, repo.DirectoryChange{Changes: d.Former, Message: "As before the clone"},
 					"Gave access to "+formerNames(d.Former))

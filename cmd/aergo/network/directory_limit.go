@@ -62,5 +62,6 @@ func (a Commands) printLimits(l *directory.Limits) {
 	if l.CallSteps != 0 {
 		call = cli.Number(l.CallSteps)
 	}
-	a.UI.Printf("\nThe contract calls of one commit may take %s steps in total, and one call %s\n", cli.Number(l.BlockSteps), call)
+	a.UI.Printf("\nThe contract calls of one commit may take %s steps in total, and a single call may take %s\n",
+		cli.Number(l.BlockSteps), call)
 }

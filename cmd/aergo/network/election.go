@@ -107,7 +107,7 @@ daemons for it. To reuse the name for another repository, first release it with
 		RunE: func(c *cobra.Command, args []string) error {
 			n := directory.Name{Name: args[0], Addresses: args[1:]}
 			if remove != (len(n.Addresses) == 0) {
-				return cli.Usagef("usage: "+c.UseLine(), "give either addresses or --remove")
+				return cli.Usagef("usage: "+c.UseLine(), "give the name's addresses or --remove, but not both")
 			}
 			if lineage != "" {
 				var err error

@@ -85,7 +85,7 @@ func (a Commands) foundNetwork(ctx context.Context, req foundOptions) error {
 	}
 	if store != nil {
 		return cli.Usagef("make a copy on a disk and hand that over: aergo clone "+store.String()+" DIR",
-			"network: a repository in an object store cannot be handed over")
+			"network: a repository in an object store cannot be handed over to delegates")
 	}
 	if err := a.completeAddresses(&req, filepath.Dir(path)); err != nil {
 		return err
@@ -137,7 +137,7 @@ func (a Commands) completeAddresses(req *foundOptions, dir string) (err error) {
 	}
 	name, err := filepath.Rel(req.root, dir)
 	if (err != nil || name == "." || !filepath.IsLocal(name)) && len(req.Addresses) > 0 {
-		return cli.Usagef("for example: aergo network init --root "+filepath.Dir(dir),
+		return cli.Usagef("name a folder that contains the repository, as in aergo network init --root "+filepath.Dir(dir),
 			"network init: the repository is not inside the daemon's root, %s", req.root)
 	}
 
@@ -165,7 +165,7 @@ func checkDaemons(own []string, others []repo.Ticket) error {
 	for _, t := range others {
 		at, _ := peer.ParseAddress(t.Address)
 		if other, taken := whose[at.Peer]; taken {
-			return cli.Usagef("each delegate needs its own daemon; run aergo network ticket --root DIR",
+			return cli.Usagef("each delegate needs its own daemon; get a new ticket for one of them: aergo network ticket --root DIR",
 				"network init: %s and %s have the same daemon", other, t.Name)
 		}
 		whose[at.Peer] = t.Name
@@ -178,7 +178,7 @@ func foundersOf(owner directory.Identity, others []repo.Ticket) ([]string, error
 	names, keys := []string{owner.Name}, []directory.Key{owner.Key}
 	for _, t := range others {
 		if slices.Contains(keys, directory.Key(t.Key)) {
-			return nil, cli.Usagef("each delegate needs its own key; run AERGO_IDENTITY=NAME aergo network ticket",
+			return nil, cli.Usagef("each delegate needs its own key; get a new ticket: AERGO_IDENTITY=NAME aergo network ticket",
 				"network init: two delegates have the key %s", t.Key.Short())
 		}
 		if slices.ContainsFunc(names, func(name string) bool { return strings.EqualFold(name, t.Name) }) {

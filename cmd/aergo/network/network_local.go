@@ -70,7 +70,7 @@ AERGO_HOME=$PWD/.home aergo daemon`,
 				return cli.Usagef(fmt.Sprintf("use 1 to %d nodes", localMost), "network local: cannot run %d nodes", req.nodes)
 			}
 			if req.data != localnet.Repository && req.data != "none" {
-				return cli.Usagef("use --data sample or --data none", "network local: there is no data %q", req.data)
+				return cli.Usagef("use --data sample or --data none", "network local: --data takes sample or none, not %q", req.data)
 			}
 			if req.network, err = options.foundingParams(a, c, localSlot, req.nodes); err != nil {
 				return err
@@ -129,7 +129,7 @@ func (a Commands) withLocal(ctx context.Context, req localRequest, fn func(nodes
 		Sample: req.data == localnet.Repository, Owner: owner, OwnerKey: private.Public(),
 	})
 	if errors.Is(err, localnet.ErrNotEmpty) {
-		return cli.Usagef("name a new or empty folder", "%s is not empty, and has no network", req.folder)
+		return cli.Usagef("name a new or empty folder", "%s is not empty, and holds no local network to restart", req.folder)
 	}
 	if err != nil {
 		return err

@@ -160,7 +160,7 @@ func (a Commands) completeName(ctx context.Context, n *directory.Name) error {
 		n.Addresses[i] = at.String()
 	}
 	if strings.Contains(n.Name, "@") {
-		return cli.Usagef("choose a name without @", "%s: a name with @ cannot be cloned", n.Name)
+		return cli.Usagef("choose a name without @", "%s: a repository name must not contain @, or others could not clone it", n.Name)
 	}
 	if len(n.Addresses) == 0 || n.Lineage != (object.Hash{}) {
 		return nil

@@ -121,7 +121,7 @@ func (a Commands) list(use string) *cobra.Command {
 		Use: use, Short: "List the open proposals", Args: cli.ExpectArgs(0, 0),
 		RunE: func(c *cobra.Command, _ []string) error {
 			if q.Limit < 0 {
-				return cli.Usagef("for example: aergo proposals -n 10", "the limit must be 0 or more")
+				return cli.Usagef("for example: aergo proposals -n 10", "proposals: -n must be 0 or more")
 			}
 			return a.withProposals(c.Context(), w, func(r repo.API, remote string) error {
 				q.Remote = remote

@@ -70,7 +70,7 @@ func (a Commands) Clone() *cobra.Command {
 				return cli.Usagef("aergo clone --depth 1 fetches only the newest commit", "clone: --depth must be at least 1")
 			}
 			if c.Flags().Changed("at") && req.At == "" {
-				return cli.Usagef("aergo clone --at v1 ends the clone at the tag v1", "clone: --at takes a revision")
+				return cli.Usagef("aergo clone --at v1 ends the clone at the tag v1", "clone: --at needs a revision, but is empty")
 			}
 			var err error
 			if req.Tables, err = filteredTables(filter); err != nil {

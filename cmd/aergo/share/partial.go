@@ -31,7 +31,7 @@ func (a Commands) PrintUnexecuted(u *repo.UnexecutedBlocks) {
 	}
 	word := "trust in " + string(u.Remote)
 	if u.Certified {
-		word = "the certificate of its delegates"
+		word = "the signatures of its delegates"
 	}
 	a.UI.Printf("Not verified yet: the history of this clone relies on %s; run aergo verify\n", word)
 }

@@ -65,7 +65,7 @@ func (f *submitFlags) complete() (err error) {
 			"submit: --wait takes receipt, block or final, not %q", f.until)
 	}
 	if f.Patience < 0 {
-		return cli.Usagef("use --retry 1m, or --retry 0", "--retry must not be negative")
+		return cli.Usagef("use a duration such as --retry 1m, or --retry 0 not to retry", "--retry must not be negative")
 	}
 	if f.branch != "" {
 		f.Branch, err = ref.ParseName(f.branch)

@@ -72,7 +72,7 @@ func parseLoopback(typed string) (netip.AddrPort, error) {
 		return at, cli.Usagef("for example: aergo sql --serve 5432", "%.40q is neither PORT nor IP:PORT", typed)
 	}
 	if !at.Addr().Unmap().IsLoopback() {
-		return at, cli.Usagef("aergo daemon --postgres "+typed+" --public serves others",
+		return at, cli.Usagef("give only a port; to serve other machines, run aergo daemon --postgres "+typed+" --public",
 			"--serve accepts only local connections, but %s is not a loopback address", at.Addr())
 	}
 	return at, nil

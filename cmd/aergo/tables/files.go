@@ -54,7 +54,8 @@ deleted.`,
 				}
 			}
 			if req.Form != "" && req.Form != worktree.Mine && req.Form != worktree.Theirs {
-				return cli.Usagef("write --form mine, or --form theirs", "add: --form takes mine or theirs, not %q", req.Form)
+				return cli.Usagef("write --form mine or --form theirs, to say whose titles, formulas and formatting win",
+					"add: --form takes mine or theirs, not %q", req.Form)
 			}
 			if untrack && (req.TakeOver || req.AsIs || req.Table != "" || len(req.Key) > 0 || req.Form != "" || req.Reading != nil) {
 				return cli.Usagef("usage: aergo add --untrack FILE", "add: --untrack takes no other options")
