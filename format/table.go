@@ -163,7 +163,7 @@ func (t *Table) EachIn(from, to int, fn func(i int, tuple, row []byte) error) er
 func (t *Table) EachValues(from, to int, fn func(i int, tuple, values []byte) error) error {
 	if t.bodied {
 		return hint.With(errors.New("the rows of this table have different fields"),
-			"choose a format that allows this, such as --format jsonl")
+			"this format needs the same fields in every row; choose one that does not, such as --format jsonl")
 	}
 	return t.each(from, to, rowEncoder{t: t, valuesOnly: true}, fn)
 }

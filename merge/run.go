@@ -20,7 +20,8 @@ var (
 	// ErrExcluded is wrapped when a pick names a transaction that the target has excluded. Only a replay can
 	// decide it again.
 	ErrExcluded = hint.With(errors.New("already excluded on this branch"),
-		"aergo excluded lists these transactions, and aergo excluded replay TX applies one again")
+		"nothing was changed: an earlier merge left these changes out; "+
+			"aergo excluded lists them, and aergo excluded replay TX applies one")
 )
 
 // Request holds the parameters of an order: a merge, pick, replay or drop.

@@ -40,7 +40,8 @@ func (a *specBuilder) foundNetwork(f NetworkSpec) ([]table.Spec, error) {
 		}
 	case f.Anchor.IsZero() || f.Stake == 0 || f.Stake > f.Tokens || f.Tokens > maxTokens:
 		return nil, hint.With(fmt.Errorf("network: %w: its founder needs an anchor, tokens and a stake", ErrBadChange),
-			"run aergo network ticket on the delegate's machine, and use the new ticket")
+			"the founder's ticket or tokens are incomplete; "+
+				"run aergo network init again, with --tokens above 0 and tickets from aergo network ticket")
 	}
 	specs := f.specsFrom(&Network{})
 	owner := a.Owner.Name
@@ -73,7 +74,8 @@ func (a *specBuilder) allot(t Allotment) ([]table.Spec, error) {
 		return nil, err
 	}
 	if t.Amount > maxTokens {
-		return nil, hint.With(fmt.Errorf("tokens of %s: %w: %d is too large", t.Name, ErrBadChange, t.Amount), "choose a smaller number")
+		return nil, hint.With(fmt.Errorf("tokens of %s: %w: %d is too large", t.Name, ErrBadChange, t.Amount),
+			"choose a number of tokens up to 9223372036854775807")
 	}
 	a.allotted[t.Name] = t.Amount
 	specs := []table.Spec{tokensSpec(t)}
@@ -89,7 +91,7 @@ func (a *specBuilder) setCandidate(c Candidate) ([]table.Spec, error) {
 	}
 	if i := a.identities[c.Name]; i != nil && i.Kind != Server && !a.added[c.Name] {
 		return nil, hint.With(fmt.Errorf("candidate %s: %w: it is a client, and only servers can produce blocks", c.Name, ErrBadChange),
-			"run aergo network ticket to create a server identity, and use that")
+			"run aergo network ticket on the machine of its daemon, and have an administrator run aergo network admit TICKET")
 	}
 	known := a.candidates[c.Name]
 	switch {
@@ -100,7 +102,8 @@ func (a *specBuilder) setCandidate(c Candidate) ([]table.Spec, error) {
 			"aergo network status lists the candidates")
 	case c.Anchor.IsZero():
 		return nil, hint.With(fmt.Errorf("candidate %s: %w: it needs an anchor", c.Name, ErrBadChange),
-			"run aergo network ticket on the delegate's machine, and use the new ticket")
+			"the anchor is the hash in a delegate's ticket; "+
+				"run aergo network ticket on the delegate's machine, and use its whole output")
 	}
 	a.standing[c.Name] = true
 	return []table.Spec{candidateSpec(c)}, nil

@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"aergo/consensus"
+	"aergo/internal/problem"
 	"aergo/repo/key"
 	"aergo/repo/object"
 )
@@ -54,11 +55,18 @@ func (g *Genesis) Check() error {
 	p := g.Params
 	switch {
 	case p.Seats < 1 || p.Seats > consensus.MaxDelegates:
-		return fmt.Errorf("genesis: %w: %d seats, want 1 to %d", consensus.ErrInvalid, p.Seats, consensus.MaxDelegates)
+		return problem.Explain(fmt.Errorf("genesis: %w: %d seats, want 1 to %d", consensus.ErrInvalid, p.Seats, consensus.MaxDelegates),
+			"the network's settings are invalid",
+			"give --seats a number in that range; if you did not choose the settings, tell the network's administrator")
 	case p.SlotMillis == 0 || p.ToleranceMillis >= p.SlotMillis:
-		return fmt.Errorf("genesis: %w: slots of %d ms with a tolerance of %d ms", consensus.ErrInvalid, p.SlotMillis, p.ToleranceMillis)
+		return problem.Explain(
+			fmt.Errorf("genesis: %w: slots of %d ms with a tolerance of %d ms", consensus.ErrInvalid, p.SlotMillis, p.ToleranceMillis),
+			"the network's settings are invalid",
+			"the time for each block (--slot) must be longer than the tolerance; aergo network settings shows both")
 	case p.TermRounds == 0 || p.WindowRounds == 0 || p.CertifyEvery == 0:
-		return fmt.Errorf("genesis: %w: a parameter is zero", consensus.ErrInvalid)
+		return problem.Explain(fmt.Errorf("genesis: %w: a parameter is zero", consensus.ErrInvalid),
+			"the network's settings are invalid",
+			"the numbers of rounds and blocks in the settings must be at least 1; aergo network settings shows them")
 	case len(g.Candidates)+len(g.Electorate.Candidates) == 0:
 		return fmt.Errorf("genesis: %w: no candidates", consensus.ErrInvalid)
 	}

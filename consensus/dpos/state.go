@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"aergo/consensus"
+	"aergo/internal/problem"
 	"aergo/repo/object"
 )
 
@@ -44,7 +45,9 @@ func newState(g *Genesis) (*state, error) {
 	}
 	first := elect(&Set{}, true, l, l, g.Params.Seats)
 	if first.Len() == 0 {
-		return nil, fmt.Errorf("genesis: %w: no candidate has stake", consensus.ErrInvalid)
+		return nil, problem.Explain(fmt.Errorf("genesis: %w: no candidate has stake", consensus.ErrInvalid),
+			"the network cannot start, because no delegate can be elected",
+			"give the delegates tokens to stake: run aergo network init with --tokens above 0")
 	}
 	return &state{
 		genesis: g, id: g.ID, height: g.Height, schedule: newSchedule(g, first), sitting: first,

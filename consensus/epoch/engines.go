@@ -31,7 +31,7 @@ func FoundingProtocol(founded *directory.Directory, timeMillis uint64) (consensu
 		return nil, hint.With(
 			fmt.Errorf("%w: the network was founded at height %d of the Directory, not %d",
 				directory.ErrNoNetwork, n.Founded, founded.Height),
-			"clone the repository again from one of its delegates")
+			"this copy's record of the network does not match its history; clone the repository again from one of its delegates")
 	}
 	g := consensus.Genesis{Lineage: founded.Lineage, ID: founded.ID, TimeMillis: timeMillis}
 	return NewProtocol(*n, g, founded.Electorate(), founded.Owner.Key)

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"aergo/consensus"
+	"aergo/internal/problem"
 	"aergo/repo/key"
 	"aergo/repo/object"
 )
@@ -26,11 +27,15 @@ type Chain struct {
 // wraps consensus.ErrInvalid.
 func NewChain(g consensus.Genesis, seats int, e consensus.Electorate, quorum func(delegates int) int) (*Chain, error) {
 	if seats < 1 || seats > consensus.MaxDelegates || g.SlotMillis == 0 {
-		return nil, fmt.Errorf("genesis: %w: %d seats and slots of %d ms", consensus.ErrInvalid, seats, g.SlotMillis)
+		return nil, problem.Explain(fmt.Errorf("genesis: %w: %d seats and slots of %d ms", consensus.ErrInvalid, seats, g.SlotMillis),
+			"the network's settings are invalid",
+			"give --seats a number from 1 to 64, and --slot a time above 0, such as 250ms")
 	}
 	c := &Chain{seats: seats, quorum: quorum, first: e.Elect(seats)}
 	if len(c.first) == 0 {
-		return nil, fmt.Errorf("genesis: %w: no candidate has a vote", consensus.ErrInvalid)
+		return nil, problem.Explain(fmt.Errorf("genesis: %w: no candidate has a vote", consensus.ErrInvalid),
+			"the network cannot start, because no delegate can be elected",
+			"at least one candidate needs staked tokens; aergo directory show lists the candidates and their stakes")
 	}
 
 	g.Delegates, g.RoundSlots, g.Prompt = c.hash(c.first), uint64(len(c.first)), true

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 
+	"aergo/internal/hint"
 	"aergo/repo/object"
 )
 
@@ -41,7 +42,8 @@ func (e *Evidence) Verify(t Trust) (before, after Final, err error) {
 	case errors.Is(err, ErrUnproven):
 		return before, after, err
 	}
-	return before, after, fmt.Errorf("evidence: %w: one history extends the other, so they do not conflict", ErrUnproven)
+	return before, after, hint.With(fmt.Errorf("evidence: %w: one history extends the other, so they do not conflict", ErrUnproven),
+		"no action is needed: the two histories agree, so this is no evidence of misconduct")
 }
 
 // Encode returns the canonical encoding of e.

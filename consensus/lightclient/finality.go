@@ -124,8 +124,10 @@ func (b batchVerifier) check() error { return b.all.VerifyAll(context.Background
 func (f *Finality) applyChanges(t Trust, h *consensus.Header, keys consensus.Verifier) (light consensus.LightClient, err error) {
 	switch {
 	case !t.Lineage.IsZero() && t.Lineage != h.Lineage:
-		return light, fmt.Errorf("block %s belongs to lineage %s, not %s",
-			object.Sum(f.Last.Raw).Short(), h.Lineage.Short(), t.Lineage.Short())
+		return light, hint.With(fmt.Errorf("block %s belongs to lineage %s, not %s",
+			object.Sum(f.Last.Raw).Short(), h.Lineage.Short(), t.Lineage.Short()),
+			"check the --lineage (the repository's ID) that you gave with the repository's owner; "+
+				"if it is right, the proof is about another repository: ask for a new one")
 	case !t.Chain.IsZero() && t.Chain != h.Branch:
 		return light, fmt.Errorf("block %s belongs to chain %s, not %s", object.Sum(f.Last.Raw).Short(), h.Branch.Short(), t.Chain.Short())
 	}

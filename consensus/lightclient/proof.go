@@ -209,11 +209,15 @@ func (o *Ownership) verify(t Trust, h *object.Header, id object.Hash, name ref.N
 	lineage := h.Lineage
 	switch {
 	case !t.Lineage.IsZero() && t.Lineage != lineage:
-		return none, fmt.Errorf("block %s belongs to lineage %s, not %s", id.Short(), lineage.Short(), t.Lineage.Short())
+		return none, hint.With(fmt.Errorf("block %s belongs to lineage %s, not %s", id.Short(), lineage.Short(), t.Lineage.Short()),
+			"check the --lineage (the repository's ID) that you gave with the repository's owner; "+
+				"if it is right, the proof is about another repository: ask for a new one")
 	case g.Lineage != lineage && genesis != lineage || !g.Branch.IsZero() || !g.Parent.IsZero():
 		return none, fmt.Errorf("block %s is not the genesis of a Directory of lineage %s", genesis.Short(), lineage.Short())
 	case !t.Owner.IsZero() && t.Owner != h.Producer.Key:
-		return none, fmt.Errorf("block %s was signed by %x, not by %s", id.Short(), h.Producer.Key[:4], t.Owner.Short())
+		return none, hint.With(fmt.Errorf("block %s was signed by %x, not by %s", id.Short(), h.Producer.Key[:4], t.Owner.Short()),
+			"check the --key that you gave with the repository's owner; "+
+				"if it is right, someone else signed this history: do not trust it")
 	case t.Owner.IsZero() && t.Lineage.IsZero():
 		return none, hint.With(errors.New("no trusted owner was given"),
 			"say whom you trust: give aergo verify-proof the option --lineage HASH or --key KEY")

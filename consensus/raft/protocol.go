@@ -5,6 +5,7 @@ import (
 
 	"aergo/consensus"
 	"aergo/consensus/finalchain"
+	"aergo/internal/problem"
 	"aergo/repo/key"
 )
 
@@ -32,5 +33,7 @@ func (p *Protocol) NewEngine(signer consensus.Signer, records []consensus.Record
 
 // VerifyEvidence implements consensus.Protocol. Nothing is evidence here.
 func (p *Protocol) VerifyEvidence(consensus.Evidence) (key.Public, error) {
-	return key.Public{}, fmt.Errorf("evidence: %w: the raft engine does not support evidence", consensus.ErrInvalid)
+	return key.Public{}, problem.Explain(fmt.Errorf("evidence: %w: the raft engine does not support evidence", consensus.ErrInvalid),
+		"this network cannot punish delegates for signing conflicting blocks, so the evidence was rejected",
+		"no action is needed; only the engines dpos and instant accept evidence (aergo network change --engine ENGINE)")
 }

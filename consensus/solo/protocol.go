@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"aergo/consensus"
+	"aergo/internal/problem"
 	"aergo/repo/key"
 )
 
@@ -36,5 +37,8 @@ func (p *Protocol) NewEngine(signer consensus.Signer, records []consensus.Record
 
 // VerifyEvidence implements consensus.Protocol. This protocol convicts nobody.
 func (p *Protocol) VerifyEvidence(consensus.Evidence) (key.Public, error) {
-	return key.Public{}, fmt.Errorf("evidence: %w: a chain with one delegate does not support evidence", consensus.ErrInvalid)
+	return key.Public{}, problem.Explain(
+		fmt.Errorf("evidence: %w: a chain with one delegate does not support evidence", consensus.ErrInvalid),
+		"this network cannot punish delegates for signing conflicting blocks, so the evidence was rejected",
+		"no action is needed; only the engines dpos and instant accept evidence (aergo network change --engine ENGINE)")
 }

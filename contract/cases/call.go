@@ -167,7 +167,7 @@ func (w *testLedger) call(c call, caller string) (*execution.Outcome, error) {
 		return nil, err
 	}
 	if found == nil {
-		return nil, fmt.Errorf("there is no contract %s", c.contract)
+		return nil, fmt.Errorf("there is no contract %s; to let the cases call it, add --with FILE", c.contract)
 	}
 	f := found.Function(c.name)
 	if f == nil {

@@ -32,7 +32,7 @@ const (
 )
 
 var errIncomplete = hint.With(errors.New("the workbook's file list or properties are missing"),
-	"open the workbook in a spreadsheet, save it, and try again")
+	"the workbook is damaged; open it in a spreadsheet program, save it, and try again")
 
 func open(file []byte) (*zipedit.Archive, error) {
 	z, err := zip.NewReader(bytes.NewReader(file), int64(len(file)))

@@ -169,7 +169,7 @@ func FromRow(row []byte, whole func(enc []byte) ([]byte, error)) (f Form, err er
 			f.Template = append([]byte{}, book...) // which may be empty
 		case name != LayoutField || !isText || json.Unmarshal(text, &f.Layout) != nil:
 			return f, hint.With(fmt.Errorf("its field %s is not a valid layout", name),
-				"the rows are not affected; aergo export TABLE writes them without the stored layout")
+				"the stored formatting of the table's file is damaged, but the rows are not; aergo export TABLE writes them without it")
 		}
 	}
 	if f.Workbook != nil {

@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"aergo/format/formula"
+	"aergo/internal/hint"
 )
 
 // A detail is a part of a form that has an address, and so can change and merge by itself. Its name is the
@@ -108,7 +109,8 @@ func (a Address) MarshalText() ([]byte, error) { return []byte(a.String()), nil 
 func (a *Address) UnmarshalText(name []byte) error {
 	parsed, ok := ParseAddress(string(name))
 	if !ok {
-		return fmt.Errorf("%q is not an address in a workbook", name)
+		return hint.With(fmt.Errorf("%q is not an address in a workbook", name),
+			"the workbook's stored layout is damaged, but the rows are not; aergo export TABLE writes them without it")
 	}
 	*a = parsed
 	return nil

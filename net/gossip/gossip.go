@@ -20,7 +20,7 @@ import (
 var (
 	// ErrNotMember says that a peer does not belong to the network.
 	ErrNotMember = hint.With(errors.New("not a member of the network"),
-		"aergo network status lists the members; an administrator can add a node with its ticket")
+		"aergo network status lists the members; to add the node, an administrator runs aergo network admit TICKET")
 	// ErrNotConnected says that a member is not connected.
 	ErrNotConnected = hint.With(errors.New("the member is not connected"), "run aergo network status to see which nodes are online")
 	// ErrTooLarge says that a message, request or answer exceeds its limit.

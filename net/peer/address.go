@@ -10,6 +10,7 @@ import (
 
 	"github.com/multiformats/go-multiaddr"
 
+	"aergo/internal/hint"
 	"aergo/internal/problem"
 	"aergo/repo/ref"
 )
@@ -107,17 +108,20 @@ func cleanHostPort(s string) (string, error) {
 	}
 	n, err := strconv.ParseUint(port, 10, 16)
 	if err != nil || strconv.FormatUint(n, 10) != port {
-		return "", fmt.Errorf("%q is not a valid port", port)
+		return "", hint.With(fmt.Errorf("%q is not a valid port", port),
+			"the port is a number from 1 to 65535, as in aergo://HOST:7846/REPOSITORY")
 	}
 	if ip, err := netip.ParseAddr(host); err == nil {
 		if ip.Zone() != "" {
-			return "", errors.New("IP addresses with a zone are not supported")
+			return "", hint.With(errors.New("IP addresses with a zone are not supported"),
+				"remove the % and what follows it from the IP address, or use a host name")
 		}
 		return netip.AddrPortFrom(ip.Unmap(), uint16(n)).String(), nil
 	}
 	host = strings.ToLower(host)
 	if !isHostName(host) {
-		return "", fmt.Errorf("%q is not a valid host name", host)
+		return "", hint.With(fmt.Errorf("%q is not a valid host name", host),
+			"check the spelling of HOST in aergo://HOST:PORT/REPOSITORY; it is a name such as db.example.org, or an IP address")
 	}
 	return net.JoinHostPort(host, port), nil
 }

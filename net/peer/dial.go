@@ -110,7 +110,8 @@ func (h *Host) connectKnown(ctx context.Context, id ID) error {
 		return err
 	}
 	if len(places) == 0 {
-		return fmt.Errorf("%s: %w: give its full address once, as %s%s@HOST:PORT/REPOSITORY", id, ErrUnknownPeer, Scheme, id)
+		return hint.With(fmt.Errorf("%s: %w: give its full address once, as %s%s@HOST:PORT/REPOSITORY", id, ErrUnknownPeer, Scheme, id),
+			"ask the peer's operator for its host and port, which aergo daemon prints when it starts; aergo then remembers them")
 	}
 	return h.connectTo(ctx, id, places...)
 }

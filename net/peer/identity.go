@@ -155,23 +155,31 @@ func checkMode(fs billy.Filesystem, f billy.File, name string) error {
 func decodeIdentity(text string) (Identity, error) {
 	lines := strings.Split(text, "\n")
 	if len(text) > identityMaxBytes || len(lines) != 4 || lines[0] != identityHeader || lines[3] != "" {
-		return Identity{}, fmt.Errorf("%w: expected three lines, starting with %q", ErrBadIdentity, identityHeader)
+		return Identity{}, hint.With(fmt.Errorf("%w: expected three lines, starting with %q", ErrBadIdentity, identityHeader),
+			"restore that file from a backup; "+
+				"without one, move it away and start aergo daemon, which then gets a new peer ID to tell the others")
 	}
 	id, named := strings.CutPrefix(lines[1], "id ")
 	digits, seeded := strings.CutPrefix(lines[2], "seed ")
 	var seed [ed25519.SeedSize]byte
 	if !named || !seeded || len(digits) != 2*len(seed) || strings.ToLower(digits) != digits {
-		return Identity{}, fmt.Errorf("%w: expected an ID and a seed of %d hex digits", ErrBadIdentity, 2*len(seed))
+		return Identity{}, hint.With(fmt.Errorf("%w: expected an ID and a seed of %d hex digits", ErrBadIdentity, 2*len(seed)),
+			"restore that file from a backup; "+
+				"without one, move it away and start aergo daemon, which then gets a new peer ID to tell the others")
 	}
 	if _, err := hex.Decode(seed[:], []byte(digits)); err != nil {
-		return Identity{}, fmt.Errorf("%w: the seed is not hex", ErrBadIdentity)
+		return Identity{}, hint.With(fmt.Errorf("%w: the seed is not hex", ErrBadIdentity),
+			"restore that file from a backup; "+
+				"without one, move it away and start aergo daemon, which then gets a new peer ID to tell the others")
 	}
 	i, err := identityFromSeed(seed)
 	if err != nil {
 		return Identity{}, err
 	}
 	if string(i.id) != id {
-		return Identity{}, fmt.Errorf("%w: the seed does not match the ID", ErrBadIdentity)
+		return Identity{}, hint.With(fmt.Errorf("%w: the seed does not match the ID", ErrBadIdentity),
+			"restore that file from a backup; "+
+				"without one, move it away and start aergo daemon, which then gets a new peer ID to tell the others")
 	}
 	return i, nil
 }

@@ -115,7 +115,7 @@ func (n *Node) handleFinalised(out consensus.FinalityEvent) {
 	final := n.states[out.ID]
 	if final == nil {
 		n.failure = hint.With(fmt.Errorf("block %s is final, but this node does not have it", out.ID.Short()),
-			"the node keeps trying to fetch it; aergo network status shows which nodes are online")
+			"start aergo daemon again, so that it fetches the block; aergo network status shows which nodes are online")
 		return
 	}
 	line := n.finalize(final)

@@ -80,7 +80,7 @@ func (s *blockState) checkDueAmendment() error {
 		return nil
 	}
 	return hint.With(fmt.Errorf("%w; this node stops at height %d until you install a newer version of aergo", s.charter.Unknown, s.height),
-		"install it, and start aergo daemon again")
+		"install a newer version of aergo, and start aergo daemon again")
 }
 
 // electorateChange returns how the candidates and stakes differ between two trees. It also returns the

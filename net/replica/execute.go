@@ -20,7 +20,7 @@ import (
 )
 
 var errNoContent = hint.With(errors.New("this node does not have it"),
-	"the node keeps trying to fetch it; aergo network status shows which nodes are online")
+	"no action is needed: the node keeps trying to fetch the data; if this lasts, see which nodes are online with aergo network status")
 
 // blockSources maps recent blocks to the peers that sent them, and that therefore have their objects.
 type blockSources struct {
@@ -174,7 +174,7 @@ func (n *Node) followErasures(ctx context.Context, from []peer.ID) {
 }
 
 var errNoPeers = hint.With(errors.New("no other node is available to fetch it from"),
-	"the node keeps trying to fetch it; aergo network status shows which nodes are online")
+	"this node is behind, and keeps trying to fetch the missing data; see which nodes are online with aergo network status")
 
 // executeFromAny tries the peers in order until a peer yields a result. If a peer makes no progress, the next
 // peer is tried in parallel, because the first may be disconnected while others have all the objects.

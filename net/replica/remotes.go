@@ -77,7 +77,8 @@ type timeLimitedSource struct {
 	left time.Duration
 }
 
-var errSlow = hint.With(errors.New("the transfer timed out"), "check the connection to the other nodes with aergo network status")
+var errSlow = hint.With(errors.New("the transfer timed out"),
+	"another node was too slow to send data; check the connections with aergo network status, and try again")
 
 // Get implements repo.Source.
 func (s *timeLimitedSource) Get(ctx context.Context, id object.Hash) ([]byte, error) {

@@ -56,7 +56,7 @@ func dispatch(ctx context.Context, api repo.API, c call, x *exchange) (values []
 			}
 			if len(data) > x.valueBytes {
 				return nil, hint.With(fmt.Errorf("%w: the response has %d bytes", repo.ErrTooLarge, len(data)),
-					"ask for fewer rows at a time")
+					"the daemon cannot send that much in one answer; ask for fewer rows at a time, for example with LIMIT in SQL")
 			}
 			values = append(values, data)
 		}

@@ -75,7 +75,9 @@ type message struct {
 // appendMessage appends the frames of a message. It fails if the message is too long.
 func appendMessage(to []byte, m message) ([]byte, error) {
 	if len(m.payload) > maxMessageBytes(m.kind) {
-		return to, fmt.Errorf("rpc: message of %d bytes, limit is %d", len(m.payload), maxMessageBytes(m.kind))
+		return to, hint.With(fmt.Errorf("rpc: message of %d bytes, limit is %d", len(m.payload), maxMessageBytes(m.kind)),
+			"the request or its answer is too large to pass between this command and the daemon; "+
+				"check with aergo op log whether it completed, and use less data at a time")
 	}
 	for rest := m.payload; ; {
 		part := rest[:min(len(rest), framePayloadBytes)]

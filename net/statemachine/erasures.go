@@ -27,7 +27,7 @@ import (
 
 // ErrUnsettled says that the values of an erasure on which the delegates have agreed are still here.
 var ErrUnsettled = hint.With(errors.New("an erasure is not yet final on this node"),
-	"no action is needed: the node continues once it is final, which aergo network status shows")
+	"no action is needed: this node is still removing values that aergo erase deleted, and then continues; see aergo network status")
 
 // erasuresIn returns the erasures among some tags, whose records are here.
 func erasuresIn(ctx context.Context, objects object.Getter, tags []ref.Tag) ([]erasure.SignedRecord, error) {

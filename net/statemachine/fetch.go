@@ -19,7 +19,8 @@ import (
 
 // ErrAbsent says that a tree names blocks that are not in the repository. FetchTree gets them.
 var ErrAbsent = hint.With(errors.New("this node does not have the blocks"),
-	"the node keeps trying to fetch it; aergo network status shows which nodes are online")
+	"no action is needed: the node keeps trying to fetch these commits; "+
+		"if this lasts, see which nodes are online with aergo network status")
 
 // FetchTree fetches the blocks that a tree names, with all their ancestors, and verifies them. The refs stay
 // as they are.

@@ -8,6 +8,7 @@ import (
 	"aergo/branch"
 	"aergo/branch/runset"
 	"aergo/consensus/directorytree"
+	"aergo/internal/hint"
 	"aergo/merge"
 	"aergo/ops/edit"
 	"aergo/ops/plumbing"
@@ -32,7 +33,9 @@ type transition struct {
 // governance.ErrDenied.
 func (t *transition) check(ctx context.Context, change *directorytree.Change) error {
 	if change.Default != "" {
-		return fmt.Errorf("%w: the default branch cannot change from %s", directorytree.ErrInvalid, t.from.Default)
+		return hint.With(fmt.Errorf("%w: the default branch cannot change from %s", directorytree.ErrInvalid, t.from.Default),
+			"nothing was changed; a network keeps the default branch that it started with; "+
+				"to work on another one, run aergo checkout BRANCH")
 	}
 	for _, b := range change.Branches {
 		if err := t.checkBranch(ctx, b); err != nil {
@@ -41,7 +44,8 @@ func (t *transition) check(ctx context.Context, change *directorytree.Change) er
 	}
 	for _, tag := range change.Tags {
 		if old, known := t.from.Tag(tag.Name); known {
-			return fmt.Errorf("tag %s: %w: it cannot move from block %s", tag.Name, directorytree.ErrInvalid, old.Block.Short())
+			return hint.With(fmt.Errorf("tag %s: %w: it cannot move from block %s", tag.Name, directorytree.ErrInvalid, old.Block.Short()),
+				"nothing was changed; tags in a network are permanent, so create a tag with another name")
 		}
 	}
 	for _, name := range change.Removed {
@@ -86,7 +90,8 @@ func (t *transition) checkBranch(ctx context.Context, b ref.Branch) error {
 		return t.checkNewBranch(ctx, b)
 	}
 	if old.ID != b.ID {
-		return fmt.Errorf("%w: it is replaced by another branch with the same name", directorytree.ErrInvalid)
+		return hint.With(fmt.Errorf("%w: it is replaced by another branch with the same name", directorytree.ErrInvalid),
+			"nothing was changed; choose a branch name that is not in use; aergo branch lists the names")
 	}
 	moved := old
 	if moved.Head = b.Head; moved != b {
@@ -105,14 +110,17 @@ func (t *transition) checkNewBranch(ctx context.Context, b ref.Branch) error {
 		return err
 	}
 	if root.Branch.IsZero() {
-		return fmt.Errorf("%w: it starts at a block of the Directory", directorytree.ErrInvalid)
+		return hint.With(fmt.Errorf("%w: it starts at a block of the Directory", directorytree.ErrInvalid),
+			"nothing was changed; start the branch at a commit of another branch, not of the list of users and permissions (the "+
+				"Directory)")
 	}
 	native, err := edit.CanAdopt(ctx, t.repo, t.ledger, root)
 	if err != nil {
 		return err
 	}
 	if !native {
-		return fmt.Errorf("%w: it starts at a block of another repository", directorytree.ErrInvalid)
+		return hint.With(fmt.Errorf("%w: it starts at a block of another repository", directorytree.ErrInvalid),
+			"nothing was changed; start the branch at a commit that aergo log shows in this repository")
 	}
 	if err := t.checkRoot(ctx, root); err != nil {
 		return err
@@ -139,7 +147,8 @@ func (t *transition) checkRoot(ctx context.Context, root branch.Block) error {
 	if err != nil || has {
 		return err
 	}
-	return fmt.Errorf("%w: it starts at a block that is on no branch", directorytree.ErrInvalid)
+	return hint.With(fmt.Errorf("%w: it starts at a block that is on no branch", directorytree.ErrInvalid),
+		"nothing was changed; start the branch at a commit that is on one of the network's branches; aergo log shows them")
 }
 
 // checkBlocks checks the blocks of a branch after one block up to a new head: the delegate whose turn it is
@@ -157,7 +166,8 @@ func (t *transition) checkBlocks(ctx context.Context, head, after, id object.Has
 		}
 		switch {
 		case n == t.maxBlocks:
-			return fmt.Errorf("%w: more than %d blocks in one turn", directorytree.ErrInvalid, t.maxBlocks)
+			return hint.With(fmt.Errorf("%w: more than %d blocks in one turn", directorytree.ErrInvalid, t.maxBlocks),
+				"nothing was changed; push or merge fewer commits at a time; if another delegate proposed it, tell its operator")
 		case b.Branch != id:
 			return fmt.Errorf("%w: block %s belongs to another branch", directorytree.ErrInvalid, at.Short())
 		case b.Height <= start.Height:
@@ -183,7 +193,8 @@ func (t *transition) checkBlocks(ctx context.Context, head, after, id object.Has
 func (t *transition) checkRemoved(ctx context.Context, name ref.Name) error {
 	gone, isBranch := t.from.Branch(name)
 	if !isBranch {
-		return fmt.Errorf("%w: a tag cannot be deleted", directorytree.ErrInvalid)
+		return hint.With(fmt.Errorf("%w: a tag cannot be deleted", directorytree.ErrInvalid),
+			"nothing was changed; tags in a network are permanent, so leave it, and create a tag with another name if you need one")
 	}
 	head, err := t.ledger.Block(ctx, gone.Head)
 	if err != nil {
@@ -193,7 +204,8 @@ func (t *transition) checkRemoved(ctx context.Context, name ref.Name) error {
 	if err != nil || kept {
 		return err
 	}
-	return fmt.Errorf("%w: it cannot be deleted, because it is not merged into another branch", directorytree.ErrInvalid)
+	return hint.With(fmt.Errorf("%w: it cannot be deleted, because it is not merged into another branch", directorytree.ErrInvalid),
+		"nothing was changed; a network never drops commits, so merge the branch into another one with aergo merge, and then delete it")
 }
 
 // isReachable reports whether a block is an ancestor of a branch or tag of a tree, merges included.

@@ -13,6 +13,7 @@ import (
 
 	"aergo/internal/backoff"
 	"aergo/internal/hint"
+	"aergo/internal/problem"
 	"aergo/repo"
 	"aergo/repo/object"
 )
@@ -123,7 +124,8 @@ func (c *Client) connect(ctx context.Context) error {
 	}
 	if !c.home.Lineage.IsZero() && home.Lineage != c.home.Lineage {
 		w.abort()
-		return hint.With(fmt.Errorf("%w: the name %q now belongs to another repository", ErrProtocol, c.repository),
+		return problem.Explain(fmt.Errorf("%w: the name %q now belongs to another repository", ErrProtocol, c.repository),
+			"the remote is no longer the same repository",
 			"check the remote's address with aergo remote; if it is right, ask the host's operator what became of the repository")
 	}
 	w.version = home.Version
@@ -154,7 +156,9 @@ func (c *Client) greet(ctx context.Context, w *wire) (*welcome, error) {
 	case home.Version < 1 || home.Version > Version:
 		return nil, fmt.Errorf("%w: the remote chose version %d", ErrVersion, home.Version)
 	case home.Lineage.IsZero() || !want.IsZero() && home.Lineage != want:
-		return nil, hint.With(fmt.Errorf("%w: the remote is an unrelated repository, with lineage %s", ErrProtocol, home.Lineage.Short()),
+		return nil, problem.Explain(
+			fmt.Errorf("%w: the remote is an unrelated repository, with lineage %s", ErrProtocol, home.Lineage.Short()),
+			"cannot exchange commits with this remote",
 			"check the remote's address with aergo remote; only clones of the same repository can exchange commits")
 	}
 	return home, nil

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 
+	"aergo/internal/hint"
 	"aergo/repo"
 	"aergo/repo/object"
 	"aergo/repo/store"
@@ -103,7 +104,8 @@ func (s *Server) create(ctx context.Context, w *wire, peer string, m *create) er
 	creator, ok := s.opts.Host.(Creator)
 	switch {
 	case m.Version < versionCreate:
-		return fmt.Errorf("%w: protocol version %d cannot create repositories", ErrVersion, m.Version)
+		return hint.With(fmt.Errorf("%w: protocol version %d cannot create repositories", ErrVersion, m.Version),
+			"ask the remote's operator to install a newer version of aergo, or to create the repository there")
 	case !ok:
 		return fmt.Errorf("peers %w", ErrNoCreator)
 	}

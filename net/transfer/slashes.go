@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"aergo/internal/hint"
 	"aergo/repo"
 	"aergo/repo/ref"
 )
@@ -46,7 +47,9 @@ func mergeFor(version uint64, req repo.RemoteMerge) (repo.RemoteMerge, error) {
 		return req, nil
 	}
 	if hasSlash(req.Branch) {
-		return req, fmt.Errorf("branch %s: %w that supports names with a slash", req.Branch, ErrVersion)
+		return req, hint.With(fmt.Errorf("branch %s: %w that supports names with a slash", req.Branch, ErrVersion),
+			"install a newer version of aergo on the older side, or rename the branch to a name without a slash: aergo branch -m OLD "+
+				"NEW")
 	}
 	req.Tags = withoutSlashes(req.Tags)
 	return req, nil

@@ -129,7 +129,8 @@ func explainNoAnswer(err error, to Address, proxy *url.URL) error {
 		return withHint("check HTTPS_PROXY, or set NO_PROXY="+to.url.Hostname()+" to bypass the proxy",
 			fmt.Errorf("%w to the proxy %s: %w", ErrUnreachable, proxy.Host, network.Err))
 	case proxy != nil:
-		return fmt.Errorf("%w to %s through the proxy %s: %w", ErrUnreachable, to.Host(), proxy.Host, err)
+		return withHint("check the address, and that the proxy in HTTPS_PROXY may reach it; to bypass the proxy, add the host to NO_PROXY",
+			fmt.Errorf("%w to %s through the proxy %s: %w", ErrUnreachable, to.Host(), proxy.Host, err))
 	}
 	return fmt.Errorf("%w to %s: %w", ErrUnreachable, to.Host(), err)
 }

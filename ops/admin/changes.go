@@ -40,7 +40,8 @@ func SignDirectory(ctx context.Context, r *plumbing.Repository, req DirectoryCha
 	}
 	// A daemon signs its automatic announcement again after each other change, which may be its owner's vote.
 	if slices.ContainsFunc(req.Changes, l.Directory.LowersEdition) {
-		return mempool.Submission{}, fmt.Errorf("directory: %w: it already has a later edition", plumbing.ErrNothing)
+		return mempool.Submission{}, hint.With(fmt.Errorf("directory: %w: it already has a later edition", plumbing.ErrNothing),
+			"no action is needed: the repository has already been upgraded further than this change asks")
 	}
 	author, err := r.Signer(ctx, cmp.Or(req.As, r.Opts.Identity))
 	if err != nil {

@@ -247,7 +247,8 @@ func pendingDirectoryChanges(
 		}
 	}
 	if p.Count() == 0 {
-		return nil, fmt.Errorf("directory: %w: the Directory already has these settings", plumbing.ErrNothing)
+		return nil, hint.With(fmt.Errorf("directory: %w: the Directory already has these settings", plumbing.ErrNothing),
+			"no action is needed; aergo directory show lists the current users, permissions and settings")
 	}
 	return p, nil
 }
@@ -289,7 +290,8 @@ func CheckCanPush(ctx context.Context, r *plumbing.Repository, k directory.Key, 
 			"set AERGO_IDENTITY to the identity that has the new key")
 	case who == nil:
 		return hint.With(fmt.Errorf("branch %s: %w: key %x has no write access", branchName, plumbing.ErrNotPermitted, k[:4]),
-			"ask an administrator to run aergo directory grant NAME write")
+			"ask an administrator to run aergo directory grant NAME write, "+
+				"after adding you with aergo directory add NAME --key KEY; aergo directory key prints your key")
 	}
 	has := d.Permission(k, branchName, now)
 	if has == directory.Propose {

@@ -43,7 +43,7 @@ func localCandidate(ctx context.Context, r *plumbing.Repository, d *directory.Di
 	s, err := r.Signer(ctx, r.Config().Owner)
 	if errors.Is(err, key.ErrNoKey) {
 		return "", hint.With(fmt.Errorf("%w: this needs the key of %s, who owns this node", plumbing.ErrNotPermitted, r.Config().Owner),
-			"run the command as that user, or set AERGO_IDENTITY to that name")
+			"run the command as the user who has that key, or set AERGO_HOME to the folder that holds it")
 	}
 	if err != nil {
 		return "", err

@@ -147,7 +147,7 @@ func (b *bundleJob) selectBranches(ctx context.Context, names []ref.Name) ([]ref
 		all, err := b.repo.Refs.Branches(ctx)
 		if err == nil && len(all) == 0 {
 			err = hint.With(fmt.Errorf("bundle: %w: the repository has no branches", plumbing.ErrNothing),
-				"commit something first, with aergo commit")
+				"no bundle was written; commit something first, with aergo commit")
 		}
 		return all, err
 	}

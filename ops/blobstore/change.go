@@ -126,7 +126,9 @@ func Remove(ctx context.Context, r *plumbing.Repository, location string) error 
 		return err
 	}
 	if !slices.ContainsFunc(all, func(v Volume) bool { return v.Place != location && v.There && v.Lacking == 0 }) {
-		return fmt.Errorf("%w: no other volume has a complete copy of %s", ErrVolume, location)
+		return hint.With(fmt.Errorf("%w: no other volume has a complete copy of %s", ErrVolume, location),
+			"the volume was not removed, since contents would be lost; "+
+				"add another with aergo store add PLACE, or run aergo store repair, and try again")
 	}
 	return setVolumeLocations(ctx, r, func(all []string) []string {
 		return slices.DeleteFunc(all, func(p string) bool { return p == location })
