@@ -13,6 +13,7 @@ import (
 
 	"github.com/go-git/go-billy/v5"
 
+	"aergo/internal/hint"
 	"aergo/ops/plumbing"
 	"aergo/repo/durable"
 	"aergo/repo/object"
@@ -125,7 +126,9 @@ func accessTo(r *plumbing.Repository, v *volume) (volumeAccess, error) {
 func (s *Volumes) checkWritable(v *volume) error {
 	may, err := accessTo(s.repo, v)
 	if err == nil && may == mayRead {
-		err = fmt.Errorf("%w: it belongs to another copy of this repository", ErrVolume)
+		err = hint.With(fmt.Errorf("%w: it belongs to another copy of this repository", ErrVolume),
+			"a volume is a place that stores file contents; find this one with aergo store volumes, then run aergo store repair "+
+				"PLACE to give this copy its own folder there")
 	}
 	return err
 }

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 
+	"aergo/internal/hint"
 	"aergo/ops/plumbing"
 	"aergo/repo/object"
 	"aergo/repo/store"
@@ -13,7 +14,9 @@ import (
 
 // ErrNoVolume says that no volume takes long values: each belongs to another copy of the repository, or is
 // not there.
-var ErrNoVolume = fmt.Errorf("%w: no volume is available for long values", ErrVolume)
+var ErrNoVolume = hint.With(fmt.Errorf("%w: no volume is available for long values", ErrVolume),
+	"long values (those of rows above 63 KiB) are kept in volumes; run aergo store volumes, then mount one that is offline, or "+
+		"run aergo store repair PLACE for one of another copy")
 
 // CopyValues copies objects of long values from the packs to the volumes, if they are to be kept there. It
 // returns those that are now durable in a volume and may leave the packs, and whether long values belong in
@@ -131,7 +134,9 @@ func (s *Volumes) CheckValues(r *plumbing.Repository, location string, values []
 		missing = slices.DeleteFunc(missing, has)
 	}
 	if len(missing) > 0 {
-		return fmt.Errorf("%w: %s is missing %d objects of long values", ErrVolume, location, len(missing))
+		return hint.With(fmt.Errorf("%w: %s is missing %d objects of long values", ErrVolume, location, len(missing)),
+			"this storage location lacks data of rows above 63 KiB; run aergo store repair to copy it from the other volumes, and "+
+				"try again")
 	}
 	return nil
 }

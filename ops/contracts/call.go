@@ -111,7 +111,8 @@ func parseArguments(ctx context.Context, r *plumbing.Repository, c *vm.Contract,
 		if _, err := readContract(ctx, r, req.Contract, req.At); err != nil {
 			return nil, err
 		}
-		return nil, fmt.Errorf("%w: contract %s has no functions", edit.ErrNoFunction, req.Contract)
+		return nil, hint.With(fmt.Errorf("%w: contract %s has no functions", edit.ErrNoFunction, req.Contract),
+			"only a contract with CREATE FUNCTION statements can be called; aergo contract list lists the contracts")
 	}
 	f := c.Function(req.Function)
 	if f == nil {

@@ -79,7 +79,8 @@ func (c *Contract) Describe() (*lang.Interface, error) {
 			return p.Describe(), nil
 		}
 	}
-	return nil, fmt.Errorf("%w: contract %s has no functions", edit.ErrNoFunction, c.Name)
+	return nil, hint.With(fmt.Errorf("%w: contract %s has no functions", edit.ErrNoFunction, c.Name),
+		"only a contract with CREATE FUNCTION statements can be called; aergo contract list lists the contracts")
 }
 
 // MergeLogic is the resolver that decides the conflicts of merges into a branch.

@@ -40,7 +40,7 @@ func (f Folder) Erase(ctx context.Context, u ErasedValues) (whose []string, err 
 		}
 		if err := f.eraseIn(ctx, name, u); err != nil {
 			return whose, hint.With(fmt.Errorf("cannot erase the value from the draft of %s: %w", d.Who.Name, err),
-				"fix the cause, then run aergo gc to finish the erasure")
+				"the value is still in that person's uncommitted edits; fix the cause above, then run aergo gc to finish erasing it")
 		}
 		whose = append(whose, d.Who.Name)
 	}

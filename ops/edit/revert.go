@@ -101,7 +101,8 @@ func revert(ctx context.Context, r *plumbing.Repository, name, message string, s
 		}
 		switch {
 		case p.Count() == 0 && len(out.Kept) > 0:
-			return fmt.Errorf("revert: %w: later commits have overwritten all of its changes", plumbing.ErrNothing)
+			return hint.With(fmt.Errorf("revert: %w: later commits have overwritten all of its changes", plumbing.ErrNothing),
+				"nothing was reverted; to set an old value anyway, find it with aergo show COMMIT and write it with aergo put")
 		case p.Count() == 0:
 			return fmt.Errorf("revert: %w: its changes have already been undone", plumbing.ErrNothing)
 		}
@@ -193,8 +194,8 @@ func traceItems(ctx context.Context, l *branch.Ledger, head branch.Block, items 
 		}
 	}
 	for batch := range open {
-		return nil, hint.With(fmt.Errorf("batch %s: %w: it is not on this branch", batch.Short(), plumbing.ErrNoRevision),
-			"check out a branch that has this change, and revert it there; aergo branch lists the branches")
+		return nil, hint.With(fmt.Errorf("changes %s: %w: they are not on this branch", batch.Short(), plumbing.ErrNoRevision),
+			"check out a branch that has these changes, and revert them there; aergo branch lists the branches")
 	}
 	slices.Reverse(blocks)
 	return slices.Concat(blocks...), nil

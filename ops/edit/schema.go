@@ -263,7 +263,7 @@ func (ch *schemaChanger) protectHiddenKey(name string) error {
 		return nil
 	}
 	return hint.With(
-		fmt.Errorf("table %s: %w: its working files need %s to identify rows", ch.req.Table, ErrColumns, name),
+		fmt.Errorf("table %s: %w: cannot rename or drop %s, the generated key that identifies its rows", ch.req.Table, ErrColumns, name),
 		"if another column has unique values, run aergo schema TABLE --key COLUMN --drop "+name+" to make it the key",
 	)
 }
@@ -384,7 +384,7 @@ func (ch *schemaChanger) setCounters() error {
 		if counts && slices.Contains(key, name) {
 			return hint.With(
 				fmt.Errorf("table %s: %w: column %q is part of the key, so it cannot be a counter", ch.req.Table, ErrColumns, name),
-				"leave that column out; aergo schema TABLE shows the key and the counters")
+				"leave that column out of --counter; aergo schema TABLE shows the key")
 		}
 		c, err := ch.findColumn(name)
 		switch {
@@ -392,7 +392,7 @@ func (ch *schemaChanger) setCounters() error {
 		case counts && slices.Contains(ch.req.NoCounters, name):
 			err = hint.With(
 				fmt.Errorf("table %s: %w: column %q cannot both become a counter and stop being one", ch.req.Table, ErrColumns, name),
-				"leave that column out; aergo schema TABLE shows the key and the counters")
+				"give that column to either --counter or --no-counter, not to both")
 		case counts && !c.CanCount():
 			err = hint.With(
 				fmt.Errorf("table %s: %w: column %q has type %s, but a counter must be numeric", ch.req.Table, ErrColumns, name, c.Type),

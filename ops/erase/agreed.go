@@ -31,7 +31,8 @@ func Check(ctx context.Context, r *plumbing.Repository, w store.Writer, e erasur
 	}
 	if e.Block != l.Directory.ID {
 		return hint.With(fmt.Errorf("%w: it cites an outdated block of the Directory", ErrNotYours),
-			"the permissions changed in the meantime, and nothing was erased; run aergo erase again")
+			"the repository's list of users and permissions (the Directory) changed in the meantime, and nothing was erased; run "+
+				"aergo erase again")
 	}
 	dated := *e.Tag
 	dated.TimeMillis = max(dated.TimeMillis, nowMillis) // an expired key cannot backdate the tag

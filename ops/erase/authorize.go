@@ -111,7 +111,8 @@ func authorize(
 			}
 			if others[p.Object] {
 				return hint.With(fmt.Errorf("object %s: %w: it belongs to another commit", p.Object.Short(), ErrNotYours),
-					"the erasure was not accepted, since it also changes other commits; tell the administrator who ran aergo erase")
+					"nothing was erased here, since the erasure would also remove data from a commit that it does not cover; tell "+
+						"the administrator who ran aergo erase")
 			}
 		}
 	}

@@ -24,7 +24,7 @@ func (e *Result) eraseFromForms(ctx context.Context, r *plumbing.Repository, rea
 	for _, want := range targets {
 		done, _, err := eraseRow(ctx, r, reason, func(context.Context, *plumbing.Repository) (Target, error) { return want, nil })
 		if err != nil && !errors.Is(err, errNoValues) {
-			return hint.With(fmt.Errorf("erased the row, but not its copy in the file's layout: %w", err),
+			return hint.With(fmt.Errorf("erased the row, but not the copy that keeps its formatting in the imported file: %w", err),
 				"run the same aergo erase again to finish")
 		}
 		e.Tags, e.Values, e.Blocks = append(e.Tags, done.Tags...), e.Values+done.Values, max(e.Blocks, done.Blocks)

@@ -30,7 +30,7 @@ type Remote interface {
 
 // ErrTakesNoFiles says that a FileTaker is of an earlier version, which cannot receive files in advance.
 var ErrTakesNoFiles = hint.With(errors.New("the remote does not accept files in advance"),
-	"ask the remote's operator to install a newer version of aergo")
+	"the remote's aergo is too old to receive stored files ahead of a change; ask its operator to install a newer version")
 
 // FileTaker is a Remote that accepts the contents of files before the transactions that name them.
 type FileTaker interface {

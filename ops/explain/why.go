@@ -72,7 +72,7 @@ func Select(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, name 
 		if n >= batch.Count {
 			return nil, hint.With(
 				fmt.Errorf("%q: %w: the batch has only %d transactions, numbered from 0", name, plumbing.ErrNoRevision, batch.Count),
-				"aergo show COMMIT lists a commit's transactions with their IDs")
+				"give a smaller number after the dot; aergo show COMMIT lists a commit's transactions with their IDs")
 		}
 		return []object.Selection{{Batch: batch.ID, First: n, Count: 1}}, nil
 	}
@@ -83,7 +83,8 @@ func Select(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, name 
 	case err != nil:
 		return nil, err
 	case batch.Count == 0:
-		return nil, fmt.Errorf("batch %s: %w: it is empty", batch.ID.Short(), plumbing.ErrNothing)
+		return nil, hint.With(fmt.Errorf("batch %s: %w: it is empty", batch.ID.Short(), plumbing.ErrNothing),
+			"name a commit that changed something; aergo log lists the commits, and aergo show COMMIT their changes")
 	default:
 		return []object.Selection{{Batch: batch.ID, First: 0, Count: batch.Count}}, nil
 	}
@@ -113,7 +114,8 @@ func selectBlock(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, 
 	}
 	out, err := selectApplied(ctx, l, b)
 	if err == nil && len(out) == 0 {
-		err = fmt.Errorf("commit %s: %w: it applied no changes", b.ID.Short(), plumbing.ErrNothing)
+		err = hint.With(fmt.Errorf("commit %s: %w: it applied no changes", b.ID.Short(), plumbing.ErrNothing),
+			"name a commit that changed something; aergo log lists the commits, and aergo show COMMIT their changes")
 	}
 	return out, err
 }
@@ -149,7 +151,8 @@ func selectRange(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, 
 	slices.Reverse(blocks)
 	out := slices.Concat(blocks...)
 	if len(out) == 0 {
-		return nil, fmt.Errorf("%s..%s: %w: these commits applied no changes", from, to, plumbing.ErrNothing)
+		return nil, hint.With(fmt.Errorf("%s..%s: %w: these commits applied no changes", from, to, plumbing.ErrNothing),
+			"name a range of commits that changed something; aergo log lists the commits")
 	}
 	return out, nil
 }

@@ -64,7 +64,7 @@ func Set(ctx context.Context, r *plumbing.Repository, f *lightclient.Finality, n
 	n := uint64(len(newBlocks))
 	if n == 0 || n > f.Height() || newBlocks[n-1] != f.ID() {
 		return problem.Explain(fmt.Errorf("the certificate for height %d does not match the last of the %d new blocks", f.Height(), n),
-			"cannot confirm that the new commits are final",
+			"the new commits were not marked as final, since the network's signed confirmation is for other commits",
 			"run aergo verify; if it passes, fetch from another node of the network")
 	}
 	if err := r.FS.MkdirAll(plumbing.NetworkFolder, 0o777); err != nil {

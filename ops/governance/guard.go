@@ -41,8 +41,10 @@ var (
 
 // Hints for ErrOpenGovernor and ErrGovernorInput.
 const (
-	HintOpenGovernor  = "run aergo contract close NAME for a contract, or declare a table CLOSED in its contract; then commit"
-	HintGovernorInput = "leave that change out, or have an administrator make it; aergo network status lists the governor's open tables"
+	HintOpenGovernor = "a governor is the contract that chooses the delegates, so only administrators may change it and its tables: " +
+		"run aergo contract close NAME for a contract, or declare a table CLOSED in its contract; then commit"
+	HintGovernorInput = "a governor is the contract that chooses the delegates; " +
+		"leave that change out, or have an administrator make it; aergo network status lists the governor's open tables"
 )
 
 // input is an input of a governor that is in force or proposed.

@@ -41,7 +41,7 @@ func ConvertDates(ctx context.Context, api API, req Request, out *Result) error 
 		done, err := api.ChangeSchema(ctx, edit.SchemaChange{Table: req.Table, Columns: columns, DateOrder: req.Dates})
 		if err != nil {
 			return hint.With(fmt.Errorf("imported the file's rows, but could not convert its dates from text: %w", err),
-				"convert them yourself: aergo schema TABLE COLUMN=date")
+				"the dates are stored as text for now; fix the cause above, then run aergo schema TABLE COLUMN=date")
 		}
 		changed = max(out.Changed, min(rows, done.Transactions-1)) // one is for the schema
 		out.Notes, out.Branch, out.Pending = append(out.Notes, done.Read...), done.Branch, done.Pending

@@ -98,7 +98,7 @@ func (e *Edits) find() (err error) {
 	e.Fresh = e.File.UnknownTo(e.Table.Schema)
 	e.Changes, e.Results = e.splitResults(e.tableChanges(all))
 	if len(e.File.Names.Reversed()) < len(e.File.Names) {
-		return hint.With(fmt.Errorf("%w: two of its columns match the same column of the table", edit.ErrColumns),
+		return hint.With(fmt.Errorf("%w: two of the file's columns match the same column of the table", edit.ErrColumns),
 			"rename one of them in the file; aergo schema TABLE shows the table's columns")
 	}
 	return nil

@@ -25,8 +25,8 @@ func MoveValues(ctx context.Context, r *plumbing.Repository, toVolumes bool) (wa
 	}
 	report, err := GC(ctx, r)
 	if err != nil {
-		err = hint.With(fmt.Errorf("saved the new location of long values, but could not move them (aergo gc will): %w", err),
-			"fix the cause, then run aergo gc")
+		err = hint.With(fmt.Errorf("saved where to keep long values (of rows above 63 KiB), but could not move them: %w", err),
+			"fix the cause above, then run aergo gc to finish moving them")
 	}
 	return report, err
 }

@@ -173,7 +173,7 @@ func receiptSigner(ctx context.Context, r *plumbing.Repository, l *branch.Ledger
 	}
 	return producer, hint.With(
 		fmt.Errorf("%w: only the repository's owner can accept submissions there: %w", plumbing.ErrNotPermitted, err),
-		"submit to the address of the owner's daemon, or use aergo commit and aergo push")
+		"submit with --to a remote where the owner runs aergo daemon, or use aergo commit and aergo push")
 }
 
 // earlierAnswer returns the status of a batch that was submitted before. The status has no state if the batch

@@ -89,7 +89,8 @@ func checkEntry(b ref.Branch, head branch.Block, a *branch.AcceptedBatch) error 
 	return branch.CheckBatchScope(a.Batch, b.ID, head.Height+1)
 }
 
-var errBranchGone = hint.With(errors.New("its branch is gone"), "aergo branch lists the branches; submit the change to one of them")
+var errBranchGone = hint.With(errors.New("its branch is gone"),
+	"the submitted change was not committed, since its branch was deleted; submit it to another one: aergo branch lists them")
 
 // decisionSearch finds the blocks that have decided batches. It reads the blocks back from a head once for
 // all batches.

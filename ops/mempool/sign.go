@@ -244,7 +244,7 @@ func (w *lineWriter) add(specs []table.Spec) (changed bool, err error) {
 	payload, err := w.author.AppendPayload(nil, w.overlay, specs)
 	if errors.Is(err, table.ErrRowTooLarge) {
 		return false, hint.With(fmt.Errorf("%w for a submission", edit.WithRowName(specs, err)),
-			"for longer values, use aergo apply, aergo commit and aergo push")
+			"aergo submit cannot send a row of this size; use aergo apply FILE, aergo commit and aergo push instead")
 	}
 	if err != nil {
 		return false, edit.WrapRefusal(err)

@@ -228,15 +228,17 @@ func readUnverified(ctx context.Context, r *plumbing.Repository, s Submission) (
 		return nil, nil, fmt.Errorf("batch %s: %w", a.Batch.ID.Short(), err)
 	}
 	if a.Batch.Count == 0 {
-		return nil, nil, fmt.Errorf("batch %s: %w: %w: it is empty", a.Batch.ID.Short(), branch.ErrInvalid, plumbing.ErrNothing)
+		return nil, nil, hint.With(fmt.Errorf("batch %s: %w: %w: it is empty", a.Batch.ID.Short(), branch.ErrInvalid, plumbing.ErrNothing),
+			"the submission contains no changes; submit at least one line that changes a row")
 	}
 	l, err := r.Ledger(ctx)
 	if err != nil {
 		return nil, nil, err
 	}
 	if home := l.Directory.Lineage; a.Batch.Lineage != home {
-		return nil, nil, fmt.Errorf("batch %s: %w: %w: its lineage is %s, but this repository's is %s",
-			a.Batch.ID.Short(), branch.FaultBatchLineage, branch.ErrForeign, a.Batch.Lineage.Short(), home.Short())
+		return nil, nil, hint.With(fmt.Errorf("batch %s: %w: %w: its lineage is %s, but this repository's is %s",
+			a.Batch.ID.Short(), branch.FaultBatchLineage, branch.ErrForeign, a.Batch.Lineage.Short(), home.Short()),
+			"nothing was submitted; submit from a clone of the repository that is to receive the change")
 	}
 	return a, l, nil
 }
@@ -250,7 +252,7 @@ func checkStored(a *branch.AcceptedBatch) error {
 	isFile := func(c *object.Chunk) bool { return len(object.FilesIn(c.Names)) > 0 }
 	for _, chunk := range a.Chunks {
 		if len(object.ValuesIn(chunk.Names)) > 0 || !slices.ContainsFunc(a.Chunks, isFile) {
-			return hint.With(fmt.Errorf("%w: a submission cannot contain long values", plumbing.ErrTooLarge),
+			return hint.With(fmt.Errorf("%w: a submission cannot contain rows above 63 KiB", plumbing.ErrTooLarge),
 				"make the change in a clone, then run aergo commit and aergo push")
 		}
 	}
@@ -269,8 +271,10 @@ func checkFiles(ctx context.Context, r *plumbing.Repository, a *branch.AcceptedB
 		return err
 	}
 	if len(absent) > 0 {
-		return fmt.Errorf("batch %s: file %s: %w: upload it first, or push a commit",
-			a.Batch.ID.Short(), absent[0].Hash.Short(), blobstore.ErrNotHere)
+		return hint.With(fmt.Errorf("batch %s: file %s: %w: upload it first, or push a commit",
+			a.Batch.ID.Short(), absent[0].Hash.Short(), blobstore.ErrNotHere),
+			"the receiver lacks a file that the submission refers to; in a clone, store it with aergo file put, then run aergo "+
+				"commit and aergo push")
 	}
 	return blobstore.Spread(ctx, r, files)
 }

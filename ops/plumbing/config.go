@@ -182,7 +182,7 @@ func ReadConfig(fs billy.Filesystem) (Config, error) {
 			ConfigFile, ErrFormat, object.ErrLater, c.Edition, branch.Edition)
 	}
 	if c.Version < firstVersion || c.Directory.IsZero() {
-		return Config{}, hint.With(fmt.Errorf("%s: %w: it has no version or no Directory", ConfigFile, ErrFormat),
+		return Config{}, hint.With(fmt.Errorf("%s: %w: its version or directory field is missing", ConfigFile, ErrFormat),
 			"the file is damaged; restore it from a backup, or clone the repository again")
 	}
 	if c.Values != "" && c.Values != InVolumes {

@@ -102,7 +102,7 @@ func (r *Repository) Recover(ctx context.Context) error {
 	}
 	if err := r.undoIntent(ctx, entry); err != nil {
 		return hint.With(fmt.Errorf("cannot roll back the interrupted command %s: %w", entry.Verb, err),
-			"fix the cause, then run aergo fsck --repair")
+			"fix the cause above, then run aergo fsck --repair to finish the rollback")
 	}
 	r.abandoned.Store(0)
 	r.clearIntent()

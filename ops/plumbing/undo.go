@@ -122,7 +122,8 @@ func (r *Repository) undoRef(c *Change, ch oplog.Change, alone bool) error {
 	case ConfigFile:
 		return r.undoConfig(c, ch, alone)
 	}
-	return fmt.Errorf("%w: unknown kind of ref", ErrCannotUndo)
+	return hint.With(fmt.Errorf("%w: unknown kind of ref", ErrCannotUndo),
+		"it changed something that this version of aergo does not know; undo it with the version that ran the command")
 }
 
 // undoConfig adds the reverse of a configuration change to c. An undo moves no long values, so the settings
@@ -134,8 +135,9 @@ func (r *Repository) undoConfig(c *Change, ch oplog.Change, alone bool) error {
 	}
 	now := r.Config()
 	if alone && (before.Values != after.Values || now.Values == InVolumes && !slices.Equal(before.Volumes, after.Volumes)) {
-		return hint.With(fmt.Errorf("%w: long values have since been moved to another location", ErrCannotUndo),
-			"aergo undo 2 undoes the command before the move, and leaves the values in place; to move them back, see aergo store --help")
+		return hint.With(fmt.Errorf("%w: it changed where long values (of rows above 63 KiB) are stored", ErrCannotUndo),
+			"to move the values back, run aergo store values rows or aergo store values volumes; to leave them there and undo the "+
+				"command before this one, run aergo undo 2")
 	}
 	before.Values = now.Values
 	if now.Values == InVolumes {
@@ -188,7 +190,8 @@ func (r *Repository) undoPool(c *Change, ch oplog.Change) error {
 		return err
 	}
 	if before.File != 0 && !slices.Contains(files, before.File) {
-		return fmt.Errorf("%w: uncommitted changes are only kept for the most recent commands", ErrCannotUndo)
+		return hint.With(fmt.Errorf("%w: uncommitted changes are only kept for the most recent commands", ErrCannotUndo),
+			"nothing was undone; undo fewer commands (aergo op log lists them), or reverse a commit with aergo revert COMMIT")
 	}
 	now, err := journal.Load()
 	if err != nil {

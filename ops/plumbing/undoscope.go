@@ -47,16 +47,16 @@ func (r *Repository) selectUndone(ctx context.Context, req UndoRequest) ([]oplog
 			"aergo op log lists the commands that can be undone")
 	case found == 0:
 		return nil, hint.With(fmt.Errorf("undo: %w: the operation log is empty", ErrNothing),
-			"aergo op log lists the commands that can be undone")
+			"no command has changed this repository yet, so no action is needed")
 	case found < req.Count:
 		return nil, hint.With(fmt.Errorf("undo %d: %w: the operation log has only %d", req.Count, ErrNothing, found),
-			"nothing was undone; give a smaller number: aergo op log lists the commands that can be undone")
+			fmt.Sprintf("nothing was undone; give a number of commands up to %d; aergo op log lists them", found))
 	}
 	if err := r.checkNoDaemon(entries); err != nil {
 		return nil, err
 	}
 
-	whole := fmt.Sprintf("run aergo undo --to %d to undo all of it; aergo op log lists the commands", start-1)
+	whole := fmt.Sprintf("run aergo undo --to %d to undo everything after that operation; aergo op log lists the operations", start-1)
 	switch {
 	case req.Count == 0 && start <= req.To:
 		return nil, hint.With(fmt.Errorf("operation %d %w alone: it is part of a larger command", req.To+1, ErrCannotUndo), whole)

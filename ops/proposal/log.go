@@ -261,7 +261,7 @@ func buildPending(ctx context.Context, l *branch.Ledger, head branch.Block, tran
 			return nil, err
 		}
 		if excluded != nil {
-			return nil, hint.With(fmt.Errorf("branch %s: cannot record the request: %s", Branch, excluded.Reason),
+			return nil, hint.With(fmt.Errorf("cannot save the change to the proposal on branch %s: %s", Branch, excluded.Reason),
 				"run aergo pull, and try again")
 		}
 		p.Open.Add(&tx)

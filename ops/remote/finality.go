@@ -9,6 +9,7 @@ import (
 	"aergo/branch"
 	"aergo/consensus/directory"
 	"aergo/consensus/lightclient"
+	"aergo/internal/hint"
 	"aergo/ops/admin"
 	"aergo/ops/exchange"
 	"aergo/ops/finality"
@@ -141,7 +142,10 @@ func requestAttestation(ctx context.Context, other exchange.Remote, known finali
 		return finality.Attestation{}, fmt.Errorf("remote: %w", err)
 	}
 	if f := got.Finality; f != nil && f.Tree == nil {
-		return finality.Attestation{}, fmt.Errorf("remote: %w: it sent no certified list of branches and tags", lightclient.ErrUnproven)
+		return finality.Attestation{}, hint.With(
+			fmt.Errorf("remote: %w: it sent no certified list of branches and tags", lightclient.ErrUnproven),
+			"nothing proves that the delegates agreed on these branches and tags; fetch from another node of the network, or ask "+
+				"the operator of this one to install a newer version of aergo")
 	}
 	return got, nil
 }

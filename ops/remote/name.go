@@ -12,6 +12,7 @@ import (
 	"aergo/branch"
 	"aergo/consensus/directory"
 	"aergo/consensus/lightclient"
+	"aergo/internal/hint"
 	"aergo/internal/problem"
 	"aergo/ops/exchange"
 	"aergo/ops/finality"
@@ -209,8 +210,9 @@ func LineageAt(ctx context.Context, opts plumbing.Options, addresses ...string) 
 		}
 		_ = p.remote.Close()
 		if !lineage.IsZero() && lineage != p.refs.Lineage {
-			return object.Hash{}, fmt.Errorf("%q: %w: its lineage is %s, but the other addresses have %s",
-				address, ErrOtherLineage, p.refs.Lineage.Short(), lineage.Short())
+			return object.Hash{}, hint.With(fmt.Errorf("%q: %w: its lineage is %s, but the other addresses have %s",
+				address, ErrOtherLineage, p.refs.Lineage.Short(), lineage.Short()),
+				"the lineage is a repository's ID; give only addresses of the same repository")
 		}
 		lineage = p.refs.Lineage
 	}

@@ -95,10 +95,13 @@ func (d *decisionBuilder) rewrite(ctx context.Context, tx exchange.TxID, set []R
 	}
 
 	names := d.schemas(ctx)
-	advice := "aergo excluded show " + tx.String() + " shows its values; set one with aergo put"
+	advice := "the transaction was not replayed; aergo excluded show " + tx.String() +
+		" shows the values that it would write, and aergo put TABLE KEY FIELD=VALUE writes any that you still want"
 	for i := range ops {
 		if ops[i].Code.IsDelta() {
-			return nil, hint.With(fmt.Errorf("%s: %w: its increment was resolved together with its row", tx, plumbing.ErrNothing), advice)
+			return nil, hint.With(
+				fmt.Errorf("cannot replay transaction %s: %w: its increment was resolved together with its row", tx, plumbing.ErrNothing),
+				advice)
 		}
 		row, _, err := d.readRow(ctx, ops[i].Key)
 		if err != nil {
@@ -111,7 +114,9 @@ func (d *decisionBuilder) rewrite(ctx context.Context, tx exchange.TxID, set []R
 			})
 		}
 		if slices.ContainsFunc(explain.Disagreements(&ops[i], row, true), isKept) {
-			return nil, hint.With(fmt.Errorf("%s: %w: its conflicts have since been resolved differently", tx, edit.ErrConflict), advice)
+			return nil, hint.With(
+				fmt.Errorf("cannot replay transaction %s: %w: its conflicts have since been resolved differently", tx, edit.ErrConflict),
+				advice)
 		}
 	}
 	return d.authorRepair(ctx, from, nil, set)

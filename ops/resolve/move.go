@@ -190,7 +190,7 @@ func (m *rowMover) follow(ctx context.Context, r referrer, change keyChange) err
 		}
 		name := rowName(spec.Table, spec.Key)
 		return hint.With(fmt.Errorf("%s: %w: too many new rows have this key", name, edit.ErrRefused),
-			"resolve "+name+" first, with aergo resolve --of NAME")
+			"several people added this row; first choose whose to keep with aergo resolve TABLE KEY --of NAME; aergo conflicts lists them")
 	case isMoved:
 		m.done[r.row] = true
 		_, err := m.copyRow(ctx, keyChange{row: r.row, to: key}, fields)

@@ -136,8 +136,14 @@ func (o orderStep) decide(ctx context.Context, items []object.Selection) error {
 
 	if left := uint64(len(o.out.Excluded)); left > 0 && (o.kind == object.OrderPick || o.out.Applied == 0) {
 		o.at = head
-		return hint.With(fmt.Errorf("%s: %w: %d of %d transactions cannot be applied", o.kind, edit.ErrConflict, left, left+o.out.Applied),
-			"aergo excluded show TX shows why; aergo excluded drop TX discards a transaction")
+		advice := "nothing was changed; aergo excluded lists the transactions that merges left out; " +
+			"aergo excluded show TX shows why one conflicts, and aergo excluded drop TX discards it"
+		if o.kind == object.OrderPick {
+			advice = "nothing was changed; aergo show COMMIT lists the changes: pick those that apply by their IDs, " +
+				"and make the others with aergo put"
+		}
+		err := fmt.Errorf("%s: %w: %d of %d transactions cannot be applied", o.kind, edit.ErrConflict, left, left+o.out.Applied)
+		return hint.With(err, advice)
 	}
 	o.out.UpToDate = o.at.ID == head.ID
 	return nil
@@ -250,7 +256,7 @@ func (d *decisionBuilder) selectExcluded(ctx context.Context, name string) ([]ob
 	}
 	if len(out) == 0 {
 		return nil, hint.With(fmt.Errorf("excluded: %w: this branch has no excluded transactions", plumbing.ErrNothing),
-			"aergo excluded lists the transactions that merges left out")
+			"no action is needed: no transaction that a merge left out is waiting to be replayed or dropped")
 	}
 	return out, nil
 }

@@ -52,7 +52,8 @@ func (v Service) Replay(ctx context.Context, req ReplayRequest) (ReplayResult, e
 		if left := uint64(len(out.Excluded)); left > 0 && out.Applied == 0 {
 			return hint.With(
 				fmt.Errorf("%s: %w: %d of %d transactions cannot be applied", object.OrderReplay, edit.ErrConflict, left, left),
-				"aergo excluded show TX shows why; aergo excluded drop TX discards a transaction")
+				"nothing was changed; aergo excluded lists the transactions that merges left out; aergo excluded show TX shows "+
+					"why one conflicts, and aergo excluded drop TX discards it")
 		}
 
 		if out.UpToDate = d.at.ID == d.branch.Head; !req.DryRun {

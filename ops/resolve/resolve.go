@@ -62,10 +62,10 @@ func (req *Request) check() error {
 	switch {
 	case req.Both && (len(req.Set) > 0 || req.Field != "" || req.Schema), !req.Both && req.NewKey != "":
 		return hint.With(
-			fmt.Errorf("resolve: %w: keeping both works only for whole rows, and a new key only with keeping both", ErrSeveral),
-			"for example: aergo resolve TABLE KEY --ours; aergo resolve --help lists the choices")
+			fmt.Errorf("resolve: %w: --both works only for whole rows, and --new-key only with --both", ErrSeveral),
+			"for example: aergo resolve TABLE KEY --both --new-key KEY; aergo resolve --help lists the choices")
 	case count > 1 || count == 0 && !req.Both:
-		return hint.With(fmt.Errorf("resolve: %w: give exactly one of these: a side, an author, or new values", ErrSeveral),
+		return hint.With(fmt.Errorf("resolve: %w: give exactly one of --ours, --theirs, --of NAME or FIELD=VALUE", ErrSeveral),
 			"for example: aergo resolve TABLE KEY --ours; aergo resolve --help lists the choices")
 	}
 	return nil

@@ -149,7 +149,8 @@ func (c *choiceCompleter) follow(ctx context.Context, chosen choice) error {
 	case part == table.DroppedPart && column.Dropped && slices.Contains(schema.Key(), id):
 		return hint.With(
 			fmt.Errorf("%s: %w: column %s has become part of the key", rowName(tableID, nil), edit.ErrRefused, id),
-			"keep the column; then change the key and drop it with aergo schema TABLE --key COLUMN --drop COLUMN",
+			"a key column cannot be dropped: resolve this conflict with the side that keeps it (--ours or --theirs); to drop it "+
+				"later, run aergo schema TABLE --key OTHER --drop COLUMN",
 		)
 	}
 	return nil

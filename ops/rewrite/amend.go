@@ -15,6 +15,10 @@ import (
 	"aergo/repo/object"
 )
 
+// hintKeepCommit is the advice for a commit that cannot be taken apart.
+const hintKeepCommit = "this commit cannot be amended or turned back into uncommitted changes; " +
+	"make a new commit instead, or discard it with aergo reset --hard REV"
+
 // commit is a block that holds nothing but whole batches of the identity that sealed it.
 type commit struct {
 	batches []branch.Batch
@@ -29,7 +33,7 @@ func readCommit(ctx context.Context, l *branch.Ledger, b branch.Block) (commit, 
 		return commit{}, err
 	}
 	notCommit := hint.With(fmt.Errorf("commit %s: %w: it was not made by aergo commit", b.ID.Short(), ErrShared),
-		"leave that commit as it is and make a new one, or drop it with aergo reset --hard REV")
+		hintKeepCommit)
 	if !b.Absorbed.IsZero() || len(body.Entries) == 0 || len(body.Orders) > 1 || len(body.Orders) == 0 && len(body.Entries) > 1 {
 		return commit{}, notCommit
 	}
@@ -45,7 +49,7 @@ func readCommit(ctx context.Context, l *branch.Ledger, b branch.Block) (commit, 
 		if batch.Author.Key != b.Producer.Key {
 			return commit{}, hint.With(
 				fmt.Errorf("commit %s: %w: its changes were signed by %s", b.ID.Short(), ErrShared, batch.Author.Name),
-				"leave that commit as it is and make a new one, or drop it with aergo reset --hard REV")
+				hintKeepCommit)
 		}
 		if len(body.Orders) > 0 && len(entry.Excluded) > 0 {
 			return commit{}, notCommit

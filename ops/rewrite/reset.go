@@ -148,7 +148,7 @@ func uncommit(ctx context.Context, c *plumbing.Change, blocks []branch.Block, pe
 		}
 		if old.picked {
 			return nil, hint.With(fmt.Errorf("commit %s: %w: its changes were cherry-picked from another commit", b.ID.Short(), ErrShared),
-				"leave that commit as it is and make a new one, or drop it with aergo reset --hard REV")
+				hintKeepCommit)
 		}
 		if pending, err = concatPending(c.Writer, pendingFromBatch(old.batches[0]), pending); err != nil {
 			return nil, err

@@ -91,7 +91,7 @@ func (g *Gatherer) Add(ctx context.Context, to Target, lines ...[]byte) *Ticket 
 	return t
 }
 
-var errNoLines = hint.With(errors.New("submit: there are no lines, or a line contains a line feed"),
+var errNoLines = hint.With(errors.New("submit: the input is empty, or a change contains a line break"),
 	"send at least one line, and each change on a line of its own")
 
 // noteFull ends the pause if it would gather nothing more. The caller holds the gatherer's mu.

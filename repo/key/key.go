@@ -9,6 +9,7 @@ import (
 	"io"
 	"strings"
 
+	"aergo/internal/hint"
 	"aergo/internal/problem"
 	"aergo/repo/object"
 
@@ -54,7 +55,8 @@ func ParsePublic(s string) (Public, error) {
 	if _, err := hex.Decode(p[:], []byte(s)); err != nil || p.String() != s {
 		return Public{}, fmt.Errorf("%w: want lower-case hex", ErrBadPublic)
 	}
-	return p, p.check()
+	return p, hint.With(p.check(),
+		"these digits are not a usable key; copy it again exactly as aergo directory key prints it for its owner")
 }
 
 // PublicFromBytes copies b, which must be PublicSize long. The error wraps ErrBadPublic.

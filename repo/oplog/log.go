@@ -64,7 +64,9 @@ func (l *Log) Append(ctx context.Context, e Entry) (Entry, error) {
 	stored, err := decode(line)
 	if err != nil {
 		// What would be damage to the next reader must not be written.
-		return Entry{}, fmt.Errorf("operation log: %w: %w", ErrBadEntry, err)
+		return Entry{}, hint.With(fmt.Errorf("operation log: %w: %w", ErrBadEntry, err),
+			"the command could not be recorded for aergo undo; if its arguments contain unusual characters, try again without "+
+				"them; otherwise report this as a bug")
 	}
 	if size > end {
 		if err := f.Truncate(end); err != nil {

@@ -9,6 +9,7 @@ import (
 	"strconv"
 	"strings"
 
+	"aergo/internal/hint"
 	"aergo/repo/object"
 )
 
@@ -99,7 +100,8 @@ func (r RemoteBranch) check() error { return errors.Join(r.Remote.CheckPart(), r
 func (h Head) check() error {
 	switch {
 	case h.Branch != "" && h.Tag != "":
-		return fmt.Errorf("HEAD: %w: both a branch and a tag", ErrBadName)
+		return hint.With(fmt.Errorf("HEAD: %w: both a branch and a tag", ErrBadName),
+			"HEAD must name either a branch or a tag; run aergo fsck to check the repository")
 	case h.Tag != "":
 		return h.Tag.Check()
 	}

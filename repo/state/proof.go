@@ -8,6 +8,7 @@ import (
 	"iter"
 	"slices"
 
+	"aergo/internal/hint"
 	"aergo/repo/object"
 )
 
@@ -123,7 +124,8 @@ func (p Proof) Append(dst []byte) []byte {
 // verified until Open.
 func DecodeProof(data []byte) (Proof, error) {
 	if len(data) > MaxProofBytes {
-		return Proof{}, fmt.Errorf("proof of %d bytes: %w of %d", len(data), ErrTooLarge, MaxProofBytes)
+		return Proof{}, hint.With(fmt.Errorf("proof of %d bytes: %w of %d", len(data), ErrTooLarge, MaxProofBytes),
+			"the proof is too large to check; ask its sender for proofs of fewer rows each")
 	}
 	r := object.NewReader(data)
 	r.ArrayOf(2)
@@ -185,9 +187,11 @@ func (p Proof) Open(root object.Hash) (Tree, error) {
 	})
 	switch {
 	case err != nil:
-		return Tree{}, fmt.Errorf("%w: %w", ErrBadProof, err)
+		return Tree{}, hint.With(fmt.Errorf("%w: %w", ErrBadProof, err),
+			"do not rely on what this proof claims; ask its sender for a new one")
 	case next < len(hashes) || next == 0:
-		return Tree{}, fmt.Errorf("%w: node %d has no place below %s", ErrBadProof, next, root.Short())
+		return Tree{}, hint.With(fmt.Errorf("%w: node %d has no place below %s", ErrBadProof, next, root.Short()),
+			"do not rely on what this proof claims; ask its sender for a new one")
 	}
 	return t, nil
 }

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 
+	"aergo/internal/hint"
 	"aergo/internal/parallel"
 	"aergo/internal/problem"
 	"aergo/repo/object"
@@ -30,9 +31,11 @@ type Edit struct {
 func CheckRow(key, value []byte) error {
 	switch {
 	case len(key) == 0 || len(key) > MaxKeyBytes:
-		return fmt.Errorf("key of %d bytes: %w: 1 to %d", len(key), ErrTooLarge, MaxKeyBytes)
+		return hint.With(fmt.Errorf("key of %d bytes: %w: 1 to %d", len(key), ErrTooLarge, MaxKeyBytes),
+			fmt.Sprintf("a row's key and its table's name can have at most %d bytes together; use a shorter key", MaxKeyBytes))
 	case len(value) > MaxValueBytes:
-		return fmt.Errorf("value of %d bytes: %w of %d", len(value), ErrTooLarge, MaxValueBytes)
+		return hint.With(fmt.Errorf("value of %d bytes: %w of %d", len(value), ErrTooLarge, MaxValueBytes),
+			"the row is too large to store; shorten its values, or store large contents with aergo file put")
 	}
 	return nil
 }

@@ -223,11 +223,13 @@ func Encode(comps ...Component) ([]byte, error) {
 			return nil, fmt.Errorf("key component %d has no type", i)
 		case c.typ == TypeText && !utf8.ValidString(c.str):
 			return nil, hint.With(fmt.Errorf("key component %d is not valid UTF-8", i),
-				"save the input as UTF-8, or name its encoding with --encoding")
+				"a row's key must be UTF-8 text; save the input as UTF-8, or name its encoding with aergo import --encoding")
 		case c.typ == TypeInt && len(c.str) > MaxIntBytes:
-			return nil, fmt.Errorf("key component %d: integer of %d bytes: %w", i, len(c.str), ErrTooLong)
+			return nil, hint.With(fmt.Errorf("key component %d: integer of %d bytes: %w", i, len(c.str), ErrTooLong),
+				fmt.Sprintf("a number in a row's key can take at most %d bytes; use a smaller one, or a key of type text", MaxIntBytes))
 		case len(c.str) > MaxTupleBytes:
-			return nil, fmt.Errorf("key component %d of %d bytes: %w", i, len(c.str), ErrTooLong)
+			return nil, hint.With(fmt.Errorf("key component %d of %d bytes: %w", i, len(c.str), ErrTooLong),
+				fmt.Sprintf("a row's key can have at most %d bytes; shorten it, or choose another column as the key", MaxTupleBytes))
 		}
 	}
 	b := Append(nil, comps...)
