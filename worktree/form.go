@@ -9,6 +9,7 @@ import (
 	"slices"
 
 	"aergo/format/form"
+	"aergo/format/formats"
 	"aergo/internal/problem"
 	"aergo/ops/importer"
 	"aergo/repo/editions"
@@ -78,8 +79,12 @@ func (e *edits) compareForms(name string, w *fileState, then importer.File) erro
 		return e.compareBooks(w, then)
 	}
 	before := then.Names.Clone()
-	for _, name := range e.Fresh { // one that comes back after a drop has kept its place
-		before[name] = name
+	// A column that comes back after a drop has kept its place in a template. In a CSV file its place has to
+	// be shared like that of any new column, since other clones have removed it.
+	for _, name := range e.Fresh {
+		if !formats.IsSeparated(then.Format) {
+			before[name] = name
+		}
 	}
 	d := form.Compare(then.File, e.File.File, before, e.File.Names)
 	e.hasOldForm = d.Changed && d.After == w.Form.Replaced

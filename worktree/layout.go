@@ -333,13 +333,17 @@ func (w *fileState) readArranged(e *edits, a importer.Arrangement) (arranged imp
 // own. Columns that two people have added at once would otherwise stay in two orders.
 func sharedColumns(f form.Form, schema *table.Schema) (fields []string) {
 	for _, column := range f.Columns {
-		fields = append(fields, cmp.Or(f.Fields[column], column))
+		field := cmp.Or(f.Fields[column], column)
+		if now, exists := schema.Column(column); exists && isReadded(now) {
+			field = now.Field() // the form was made before the column had its new field
+		}
+		fields = append(fields, field)
 	}
 	for _, c := range format.SchemaColumns(schema) {
 		column, _ := schema.Column(c.Name)
 		switch field := column.Field(); {
 		case slices.Contains(fields, field):
-		case field != c.Name && strings.HasPrefix(field, c.Name): // it is back after a drop, and keeps its place
+		case isReadded(column): // it keeps its place
 			return nil
 		default:
 			fields = append(fields, field)
@@ -347,3 +351,6 @@ func sharedColumns(f form.Form, schema *table.Schema) (fields []string) {
 	}
 	return fields
 }
+
+// isReadded reports whether a column has taken the name of a dropped column.
+func isReadded(c table.Column) bool { return strings.HasPrefix(c.Field(), c.Name+"~") }
