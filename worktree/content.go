@@ -26,7 +26,7 @@ import (
 // index, which can be made again.
 const (
 	piecesFolder = "pieces"
-	listMagic    = "aergo pieces\n" // begins a list of pieces
+	listMagic    = "aergo-pieces\n" // begins a list of pieces
 	indexSuffix  = ".index"
 )
 
@@ -63,7 +63,7 @@ var errDamaged = errors.New("damaged")
 
 func damagedError(name string) error {
 	return hint.With(fmt.Errorf("the saved copy %.8s of a working file is %w", name, errDamaged),
-		"aergo needs it to find your edits; run aergo clone to get a fresh copy of the file, and repeat your edits there")
+		"your edits cannot be found without it; run aergo clone to get a fresh copy of the file, and repeat your edits there")
 }
 
 // storeContent stores a content and returns its name.

@@ -122,7 +122,7 @@ func TestDamageToACopyIsNoEdit(t *testing.T) {
 	l.wantStatus("is damaged")
 
 	must.Do(t, os.WriteFile(path, piece, 0o644))
-	path = l.piecesWith("aergo pieces")[0]
+	path = l.piecesWith("aergo-pieces")[0]
 	list, err := os.ReadFile(path)
 	must.Do(t, err)
 	must.Do(t, os.WriteFile(path, list[:len(list)-36], 0o644)) // by one entry

@@ -147,7 +147,7 @@ func read(ctx context.Context, from Reader, table string, key ...lang.Value) (al
 		// No ledger that keeps to the rules has more under way.
 		if all = append(all, message.Row(r)); len(all) > link.MaxLinks*message.MaxUnderWay {
 			return hint.With(fmt.Errorf("%s of the other ledger: %w", table, repo.ErrTooLarge),
-				"it holds more links or messages than aergo allows; ask that ledger's operator to run aergo verify")
+				"it holds more links or messages than are allowed; ask that ledger's operator to run aergo verify")
 		}
 		return nil
 	})

@@ -129,7 +129,7 @@ func usageKinds() []Kind {
 		{ID: "value.type", Exit: ExitUsage, Code: "type", Hint: input},
 		{ID: "value.syntax", Exit: ExitUsage, Code: "syntax", Hint: input},
 		{ID: "table.too-many-ops", Exit: ExitUsage, Code: "too-large", Hint: "split it into several transactions"},
-		{ID: "table.row-too-large", Exit: ExitUsage, Code: "too-large", Hint: "move some of its columns to another table: aergo put TABLE KEY FIELD=VALUE"},
+		{ID: "table.row-too-large", Exit: ExitUsage, Code: "too-large", Hint: "give the row fewer or shorter values, and keep the rest in a second table with the same key"},
 		{ID: "object.bad-hash", Exit: ExitUsage, Code: "bad-hash", Hint: "aergo log --json shows full hashes"},
 	}
 }
@@ -278,7 +278,7 @@ func integrityKinds() []Kind {
 		damaged = "the repository's data is damaged"
 		lost    = "part of the repository's data is missing"
 		fsck    = "run aergo fsck to list the damage, and aergo fsck --repair to repair it"
-		verify  = "run aergo verify to check this repository; if it passes, the fault is on the other side, so ask its owner to run it there"
+		verify  = "run aergo verify: if it fails too, clone again or restore a backup; if it passes, the repository that sent the data is faulty, so tell its owner"
 	)
 	return []Kind{
 		{ID: "repo.newest", Exit: ExitIntegrity, Code: "damaged", Hint: "the repository may have been copied while in use; run aergo fsck --repair to return to the last complete commit, and make copies with aergo backup"},
@@ -300,7 +300,7 @@ func integrityKinds() []Kind {
 		{ID: "repo.unexecuted", Exit: ExitIntegrity, Code: "invalid", Hint: "clone again from a valid repository; aergo diff origin/master master shows your own changes, so that you can redo them there"},
 		{ID: "key.bad-signature", Exit: ExitIntegrity, Code: "invalid", Summary: "a signature is forged or damaged", Hint: verify},
 		{ID: "key.bad-public", Exit: ExitIntegrity, Code: "invalid", Hint: "a public key has 64 hex digits, as aergo directory key prints it; if you gave no key, run aergo verify to check the repository"},
-		{ID: "directory.invalid", Exit: ExitIntegrity, Code: "invalid", Summary: "the repository's list of users and permissions (its Directory) is invalid",
+		{ID: "directory.invalid", Exit: ExitIntegrity, Code: "invalid", Summary: "a list of users and permissions (a Directory) is invalid, so aergo does not accept it",
 			Hint: verify},
 		{ID: "branch.invalid", Exit: ExitIntegrity, Code: "invalid", Summary: "a commit is invalid, so aergo does not accept it",
 			Hint: verify},
@@ -325,7 +325,7 @@ func integrityKinds() []Kind {
 func contractKinds() []Kind {
 	const test = "correct the source, and check it with aergo contract test FILE"
 	return []Kind{
-		{ID: "contract.resolver", Exit: ExitRejected, Code: "merge-logic", Hint: "the branch's merge logic rejects this merge; aergo branch shows the logic; correct the rows on the source, and merge again"},
+		{ID: "contract.resolver", Exit: ExitRejected, Code: "merge-logic", Hint: "nothing was merged; aergo branch shows the merge logic: correct the rows that it rejects, or merge without it by --ours or --theirs"},
 		{ID: "sql.program", Exit: ExitRejected, Code: "rules", Hint: test},
 		{ID: "branch.no-logic", Exit: ExitRejected, Code: "no-merge-logic", Hint: "create a branch with merge logic: aergo branch NAME --merge-logic=NAME"},
 		{ID: "repo.no-contract", Exit: ExitNotFound, Code: "no-contract", Hint: "aergo contract list shows the contracts; to add one, run aergo contract set NAME FILE and aergo commit"},

@@ -14,7 +14,7 @@ import (
 	"aergo/sql/dialect"
 )
 
-const patternHelp = `write fox* "red fox" OR wolf, and AND NOT text MATCH '...' to exclude words`
+const patternHelp = `a pattern has words, prefixes (fox*), phrases ("red fox") and OR; to exclude a word, add AND NOT text MATCH 'wolf'`
 
 // registerWords gives SQLite the functions that look for words.
 func (s *Session) registerWords() error {
