@@ -191,5 +191,5 @@ func (p *planner) addClash(c *clash, put *operation.Op) {
 	x := &object.Exclusion{
 		Reason: object.ReasonFieldChanged, Key: []byte(c.row.key), Field: first, Found: operation.SeenHash(open[first].Shown()),
 	}
-	p.clashes[branch.TxID(c.in.Tx)] = &execution.Ruling{Wide: true, AllowsMisfits: p.allowsMisfits(), Exclusion: x}
+	p.clashes[c.in.Tx] = &execution.Ruling{Wide: true, AllowsMisfits: p.allowsMisfits(), Exclusion: x}
 }

@@ -37,10 +37,11 @@ func (p *product) comparePaths(target, source branch.Block) {
 	}
 }
 
+var randomValues = []string{`1`, `2`, `3`, `4`, `5`, `6`, `7`, `1.0`, `2.00`, `"x"`, `null`, `[1,2]`, `[0,1]`, `[1]`}
+
 // randomEdit returns an edit that is a clash more often than not, if the other side makes one too.
 func randomEdit(draw *rand.Rand, row int) string {
-	values := []string{`1`, `2`, `3`, `4`, `5`, `6`, `7`, `1.0`, `2.00`, `"x"`, `null`, `[1,2]`, `[0,1]`, `[1]`}
-	value := func() string { return values[draw.IntN(len(values))] }
+	value := func() string { return randomValues[draw.IntN(len(randomValues))] }
 	op := func(text string) string { return fmt.Sprintf(`{"table":"t","key":"k%d","op":%s}`, row, text) }
 	switch draw.IntN(14) {
 	case 0:
@@ -61,11 +62,14 @@ func randomEdit(draw *rand.Rand, row int) string {
 
 func TestTheShortPathForConflictsAgreesWithCellmerge(t *testing.T) {
 	const rows = 40
-	first, clashes := random.Seed(t), 0
-	for seed := first; seed < first+uint64(histories.For(t)/4); seed++ {
+	first, merges, clashes := random.Seed(t), max(histories.For(t)/4, 8), 0
+	for seed := first; seed < first+uint64(merges); seed++ {
 		p, draw, ctx := newProductOf(t, editions.Edition2+seed%2), rand.New(rand.NewPCG(seed, 0)), t.Context()
 		for row := range rows {
 			repotest.Apply(t, p.r, fmt.Sprintf(`{"table":"t","key":"k%d","op":"put","fields":{"a":%s,"b":1}}`, row, []string{"1", "[1]"}[row%8/7]))
+		}
+		for _, v := range randomValues { // the columns' types widen now, so that no side changes the schema
+			repotest.Apply(t, p.r, fmt.Sprintf(`{"table":"t","key":"types","op":"put","fields":{"a":%[1]s,"b":%[1]s}}`, v))
 		}
 		start := repotest.Commit(t, p.r, "start").Block
 
@@ -78,8 +82,8 @@ func TestTheShortPathForConflictsAgreesWithCellmerge(t *testing.T) {
 					_, err := p.r.CheckoutNew(ctx, name, start.String())
 					p.must(err)
 				}
-				for range rows / 2 {
-					_, _ = p.r.ApplyLines(ctx, repotest.Lines(randomEdit(draw, half*rows/2+draw.IntN(rows/2)))) // some do not apply
+				for i := range rows/2 + 4 { // a few rows are edited twice, and some edits do not apply
+					_, _ = p.r.ApplyLines(ctx, repotest.Lines(randomEdit(draw, half*rows/2+i%(rows/2))))
 				}
 				repotest.Commit(t, p.r, "work")
 			}
@@ -94,7 +98,8 @@ func TestTheShortPathForConflictsAgreesWithCellmerge(t *testing.T) {
 		p.must(err)
 		clashes += count
 	}
+	t.Logf("%d rows of %d merges took the short path", clashes, merges)
 	if clashes == 0 {
-		t.Error("no merge took the short path")
+		t.Error("the short path was not tested")
 	}
 }
