@@ -54,7 +54,7 @@ func TestMalformedRecordsAreRefused(t *testing.T) {
 func TestOversizedFramesAreNotWritten(t *testing.T) {
 	b := New(memfs.New(), "inboxes/master")
 	err := b.write(inboxOf(t, b), [][]byte{make([]byte, wal.MaxBytes)})
-	if err == nil || !strings.Contains(err.Error(), "cannot store") {
+	if err == nil || !strings.Contains(err.Error(), "too much was submitted at once") {
 		t.Errorf("error is %v", err)
 	}
 }

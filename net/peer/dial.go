@@ -111,7 +111,7 @@ func (h *Host) connectKnown(ctx context.Context, id ID) error {
 	}
 	if len(places) == 0 {
 		return hint.With(fmt.Errorf("%s: %w: give its full address once, as %s%s@HOST:PORT/REPOSITORY", id, ErrUnknownPeer, Scheme, id),
-			"ask the peer's operator for its host and port, which aergo daemon prints when it starts; aergo then remembers them")
+			"ask the peer's operator for its host and port, which aergo daemon prints when it starts; you need to give them only once")
 	}
 	return h.connectTo(ctx, id, places...)
 }

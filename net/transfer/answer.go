@@ -218,7 +218,7 @@ func lookup(ctx context.Context, source repo.Source, h object.Hash) (data, seal 
 	if err == nil && (len(data) > store.MaxObjectBytes || len(seal) > store.MaxSealBytes) {
 		err = problem.Explain(fmt.Errorf("object %s: %w: it is too large to send: it has %d bytes, and its signature %d",
 			h.Short(), store.ErrCorrupt, len(data), len(seal)),
-			"a stored object is larger than aergo ever writes, so it is probably damaged",
+			"a stored object is larger than the format allows, so it is probably damaged",
 			"run aergo fsck in the repository that sends it, and aergo fsck --repair to repair what that lists")
 	}
 	return data, seal, err
