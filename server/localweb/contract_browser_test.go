@@ -76,7 +76,7 @@ func TestBrowserCallsAContract(t *testing.T) {
 		sees(t, click(`#function-mint button[value=try]`), "there is nothing to mint", "line 7 of coin")
 		w.fits("refused", width)
 		fill(many)
-		sees(t, click(`button[value=try]`), "what it would do", "aergo call coin.mint "+who+" "+many)
+		sees(t, click(`button[value=try]`), "Changes it would make", "aergo call coin.mint "+who+" "+many)
 		w.fits("tried", width)
 
 		sees(t, click(`button[value=call]`), "applied", "coin.minted("+who+", "+many+", ada)", "steps")
