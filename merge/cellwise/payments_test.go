@@ -189,6 +189,11 @@ func TestPutsKeepTheirPlaceAmongCalls(t *testing.T) {
 			[3]int{40, 220, 40},
 		},
 		{
+			"the revert of a call that waits",
+			"cyd pay b a 60; ann move b c 70; ann merge cyd; cyd revert; ann merge cyd",
+			[3]int{100, 30, 170},
+		},
+		{
 			"merge bases with different calls",
 			"cyd pay c b 60; ben merge cyd; cyd revert; ann pay c a 20; cyd merge ann; ben merge ann; cyd merge ben",
 			[3]int{120, 100, 80},

@@ -279,7 +279,7 @@ func (c *cellMerge) findStart() (b Block, isKnown bool) {
 
 	usable := slices.DeleteFunc(candidates, func(b Block) bool { return !knows(b) || c.firstSurplus(b) != nil })
 	if slices.Contains(usable, c.Ours) { // the effects of our calls cannot be replayed
-		usable = slices.DeleteFunc(usable, func(b Block) bool { return c.lastCall(c.Ours, b) != Tx{} || c.wouldOverwriteCall(b) })
+		usable = slices.DeleteFunc(usable, func(b Block) bool { return c.lastCall(c.Ours, b) != Tx{} || c.wouldMisplaceCall(b) })
 	}
 	if len(usable) > 0 { // replay as little as possible, to preserve the results of earlier merges
 		return slices.MinFunc(usable, func(a, b Block) int {
@@ -313,10 +313,14 @@ func (c *cellMerge) findStart() (b Block, isKnown bool) {
 	return b, true
 }
 
-// wouldOverwriteCall reports whether b is missing a write of the target, and has a call that the write's
-// author had not seen. The target may have run that call after the write, which a replay cannot repeat.
-func (c *cellMerge) wouldOverwriteCall(b Block) bool {
-	return c.Options(c.key).KeepsWritesAfterCalls && slices.ContainsFunc(c.missingOps(b), func(w *CellOp) bool {
+// wouldMisplaceCall reports whether a replay from b would count a call that waits on the target, or would
+// overwrite a call with a write of the target whose author had not seen it. The target may have run that call
+// after the write, which a replay cannot repeat.
+func (c *cellMerge) wouldMisplaceCall(b Block) bool {
+	if !c.Options(c.key).KeepsWritesAfterCalls {
+		return false
+	}
+	return c.lastCall(b, c.Ours) != Tx{} || slices.ContainsFunc(c.missingOps(b), func(w *CellOp) bool {
 		return !w.isAddition() && c.Has(c.Ours, w.Tx) && c.lastCall(b, c.Before(w.Tx)) != Tx{}
 	})
 }
