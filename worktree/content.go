@@ -66,7 +66,7 @@ func damagedError(name string) error {
 		"your edits cannot be found without it; run aergo clone to get a fresh copy of the file, and repeat your edits there")
 }
 
-// storeContent stores a content and returns its name.
+// storeContent saves a copy of a working file's bytes, and returns the hash that names the copy.
 func (t *Tree) storeContent(data []byte) (string, error) {
 	if err := t.makeRecordFolder(); err != nil {
 		return "", err

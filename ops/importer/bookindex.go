@@ -53,7 +53,8 @@ func (x *Index) CutBook(formatName string, copied, file []byte, rows change.List
 	return out, err
 }
 
-// withNewVersion makes the version of an expanded workbook a hash of all its rows, and not of the excerpt's.
+// withNewVersion wraps expand, which turns a workbook of only the edited rows back into the whole workbook.
+// The version mark in the result is then a hash of all rows, and not only of the edited rows.
 func withNewVersion(expand func([]byte) ([]byte, error)) func([]byte) ([]byte, error) {
 	return func(edited []byte) ([]byte, error) {
 		whole, err := expand(edited)

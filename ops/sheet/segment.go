@@ -183,7 +183,8 @@ func (g *grid) loadSegments(ctx context.Context, set *segmentSet, parts []state.
 	return segments, cmp.Or(err, ctx.Err())
 }
 
-// segmentReader reads parts into segments. It is for one goroutine.
+// segmentReader decodes ranges of a table's rows into segments, which hold them by column. It is not safe for
+// concurrent use.
 type segmentReader struct {
 	grid    *grid
 	wanted  []bool

@@ -237,7 +237,8 @@ func (a Commands) exportTo(ctx context.Context, r repo.API, out io.Writer, befor
 	return n, nil
 }
 
-// rowInspector collects what an export warns about, in one walk over each row.
+// rowInspector finds the values that an export warns about: values that do not fit their column's type, and
+// texts that a spreadsheet may run as formulas. It reads each row once.
 type rowInspector struct {
 	exceptions     *shape.ExceptionFinder
 	countsFormulas bool

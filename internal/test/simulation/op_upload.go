@@ -201,7 +201,7 @@ func (b *browser) signIn(output io.Reader) (err error) {
 	return err
 }
 
-// request returns the answer of the route table-file.
+// request calls the HTTP route that downloads and uploads a table's file, and returns the response's body.
 func (b *browser) request(method string, query url.Values, body string) ([]byte, error) {
 	status, data, err := b.send(method, b.route+"?"+query.Encode(), body)
 	if err != nil || status == http.StatusOK {
