@@ -15,9 +15,9 @@ import (
 	"aergo/repo/ref"
 	"aergo/server/postgres/copyformat"
 	"aergo/server/postgres/database"
-	"aergo/server/postgres/pgparse"
 	"aergo/server/postgres/wiretype"
 	"aergo/sql/dialect"
+	"aergo/sql/pgparse"
 	"aergo/sql/sqledit"
 	"aergo/table"
 )

@@ -6,7 +6,7 @@ import (
 	"github.com/jackc/pgx/v5/pgproto3"
 
 	"aergo/server/postgres/command"
-	"aergo/server/postgres/pgparse"
+	"aergo/sql/pgparse"
 )
 
 // What a connection may keep.

@@ -11,8 +11,8 @@ import (
 	"github.com/jackc/pgx/v5/pgproto3"
 
 	"aergo/internal/test/must"
-	"aergo/server/postgres/pgparse"
 	"aergo/sql/lexer"
+	"aergo/sql/pgparse"
 )
 
 func TestLargeStatementsAreRefused(t *testing.T) {

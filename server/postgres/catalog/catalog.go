@@ -15,10 +15,10 @@ import (
 
 	"aergo/ops/query"
 	"aergo/server/postgres/catalogexec"
-	"aergo/server/postgres/pgparse"
 	"aergo/server/postgres/translate"
 	"aergo/server/postgres/wiretype"
 	"aergo/sql/lexer"
+	"aergo/sql/pgparse"
 	"aergo/sql/sqlquery"
 	"aergo/table"
 )

@@ -15,9 +15,9 @@ import (
 	"aergo/internal/test/repotest"
 	"aergo/repo"
 	"aergo/server/postgres/catalog"
-	"aergo/server/postgres/pgparse"
 	"aergo/server/postgres/wiretype"
 	"aergo/sql/param"
+	"aergo/sql/pgparse"
 	"aergo/table"
 	"aergo/table/value"
 )

@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"aergo/server/postgres/catalogexec"
-	"aergo/server/postgres/pgparse"
+	"aergo/sql/pgparse"
 )
 
 // sizeBytes is what Postgres adds to the size of a type in its modifier.

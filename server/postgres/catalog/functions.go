@@ -8,7 +8,7 @@ import (
 	"time"
 
 	ev "aergo/server/postgres/catalogexec"
-	"aergo/server/postgres/pgparse"
+	"aergo/sql/pgparse"
 	"aergo/table/decimal"
 )
 

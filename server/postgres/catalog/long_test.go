@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"aergo/server/postgres/pgparse"
+	"aergo/sql/pgparse"
 )
 
 func TestLongQueriesAreBounded(t *testing.T) {

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"aergo/server/postgres/catalogexec"
-	"aergo/server/postgres/pgparse"
+	"aergo/sql/pgparse"
 	"aergo/table/decimal"
 )
 

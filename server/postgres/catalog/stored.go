@@ -5,9 +5,9 @@ import (
 	"strings"
 
 	"aergo/server/postgres/catalogexec"
-	"aergo/server/postgres/pgparse"
 	"aergo/server/postgres/wiretype"
 	"aergo/sql/lexer"
+	"aergo/sql/pgparse"
 	"aergo/sql/sqlquery"
 	"aergo/table/value"
 )

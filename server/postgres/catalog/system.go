@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"aergo/server/postgres/catalogexec"
-	"aergo/server/postgres/pgparse"
+	"aergo/sql/pgparse"
 	"aergo/table/decimal"
 )
 

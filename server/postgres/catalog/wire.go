@@ -4,8 +4,8 @@ import (
 	"strings"
 
 	"aergo/server/postgres/catalogexec"
-	"aergo/server/postgres/pgparse"
 	"aergo/server/postgres/wiretype"
+	"aergo/sql/pgparse"
 	"aergo/table/decimal"
 	"aergo/table/value"
 )

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"aergo/server/postgres/pgparse"
+	"aergo/sql/pgparse"
 )
 
 // Function is a function that queries can call.

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"sync"
 
-	"aergo/server/postgres/pgparse"
+	"aergo/sql/pgparse"
 	"aergo/table/decimal"
 )
 

@@ -13,7 +13,7 @@ import (
 	"cmp"
 	"context"
 
-	"aergo/server/postgres/pgparse"
+	"aergo/sql/pgparse"
 )
 
 // Catalog is what queries can name. Its errors end the query.

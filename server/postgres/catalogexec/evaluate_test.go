@@ -4,7 +4,7 @@ import (
 	"testing"
 
 	"aergo/internal/test/must"
-	"aergo/server/postgres/pgparse"
+	"aergo/sql/pgparse"
 )
 
 // numberCatalog has every table with the columns n and next, and the numbers below its value in n.

@@ -5,7 +5,7 @@ import (
 	"strconv"
 	"sync"
 
-	"aergo/server/postgres/pgparse"
+	"aergo/sql/pgparse"
 	"aergo/table/decimal"
 )
 

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"sync"
 
-	"aergo/server/postgres/pgparse"
+	"aergo/sql/pgparse"
 )
 
 // from adds a source to a plan, and returns its columns. before are those of the sources that LATERAL sees.

@@ -9,8 +9,8 @@ import (
 	"unicode/utf8"
 
 	"aergo/internal/hint"
-	"aergo/server/postgres/pgparse"
 	"aergo/sql/lexer"
+	"aergo/sql/pgparse"
 )
 
 // functions returns those that need no catalog, by their names.

@@ -3,7 +3,7 @@ package catalogexec
 import (
 	"slices"
 
-	"aergo/server/postgres/pgparse"
+	"aergo/sql/pgparse"
 	"aergo/table/decimal"
 )
 

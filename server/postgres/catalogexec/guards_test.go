@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"aergo/internal/test/must"
-	"aergo/server/postgres/pgparse"
+	"aergo/sql/pgparse"
 )
 
 // runQuery compiles and runs a query, which has to parse.

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"aergo/server/postgres/pgparse"
+	"aergo/sql/pgparse"
 	"aergo/table/decimal"
 )
 

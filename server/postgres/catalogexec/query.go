@@ -6,7 +6,7 @@ import (
 	"strings"
 	"sync"
 
-	"aergo/server/postgres/pgparse"
+	"aergo/sql/pgparse"
 )
 
 // relation is a compiled table or query. Nobody changes its rows.

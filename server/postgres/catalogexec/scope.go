@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"aergo/server/postgres/pgparse"
+	"aergo/sql/pgparse"
 )
 
 // frame holds the row that a table of a query is at. Expressions read it when they run.

@@ -3,7 +3,7 @@ package catalogexec
 import (
 	"slices"
 
-	"aergo/server/postgres/pgparse"
+	"aergo/sql/pgparse"
 )
 
 // selection is a compiled SELECT.

@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"slices"
 
-	"aergo/server/postgres/pgparse"
+	"aergo/sql/pgparse"
 )
 
 // Type is the OID of a type of Postgres.

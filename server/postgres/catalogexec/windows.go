@@ -3,7 +3,7 @@ package catalogexec
 import (
 	"slices"
 
-	"aergo/server/postgres/pgparse"
+	"aergo/sql/pgparse"
 )
 
 // window is a call of row_number, rank or dense_rank.

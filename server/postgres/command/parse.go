@@ -5,8 +5,8 @@ import (
 	"strconv"
 	"strings"
 
-	"aergo/server/postgres/pgparse"
 	"aergo/sql/lexer"
+	"aergo/sql/pgparse"
 )
 
 // Cut returns the first statement of a script at or after an offset, and where it begins. It skips empty

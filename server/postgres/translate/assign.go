@@ -4,8 +4,8 @@ import (
 	"slices"
 
 	"aergo/format"
-	"aergo/server/postgres/pgparse"
 	"aergo/server/postgres/wiretype"
+	"aergo/sql/pgparse"
 	"aergo/table/value"
 )
 

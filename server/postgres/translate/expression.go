@@ -5,8 +5,8 @@ import (
 	"strconv"
 	"strings"
 
-	"aergo/server/postgres/pgparse"
 	"aergo/sql/lexer"
+	"aergo/sql/pgparse"
 	"aergo/table/value"
 )
 

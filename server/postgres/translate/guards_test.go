@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"aergo/server/postgres/pgparse"
+	"aergo/sql/pgparse"
 	"aergo/table"
 	"aergo/table/value"
 )

@@ -4,8 +4,8 @@ import (
 	"strconv"
 	"strings"
 
-	"aergo/server/postgres/pgparse"
 	"aergo/sql/lexer"
+	"aergo/sql/pgparse"
 )
 
 // list translates several things, and puts commas between them.

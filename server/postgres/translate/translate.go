@@ -11,7 +11,7 @@ import (
 	"strings"
 
 	"aergo/format/keyless"
-	"aergo/server/postgres/pgparse"
+	"aergo/sql/pgparse"
 	"aergo/table"
 )
 

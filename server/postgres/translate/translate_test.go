@@ -4,7 +4,7 @@ import (
 	"testing"
 
 	"aergo/internal/test/must"
-	"aergo/server/postgres/pgparse"
+	"aergo/sql/pgparse"
 	"aergo/table"
 	"aergo/table/value"
 )

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"time"
 
-	"aergo/server/postgres/pgparse"
+	"aergo/sql/pgparse"
 	"aergo/table/decimal"
 	"aergo/table/value"
 )
