@@ -139,7 +139,8 @@ func IsValidSchemaField(field string, enc []byte) bool {
 	_, isRule := RuleID(field)
 	_, isIndex := parseIndex(field, enc)
 	_, isCell := parseCell(field, enc)
-	return isRule || isIndex || isCell || isValidPart(field, enc)
+	_, _, isNote := parseNote(field, enc)
+	return isRule || isIndex || isCell || isNote || isValidPart(field, enc)
 }
 
 // ParseColumn decodes a field of a schema row, and reports whether it defines a column.
@@ -158,6 +159,9 @@ func DescribeSchemaField(field string) string {
 		if ok {
 			return fmt.Sprintf("%s %q", kind[1], name)
 		}
+	}
+	if name, ok := strings.CutPrefix(field, notePrefix); ok {
+		return "the " + DescribeNote(name)
 	}
 	if p, id, ok := SplitPartField(field); ok {
 		nouns := map[Part]string{

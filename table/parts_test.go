@@ -81,6 +81,8 @@ func TestDefineChecksParts(t *testing.T) {
 		{"was.a", value.AppendList(nil, text("c"), text("b")), true}, {"was.a", value.AppendList(nil, yes), false}, {"was.a", yes, false},
 		{"counter.a", yes, true}, {"counter.a", text("yes"), false}, {"position.a", yes, false}, {"dropped.a", text(""), false},
 		{"dropped", yes, true}, {"dropped", value.AppendBool(nil, false), false}, {"name", text("t"), true}, {"name", text(""), false},
+		{"note.comment.a", text("b"), true}, {"note.a", text(""), false}, {"note.a", yes, false}, {"note.", text("b"), false},
+		{"note.a", text(strings.Repeat("b", MaxNoteBytes)), true}, {"note.a", text(strings.Repeat("b", MaxNoteBytes+1)), false},
 	} {
 		for _, edition := range []uint64{editions.Edition2, editions.Edition3} {
 			r := NewRunner()
@@ -154,5 +156,21 @@ func TestDropsSuspendDefinitionsAndNewTablesDiscardThem(t *testing.T) {
 		if got := describe(test.row); got != test.want {
 			t.Errorf("%s: got %s, want %s", name, got, test.want)
 		}
+	}
+}
+
+func TestNotesReadBackAndGoWithTheirTable(t *testing.T) {
+	c := Column{Name: "a", Type: value.TypeText}
+	stated := (&Schema{Key: []string{"a"}, Notes: map[string]string{"comment.a": "hello"}}).With(c)
+	row := defineByParts(t, nil, stated.Fields()...)
+	s, err := ParseSchema(row)
+	must.Do(t, err)
+	if got := s.Copy().Note("comment.a"); got != "hello" || !HasNotes(row) {
+		t.Errorf("the note reads %q", got)
+	}
+
+	row = defineByParts(t, row, value.Field{Name: DroppedField, Enc: value.AppendBool(nil, true)})
+	if row = defineByParts(t, row, c.Cell()); HasNotes(row) {
+		t.Error("a new table has the notes of the dropped one")
 	}
 }

@@ -21,7 +21,7 @@ import (
 //	"rule." + ID    a rule, which package contract/rule interprets
 //	"index." + NAME an index: see index.go
 //
-// Edition 3 adds the fields in parts.go.
+// Edition 3 adds the fields in parts.go and note.go.
 const (
 	schemaKeyField = "key"
 	columnPrefix   = "col."
@@ -44,6 +44,8 @@ type Schema struct {
 	Rules []value.Field `json:",omitempty"`
 	// Indexes holds the declared indexes, sorted by name.
 	Indexes []Index `json:",omitempty"`
+	// Notes holds the texts that higher layers keep about the table, by name: see note.go.
+	Notes map[string]string `json:",omitempty"`
 	// Suspended holds the IDs of the dropped columns whose rules are still among Rules, but out of force.
 	Suspended []string `json:",omitempty"`
 	// Name is the table's name if it has been renamed.
@@ -92,6 +94,9 @@ func (s *Schema) Fields() []value.Field {
 	}
 	for _, x := range s.Indexes {
 		fields = append(fields, x.Field())
+	}
+	for name, text := range s.Notes {
+		fields = append(fields, value.Field{Name: NoteField(name), Enc: value.AppendText(nil, text)})
 	}
 	slices.SortFunc(fields, func(a, b value.Field) int { return strings.Compare(a.Name, b.Name) })
 	return fields
@@ -144,6 +149,10 @@ func ParseSchema(row []byte) (*Schema, error) {
 		}
 		if x, ok := parseIndex(field, v); ok {
 			s.Indexes = append(s.Indexes, x)
+			continue
+		}
+		if name, text, ok := parseNote(field, v); ok {
+			s.SetNote(name, text)
 			continue
 		}
 		column, ok := parseCell(field, v)

@@ -1,6 +1,7 @@
 package table
 
 import (
+	"maps"
 	"slices"
 	"strings"
 
@@ -147,6 +148,7 @@ func (s *Schema) With(c Column) *Schema {
 		out.Columns = slices.DeleteFunc(slices.Clone(s.Columns), same)
 		out.Dropped = slices.DeleteFunc(slices.Clone(s.Dropped), same)
 		out.Rules, out.Indexes = slices.Clone(s.Rules), slices.Clone(s.Indexes)
+		out.Notes = maps.Clone(s.Notes)
 		out.Suspended, out.Name = s.Suspended, s.Name
 	}
 	if c.Dropped {
@@ -179,6 +181,7 @@ func (s *Schema) Copy() *Schema {
 		out.Dropped = slices.Clone(s.Dropped)
 		out.Rules = slices.Clone(s.Rules)
 		out.Indexes = slices.Clone(s.Indexes)
+		out.Notes = maps.Clone(s.Notes)
 		out.Suspended, out.Name, out.IsDropped = s.Suspended, s.Name, s.IsDropped
 	}
 	out.buildLookups()

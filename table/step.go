@@ -136,6 +136,9 @@ func (r *Runner) checkArg(op *Op, schema *Schema, i int) object.Reason {
 	if _, ok := parseIndex(arg.Name, arg.Value); ok && editions.Of(r.schemas.edition).Indexes {
 		return object.ReasonNone
 	}
+	if _, _, ok := parseNote(arg.Name, arg.Value); ok && editions.Of(r.schemas.edition).SchemaNotes {
+		return object.ReasonNone
+	}
 	if !value.Absent(arg.Value) {
 		c, ok := parseCell(arg.Name, arg.Value)
 		if !ok || c.Edition() > r.schemas.edition {

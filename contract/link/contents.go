@@ -188,7 +188,7 @@ func (p *Contents) table(stated []byte) (*relation.Table, error) {
 	}
 
 	schema, err := table.ParseSchema(stated)
-	if err != nil || p.kind.RefusesParts && table.HasParts(stated) {
+	if err != nil || p.kind.RefusesParts && (table.HasParts(stated) || table.HasNotes(stated)) {
 		return nil, errUnproven()
 	}
 	return relation.Of(p.Table, schema), nil

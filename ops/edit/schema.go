@@ -44,6 +44,8 @@ type SchemaChange struct {
 	// DropIndexes names the indexes to drop. Indexes lists the indexes to add, with column names.
 	DropIndexes []string      `json:",omitempty"`
 	Indexes     []table.Index `json:",omitempty"`
+	// Notes sets notes of the schema, by name. An empty text removes a note.
+	Notes map[string]string `json:",omitempty"`
 	// RenameTo is the table's new name, or empty.
 	RenameTo string `json:",omitempty"`
 }
@@ -153,7 +155,7 @@ func (ch *schemaChanger) run() error {
 	if err := ch.checkDecidesNothing(values, len(rows) > 0); err != nil {
 		return err
 	}
-	for _, step := range []func() error{ch.changeRules, ch.changeIndexes, ch.fillDefaults, ch.writeSchema, ch.renameTable} {
+	for _, step := range []func() error{ch.changeRules, ch.changeIndexes, ch.changeNotes, ch.fillDefaults, ch.writeSchema, ch.renameTable} {
 		if err := step(); err != nil {
 			return err
 		}
@@ -193,7 +195,7 @@ func (ch *schemaChanger) writeDifference(from, to *table.Schema) error {
 	for _, f := range had {
 		_, isRule := table.RuleID(f.Name)
 		sameName := func(n value.Field) bool { return n.Name == f.Name }
-		if (isRule || table.IsIndexField(f.Name)) && !slices.ContainsFunc(to.Fields(), sameName) {
+		if (isRule || table.IsIndexField(f.Name) || table.IsNoteField(f.Name)) && !slices.ContainsFunc(to.Fields(), sameName) {
 			spec.Unset = append(spec.Unset, f.Name)
 		}
 	}

@@ -64,6 +64,8 @@ type Rules struct {
 	ExtendedTypes bool
 	// Indexes lets a schema declare indexes.
 	Indexes bool
+	// SchemaNotes lets a schema hold texts that execution ignores, such as comments and the types of SQL.
+	SchemaNotes bool
 
 	// Merges.
 
@@ -275,6 +277,7 @@ var table = [Latest + 1]Rules{
 		WritesAfterCalls: true,
 		LogicByName:      true,
 		SchemaCells:      true,
+		SchemaNotes:      true,
 		DerivedResults:   true,
 
 		KeepsUnseenWrites: true,

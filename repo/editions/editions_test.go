@@ -22,7 +22,7 @@ var introduced = [Latest + 1][]string{
 		"RenewsCalls", "RetriesWaiting", "StepLimits", "WritersSeal",
 	},
 	Edition3: {
-		"CountsConflicts", "KeepsCalls", "KeepsJoins", "ListMoves", "LogicByName", "MarkedReverts", "RivalRows", "SchemaCells",
+		"CountsConflicts", "KeepsCalls", "KeepsJoins", "ListMoves", "LogicByName", "MarkedReverts", "RivalRows", "SchemaCells", "SchemaNotes",
 		"DerivedResults", "IndexesWaiting", "KeepsUnseenWrites", "ListsOpaqueRows", "PlainDeletions", "Shortcuts", "WritesAfterCalls",
 	},
 }
