@@ -3,6 +3,7 @@ package repo_test
 import (
 	"encoding/hex"
 	"fmt"
+	"math/rand/v2"
 	"strings"
 	"testing"
 
@@ -10,6 +11,8 @@ import (
 	"aergo/internal/test/random"
 	"aergo/internal/test/repotest"
 	"aergo/ops/maintenance"
+	"aergo/ops/plumbing"
+	"aergo/repo/object"
 )
 
 // TestJoinPacks commits so much at a time that each commit fills a pack, and joins them.
@@ -54,4 +57,28 @@ func TestJoinPacks(t *testing.T) {
 		t.Errorf("%d packs are left of %d", n, before)
 	}
 	repotest.Sound(t, r)
+}
+
+// TestChangesJoinSmallPacks makes changes that each seal a pack.
+func TestChangesJoinSmallPacks(t *testing.T) {
+	w := repotest.NewWorld(t)
+	r := w.Init("a", "ada").Inside()
+	rng := rand.NewChaCha8([32]byte{})
+	const changes = 16
+	for range changes {
+		must.Do(t, r.Update(t.Context(), "test", func(c *plumbing.Change) error {
+			_, to, err := c.Begin(t.Context())
+			for i := 0; i < 4 && err == nil; i++ {
+				data := make([]byte, 520<<10)
+				_, _ = rng.Read(data)
+				err = to.Put(object.KindBlob, object.Sum(data), data)
+			}
+			return err
+		}))
+	}
+	files, err := w.Paths["a"].ReadDir("packs")
+	must.Do(t, err)
+	if len(files) > 2*3 { // each has an index
+		t.Errorf("%d changes have left %d files", changes, len(files))
+	}
 }

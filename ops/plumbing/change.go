@@ -100,7 +100,19 @@ func (c *Change) run(ctx context.Context, op string, fn func(c *Change) error) (
 	if err := fn(c); err != nil {
 		return err
 	}
-	return c.apply(ctx, op)
+	if err := c.apply(ctx, op); err != nil {
+		return err
+	}
+	c.joinPacks(ctx)
+	return nil
+}
+
+// joinPacks keeps a long series of small changes from leaving ever more packs. A daemon does that in the
+// background instead, and in an object store it would mean to download and upload them.
+func (c *Change) joinPacks(ctx context.Context) {
+	if r := c.Repo; c.committed && r.Lower == nil && !r.Opts.Daemon && r.IsDurableWhenSynced() {
+		_ = r.Store.JoinSmall(ctx) // the change is durable, and a failed join loses nothing
+	}
 }
 
 // Begin returns the ledger and an object writer that is committed with the change. Repeated calls return the

@@ -29,6 +29,7 @@ type Store interface {
 	Forget()
 	Compact(ctx context.Context, keep func(object.Hash) bool) error
 	Join(ctx context.Context) error
+	JoinSmall(ctx context.Context) error
 	Fsck(ctx context.Context, fn func(*store.CorruptError) error) (store.Stats, error)
 	Repair(ctx context.Context) (store.RepairResult, error)
 }

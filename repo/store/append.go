@@ -81,20 +81,36 @@ func (w *diskWriter) findStored(h object.Hash) (location, bool) {
 
 // findComplete returns where an object is in a pack that does not grow any more.
 func (w *diskWriter) findComplete(h object.Hash) (location, bool) {
-	for _, g := range w.grown {
-		if g.shared {
-			if at, ok := g.pack.find(h); ok {
-				return at, true
-			}
+	if w.lastFound != nil { // a clone reads its many packs one after the other
+		if at, ok := w.lastFound.find(h); ok {
+			return at, true
 		}
-		if g.table == nil {
+	}
+	for _, g := range w.grown {
+		if g == w.lastFound {
 			continue
 		}
-		if e, ok := g.table.Find(h); ok {
-			return location{g.pack, g.slots[e.Frame], e}, true
+		if at, ok := g.find(h); ok {
+			w.lastFound = g
+			return at, true
 		}
 	}
 	return location{}, false
+}
+
+// find returns where an object is in the pack. It finds none while the pack grows.
+func (g *packAppend) find(h object.Hash) (location, bool) {
+	if g.shared {
+		return g.pack.find(h)
+	}
+	if g.table == nil {
+		return location{}, false
+	}
+	e, ok := g.table.Find(h)
+	if !ok {
+		return location{}, false
+	}
+	return location{g.pack, g.slots[e.Frame], e}, true
 }
 
 // appender writes to the end of the pack that grows. The writer's outMu guards it.

@@ -19,17 +19,68 @@ import (
 // The caller must hold the repository's lock, and keep must be deterministic. Every copied object is
 // verified; on the first damage Compact returns a *CorruptError and removes nothing.
 func (d *Disk) Compact(ctx context.Context, keep func(object.Hash) bool) error {
-	return d.compact(ctx, keep, false)
+	return d.compact(ctx, keep, false, d.planCompaction)
 }
 
 // Join is like Compact keeping every object, but copies frames without decompressing them once their
 // checksums match. It verifies and repacks only frames that are small, used fast compression or hold a
 // duplicate.
 func (d *Disk) Join(ctx context.Context) error {
-	return d.compact(ctx, func(object.Hash) bool { return true }, true)
+	return d.compact(ctx, keepAll, true, d.planCompaction)
 }
 
-func (d *Disk) compact(ctx context.Context, keep func(object.Hash) bool, asTheyLie bool) error {
+func keepAll(object.Hash) bool { return true }
+
+const (
+	// manySmallPacks is the number of small packs from which JoinSmall joins them.
+	manySmallPacks = 16
+	// joinedPacks bounds the work of a JoinSmall: it fills about so many packs at most.
+	joinedPacks = 4
+)
+
+// JoinSmall is a Join that is cheap enough to follow every commit. It does nothing unless the commit has
+// sealed a small pack and there are many of these. It then rewrites only the newest small packs. Their
+// successors are large, so that an object is usually copied once.
+func (d *Disk) JoinSmall(ctx context.Context) error {
+	d.mu.RLock()
+	n := len(d.packs)
+	isDue := n >= manySmallPacks && d.packs[n-1].sealed && d.isSmall(d.packs[n-1]) && d.countSmall() >= manySmallPacks
+	d.mu.RUnlock()
+	if !isDue {
+		return nil
+	}
+	return d.compact(ctx, keepAll, true, d.planSmallJoin)
+}
+
+// countSmall returns the number of small packs. The caller holds the lock.
+func (d *Disk) countSmall() (n int) {
+	for _, p := range d.packs {
+		if d.isSmall(p) {
+			n++
+		}
+	}
+	return n
+}
+
+// planSmallJoin is the compactionPlanner of JoinSmall.
+func (d *Disk) planSmallJoin(packs []*pack, _ func(object.Hash) bool, _ bool) (kept, rewritten []*pack) {
+	budget := joinedPacks * d.opt.SealPackBytes
+	for _, p := range slices.Backward(packs) {
+		if d.isSmall(p) && budget > 0 {
+			rewritten = append(rewritten, p)
+			budget -= p.size
+		} else {
+			kept = append(kept, p)
+		}
+	}
+	slices.Reverse(rewritten)
+	return kept, rewritten
+}
+
+// A compactionPlanner divides packs into those that stay as they are and those to be rewritten, in order.
+type compactionPlanner func(packs []*pack, keep func(object.Hash) bool, asTheyLie bool) (kept, rewritten []*pack)
+
+func (d *Disk) compact(ctx context.Context, keep func(object.Hash) bool, asTheyLie bool, plan compactionPlanner) error {
 	w, err := d.begin(ctx, true)
 	if err != nil {
 		return err
@@ -39,7 +90,7 @@ func (d *Disk) compact(ctx context.Context, keep func(object.Hash) bool, asTheyL
 	}
 	keep = d.withReplacements(keep)
 	packs := d.allPacks()
-	kept, rewritten := d.planCompaction(packs, keep, asTheyLie)
+	kept, rewritten := plan(packs, keep, asTheyLie)
 	// Other processes look at the last pack to see whether something has changed: else they would take what
 	// is gone for stored.
 	if last := len(packs) - 1; len(rewritten) > 0 && slices.Contains(kept, packs[last]) {
@@ -72,7 +123,7 @@ func (d *Disk) compact(ctx context.Context, keep func(object.Hash) bool, asTheyL
 	return d.dir.SyncNames()
 }
 
-// planCompaction divides packs in those that stay as they are and those to be rewritten.
+// planCompaction is the compactionPlanner of Compact and Join.
 // A pack stays if it is sealed, was compressed well, and every object in it lives and lies in no other pack
 // that stays. Small packs stay only if there is no more than one, and nothing else to rewrite.
 func (d *Disk) planCompaction(packs []*pack, keep func(object.Hash) bool, asTheyLie bool) (kept, rewritten []*pack) {

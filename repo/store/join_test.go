@@ -7,6 +7,7 @@ import (
 
 	"aergo/internal/test/faultfs"
 	"aergo/internal/test/must"
+	"aergo/repo/object"
 
 	"github.com/go-git/go-billy/v5"
 	"github.com/go-git/go-billy/v5/util"
@@ -87,4 +88,49 @@ func TestJoinStopsAtDamage(t *testing.T) {
 	if _, gone := fs.Stat(p.name); !errors.Is(err, ErrCorrupt) || gone != nil {
 		t.Errorf("%v; the pack: %v", err, gone)
 	}
+}
+
+// TestJoinSmallKeepsPacksFew commits into packs that are sealed at 2 KiB and count as small below 16 KiB.
+func TestJoinSmallKeepsPacksFew(t *testing.T) {
+	fs, all, rng := faultfs.New(), sample{}, rand.New(rand.NewPCG(3, 4))
+	addPacks := func(n int) *Disk {
+		d := mustOpen(t, fs, Options{SealPackBytes: 2 << 10})
+		for range n {
+			o := sampleObject{kind: object.KindBlob, data: make([]byte, 5<<10)}
+			for i := range o.data {
+				o.data[i] = byte(rng.Uint32())
+			}
+			w := begin(t, d)
+			put(t, w, o)
+			all[o.hash()] = o
+			must.Do(t, w.Commit(bg))
+		}
+		must.Do(t, d.Close())
+		d = mustOpen(t, fs, Options{SealPackBytes: 32 << 10})
+		must.Do(t, d.refresh())
+		return d
+	}
+
+	d := addPacks(manySmallPacks - 1)
+	must.Do(t, d.JoinSmall(bg))
+	if len(d.packs) != manySmallPacks-1 {
+		t.Fatalf("%d packs are left of too few to join", len(d.packs))
+	}
+
+	d = addPacks(1)
+	reader := mustOpen(t, fs, Options{})
+	must.Do(t, reader.refresh())
+	must.Do(t, d.JoinSmall(bg))
+	large := d.packs[0].name
+	if len(d.packs) != 3 {
+		t.Fatalf("80 KiB are in %d packs", len(d.packs))
+	}
+	all.checkReader(t, reader)
+
+	d = addPacks(40)
+	must.Do(t, d.JoinSmall(bg))
+	if left := d.countSmall(); left < 10 || left > 20 || d.packs[0].name != large {
+		t.Errorf("%d small packs are left of 41, and the first pack is %s, want %s", left, d.packs[0].name, large)
+	}
+	all.check(t, d)
 }

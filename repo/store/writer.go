@@ -38,6 +38,7 @@ type diskWriter struct {
 	linked      []*packAppend                   // packs of another store that have a name here, and are not put yet
 	after       uint32                          // no pack is made with this number or one below
 	grown       []*packAppend                   // packs appended to, in order; only the last one still grows
+	lastFound   *packAppend                     // where findComplete found an object last
 	fastFrom    uint32                          // the frame from which on small ones are compressed quickly; 0 for none
 	largeChunks int                             // how many were put
 
