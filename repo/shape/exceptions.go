@@ -63,6 +63,8 @@ type ExceptionFinder struct {
 
 	table   string
 	columns map[string]*table.Column // that can have any
+	// endings marks the last bytes of the names in columns, and spares most texts the lookup.
+	endings [256]bool
 }
 
 // NewExceptionFinder returns a finder for a table, whose schema may be nil.
@@ -72,9 +74,17 @@ func NewExceptionFinder(tableName string, s *table.Schema) *ExceptionFinder {
 	for i, c := range s.Columns {
 		if c.Type.HasExceptions() && !slices.Contains(s.Key, c.Name) {
 			f.columns[c.Name] = &s.Columns[i]
+			f.endings[lastByte([]byte(c.Name))] = true
 		}
 	}
 	return f
+}
+
+func lastByte(name []byte) byte {
+	if len(name) == 0 {
+		return 0
+	}
+	return name[len(name)-1]
 }
 
 // See looks at a row. It keeps no reference to it.
@@ -86,6 +96,9 @@ func (f *ExceptionFinder) See(row repo.Row) {
 
 // SeeField is See for one field of the row with an encoded key, for a caller that walks the row anyway.
 func (f *ExceptionFinder) SeeField(tuple, name, enc []byte) {
+	if !f.endings[lastByte(name)] {
+		return
+	}
 	if kind := value.KindOf(enc); kind != value.KindText && kind != value.KindLong {
 		return
 	}

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"fmt"
 	"math"
+	"slices"
 	"sort"
 	"sync/atomic"
 
@@ -181,10 +182,16 @@ func (n *node) readItems(r *object.Reader, count int) {
 	if n.level > 0 {
 		n.counts = make([]uint64, count)
 		n.verified = make([]atomic.Uint64, (count+63)/64)
+	} else {
+		n.rows = uint64(count)
 	}
-	n.rows = uint64(count)
+	first, end := n.readUsualItems(r.Pos())
+	r.SkipKnown(n.data[r.Pos():end])
 	last := []byte(nil)
-	for i := range n.spans {
+	if first > 0 {
+		last = n.suffix(first - 1)
+	}
+	for i := first; i < count; i++ {
 		key := r.Bytes(MaxKeyBytes - len(n.prefix))
 		s := span{key: uint32(r.Pos() - len(key)), keyEnd: uint32(r.Pos())}
 		if i > 0 && bytes.Compare(last, key) >= 0 {
@@ -205,6 +212,76 @@ func (n *node) readItems(r *object.Reader, count int) {
 	n.checkItems(r)
 }
 
+// CBOR heads of byte strings and integers. The one-byte heads hold arguments up to maxShort, and each of the
+// others is followed by one byte that holds a larger argument.
+const (
+	maxShort   = 23
+	shortBytes = 0x40
+	longBytes  = 0x58
+	longUint   = 0x18
+)
+
+// readUsualItems is the short path of readItems. It reads items from offset at on, for as long as their keys
+// are short and ascend, and their values and counts fit one byte. It returns their number and the offset
+// behind them. It leaves any other item, and so every error, to readItems.
+func (n *node) readUsualItems(at int) (count, end int) {
+	if len(n.prefix)+maxShort > MaxKeyBytes {
+		return 0, at
+	}
+	data := n.data
+	var last []byte
+	for ; count < len(n.spans) && at < len(data); count++ {
+		keyEnd := at + 1 + int(data[at]-shortBytes)
+		if data[at]-shortBytes > maxShort || keyEnd+2 > len(data) {
+			break
+		}
+		val, size := keyEnd+1, int(data[keyEnd]-shortBytes)
+		if data[keyEnd] == longBytes && data[val] > maxShort {
+			val, size = val+1, int(data[val])
+		} else if size > maxShort {
+			break
+		}
+		key, next := data[at+1:keyEnd], val+size
+		if next > len(data) || count > 0 && !isBelow(last, key) {
+			break
+		}
+
+		if n.level > 0 {
+			rows, headBytes := usualCount(data[next:])
+			if rows == 0 || size != object.HashSize {
+				break
+			}
+			n.counts[count] = rows
+			n.rows += rows
+			next += headBytes
+		}
+		n.spans[count] = span{uint32(at + 1), uint32(keyEnd), uint32(val), uint32(val + size)}
+		last, at = key, next
+	}
+	return count, at
+}
+
+// usualCount returns the integer that b begins with, and its size. It returns 0 unless that is below 256.
+func usualCount(b []byte) (n uint64, size int) {
+	switch {
+	case len(b) > 0 && b[0] <= maxShort:
+		return uint64(b[0]), 1
+	case len(b) > 1 && b[0] == longUint && b[1] > maxShort:
+		return uint64(b[1]), 2
+	}
+	return 0, 0
+}
+
+// isBelow reports whether a sorts before b. For keys of a few bytes it is faster than bytes.Compare.
+func isBelow(a, b []byte) bool {
+	for i := range min(len(a), len(b)) {
+		if a[i] != b[i] {
+			return a[i] < b[i]
+		}
+	}
+	return len(a) < len(b)
+}
+
 func (n *node) readChild(r *object.Reader, s *span, i int) {
 	r.Hash()
 	s.val, s.valEnd = uint32(r.Pos()-object.HashSize), uint32(r.Pos())
@@ -215,8 +292,6 @@ func (n *node) readChild(r *object.Reader, s *span, i int) {
 	case c == 0:
 		r.Fail("child %d has no rows", i)
 		return
-	case i == 0:
-		n.rows = 0
 	case n.rows > math.MaxUint64-c:
 		r.Fail("rows below the node overflow")
 		return
@@ -255,6 +330,12 @@ type item struct {
 	from     int32  // index of the region's part that holds it unchanged, or -1
 }
 
+// Estimates of the CBOR heads of a node and of each of its items, by which a buffer is sized.
+const (
+	maxHeadBytes       = 16
+	usualItemHeadBytes = 8
+)
+
 // appendNode appends to dst the encoding of a node with the given sorted items. It also returns the number of
 // rows in the node's subtree.
 func appendNode(dst []byte, level int, items []item) (data []byte, rows uint64) {
@@ -266,7 +347,11 @@ func appendNode(dst []byte, level int, items []item) (data []byte, rows uint64) 
 	if len(items) > 0 {
 		prefix = commonPrefix(items[0].key, items[len(items)-1].key)
 	}
-	dst = object.AppendArray(dst, headItems+perItem*len(items))
+	size := maxHeadBytes + prefix
+	for i := range items {
+		size += len(items[i].key) - prefix + len(items[i].val) + usualItemHeadBytes
+	}
+	dst = object.AppendArray(slices.Grow(dst, size), headItems+perItem*len(items))
 	dst = object.AppendUint(dst, nodeVersion)
 	dst = object.AppendUint(dst, uint64(object.KindStateNode))
 	dst = object.AppendUint(dst, uint64(level))

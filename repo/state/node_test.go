@@ -258,3 +258,46 @@ func TestGoldenTrees(t *testing.T) {
 		}
 	}
 }
+
+// TestDecodeAcceptsOnlyCanonicalNodes checks the short path of decode against the encoder. It damages nodes
+// whose sizes lie around the limits of that path: whatever is still accepted must encode to the same bytes.
+func TestDecodeAcceptsOnlyCanonicalNodes(t *testing.T) {
+	rng := random.New(t)
+	sizes := []int{0, 1, 22, 23, 24, 25, 255, 256}
+	pick := func() int { return sizes[rng.IntN(len(sizes))] }
+	for range 20000 {
+		level := rng.IntN(2)
+		items := make([]item, 1+rng.IntN(3))
+		for i := range items {
+			key := string(append([]byte{'a' + byte(i)}, make([]byte, pick())...))
+			items[i] = row(key, string(make([]byte, pick())))
+			if level > 0 {
+				items[i] = inner(key, uint64(max(1, pick())))
+			}
+		}
+		data, _ := appendNode(nil, level, items)
+		isIntact := rng.IntN(8) == 0
+		if !isIntact {
+			at := rng.IntN(min(len(data), 80))
+			data[at] = []byte{data[at] + 1, data[at] - 1, 0, 0x17, 0x18, 0x40, 0x57, 0x58}[rng.IntN(8)]
+		}
+
+		n, err := decode(data)
+		if err != nil && isIntact {
+			t.Fatalf("%x: %v", data, err)
+		}
+		if err != nil {
+			continue
+		}
+		items = make([]item, n.len())
+		for i := range items {
+			items[i] = item{key: n.appendKey(nil, i), val: n.value(i), rows: n.count(i)}
+			if n.count(i) == 0 || i > 0 && bytes.Compare(items[i-1].key, items[i].key) >= 0 {
+				t.Fatalf("%x is accepted with a bad item %d", data, i)
+			}
+		}
+		if again, rows := appendNode(nil, n.level, items); !bytes.Equal(again, data) || rows != n.rows {
+			t.Fatalf("%x is read as %x, with %d rows for %d", data, again, n.rows, rows)
+		}
+	}
+}

@@ -100,6 +100,7 @@ func (n *node) isAligned(changes []change) bool {
 
 // appendWith appends the node's encoding with the changes applied. They must be sorted by item.
 func (n *node) appendWith(dst []byte, changes []change) []byte {
+	dst = slices.Grow(dst, len(n.data)+len(changes)*usualItemHeadBytes)
 	done := 0
 	for _, c := range changes {
 		at := n.spans[c.item]
@@ -118,5 +119,5 @@ func (n *node) bytes() []byte {
 	if len(n.changes) == 0 {
 		return n.data
 	}
-	return n.appendWith(make([]byte, 0, len(n.data)+maxChanges), n.changes)
+	return n.appendWith(nil, n.changes)
 }

@@ -111,7 +111,8 @@ func Row(table string, comps ...Component) ([]byte, error) {
 	if len(comps) == 0 {
 		return nil, fmt.Errorf("row of table %q: key has no components", table)
 	}
-	tuple, err := Encode(comps...)
+	var memory [64]byte
+	tuple, err := encodeInto(memory[:], comps)
 	if err != nil {
 		return nil, fmt.Errorf("row of table %q: %w", table, err)
 	}

@@ -216,7 +216,10 @@ func magnitudeSize(n uint64) int {
 
 // Encode returns the encoding of comps. It fails if a component is invalid or the result exceeds
 // MaxTupleBytes.
-func Encode(comps ...Component) ([]byte, error) {
+func Encode(comps ...Component) ([]byte, error) { return encodeInto(nil, comps) }
+
+// encodeInto is Encode with memory for the result, if that is enough.
+func encodeInto(memory []byte, comps []Component) ([]byte, error) {
 	for i, c := range comps {
 		switch {
 		case c.typ < TypeBytes || c.typ > TypeInt:
@@ -232,7 +235,7 @@ func Encode(comps ...Component) ([]byte, error) {
 				fmt.Sprintf("a row's key can have at most %d bytes; shorten it, or choose another column as the key", MaxTupleBytes))
 		}
 	}
-	b := Append(nil, comps...)
+	b := Append(memory[:0], comps...)
 	if len(b) > MaxTupleBytes {
 		return nil, fmt.Errorf("key of %d bytes: %w: at most %d", len(b), ErrTooLong, MaxTupleBytes)
 	}

@@ -211,11 +211,19 @@ func (c Codec) CompressFast(plain, scratch []byte) (byte, []byte) {
 	return Raw, plain
 }
 
+// zstdSlackBytes is the spare capacity with which the zstd decoder copies whole words instead of exact
+// lengths, which is faster.
+const zstdSlackBytes = 32
+
 // Decompress returns the plain payload, in memory if that is enough. It fails if that has another size.
 func (c Codec) Decompress(memory []byte, how byte, plainBytes int, stored []byte) ([]byte, error) {
-	plain := memory[:0:min(plainBytes, cap(memory))]
+	capacity := plainBytes
+	if how == Zstd {
+		capacity += zstdSlackBytes
+	}
+	plain := memory[:0:min(capacity, cap(memory))]
 	if cap(plain) < plainBytes {
-		plain = make([]byte, 0, plainBytes)
+		plain = make([]byte, 0, capacity)
 	}
 	if how == Raw {
 		return append(plain, stored...), nil
