@@ -126,7 +126,7 @@ func (f *feed) next(ctx context.Context) (*portion, error) {
 			break
 		}
 		f.ahead = append(f.ahead, p)
-		if f.workers > 1 {
+		if f.workers > 1 && (len(f.ahead) > 1 || f.isStream) { // the first is often the only one
 			p.done = make(chan struct{})
 			go func(plain execution.PlainDeclarer) {
 				defer close(p.done)

@@ -9,12 +9,13 @@ import (
 	"aergo/repo/object"
 )
 
-// signatureBatch collects the signatures of a block under validation. They are verified as a batch, which is
-// several times faster than one by one, while the block is executed.
+// signatureBatch collects the signatures of the blocks under validation. They are verified as a batch, which
+// is several times faster than one by one.
 type signatureBatch struct {
 	verifier *key.Verifier
 	lineage  object.Hash
-	done     chan error
+	done     chan struct{}
+	err      error // valid once done is closed
 }
 
 func (l *Ledger) newSignatureBatch() *signatureBatch {
@@ -28,16 +29,19 @@ func (s *signatureBatch) add(domain key.Domain, who object.Identity, id object.H
 
 // start begins verification in the background. No signature may be added afterwards.
 func (s *signatureBatch) start(ctx context.Context, workers int) {
-	s.done = make(chan error, 1)
-	go func() { s.done <- s.verifier.VerifyAll(ctx, workers) }()
+	s.done = make(chan struct{})
+	go func() {
+		defer close(s.done)
+		s.err = s.verifier.VerifyAll(ctx, workers)
+	}()
 }
 
 // wait waits for the verification. The error names the first bad signature, in the order of addition.
 func (s *signatureBatch) wait() error {
-	err := <-s.done
-	bad := new(key.BatchError)
-	if errors.As(err, &bad) {
-		return fmt.Errorf("%w: %s: %w", SignatureFault(bad.Domain), bad.ID.Short(), err)
+	<-s.done
+	var bad *key.BatchError
+	if errors.As(s.err, &bad) {
+		return fmt.Errorf("%w: %s: %w", SignatureFault(bad.Domain), bad.ID.Short(), s.err)
 	}
-	return err
+	return s.err
 }

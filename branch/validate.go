@@ -33,13 +33,38 @@ func MarkTooOld(mark, height uint64) bool { return height > mark+markWindow }
 func (l *Ledger) Validate(ctx context.Context, b Block) error {
 	p, err := l.prepare(ctx, b)
 	if err == nil {
-		err = l.finishValidation(ctx, p, func() (*Executor, error) {
-			w, err := store.NewScratch(ctx, l.Objects)
-			w.Again = true
-			return l.newExecutor(l.Chain, w, p.next(), newStage(l.Runtime, l.Workers.Workers())), err
-		})
+		err = l.validate(ctx, p, newStage(l.Runtime, l.Workers.Workers()))
 	}
 	return atBlock(b, err)
+}
+
+// AreValid reports whether Validate accepts all of the blocks. For many small blocks it is much cheaper,
+// because it verifies their signatures as one batch, and executes them in the same memory.
+func (l *Ledger) AreValid(ctx context.Context, blocks []Block) bool {
+	signatures := l.newSignatureBatch()
+	scratch := newStage(l.Runtime, l.Workers.Workers())
+	prepared := make([]*preparedBlock, len(blocks))
+	for i, b := range blocks {
+		var err error
+		if prepared[i], err = l.loadParts(ctx, b, signatures); err != nil {
+			return false
+		}
+	}
+
+	signatures.start(ctx, 1)
+	if signatures.wait() != nil {
+		return false
+	}
+	return !slices.ContainsFunc(prepared, func(p *preparedBlock) bool { return l.validate(ctx, p, scratch) != nil })
+}
+
+// validate validates a prepared block without storing anything.
+func (l *Ledger) validate(ctx context.Context, p *preparedBlock, scratch *stage) error {
+	return l.finishValidation(ctx, p, func() (*Executor, error) {
+		w, err := store.NewScratch(ctx, l.Objects)
+		w.Again = true
+		return l.newExecutor(l.Chain, w, p.next(), scratch), err
+	})
 }
 
 // Accept is like Validate, but writes the nodes of the block's trees to w, which must hold the parent's. If
@@ -149,9 +174,20 @@ func (p *preparedBlock) ancestors(c Chain) *chain.HeightIndex {
 	return p.heights
 }
 
-// prepare loads and checks the parts of b. The parent must be stored, but need not have been executed.
+// prepare calls loadParts, and starts to verify the signatures: they are half of the work, and independent of
+// the rest.
 func (l *Ledger) prepare(ctx context.Context, b Block) (*preparedBlock, error) {
-	p := &preparedBlock{Block: b, signatures: l.newSignatureBatch()}
+	p, err := l.loadParts(ctx, b, l.newSignatureBatch())
+	if err == nil {
+		p.signatures.start(ctx, l.Workers.Workers())
+	}
+	return p, err
+}
+
+// loadParts loads and checks the parts of b, and adds their signatures to a batch. The parent must be stored,
+// but need not have been executed.
+func (l *Ledger) loadParts(ctx context.Context, b Block, signatures *signatureBatch) (*preparedBlock, error) {
+	p := &preparedBlock{Block: b, signatures: signatures}
 	var err error
 	if err = l.checkHeader(ctx, p); err != nil {
 		return nil, err
@@ -180,8 +216,6 @@ func (l *Ledger) prepare(ctx context.Context, b Block) (*preparedBlock, error) {
 	if p.lists, err = l.Access(ctx, b); err != nil {
 		return nil, err
 	}
-	// Signatures are half of the work and independent of the rest, so verification starts now.
-	p.signatures.start(ctx, l.Workers.Workers())
 	return p, nil
 }
 
@@ -359,11 +393,16 @@ func (l *Ledger) execute(ctx context.Context, x *Executor, p *preparedBlock, spa
 	x.SetReconciliation(p.reconciliation)
 	// The verdict tree needs only the verdicts, so it is written concurrently with the last state update.
 	after := &verdictsFuture{done: make(chan struct{})}
+	write := func() {
+		defer close(after.done)
+		after.tree, after.err = x.WriteVerdicts(ctx, parentVerdicts)
+	}
 	begin := sync.OnceFunc(func() {
-		go func() {
-			defer close(after.done)
-			after.tree, after.err = x.WriteVerdicts(ctx, parentVerdicts)
-		}()
+		if x.count < minParallelTransactions { // a goroutine would cost more than it saves
+			write()
+		} else {
+			go write()
+		}
 	})
 	x.onDecided = begin
 	err = l.runAsPublished(ctx, x, p, spans)

@@ -132,7 +132,28 @@ func TestSealsThatAreNotTheProducersAreRefused(t *testing.T) {
 			block, err := l.Block(t.Context(), w.ours.ID)
 			must.Do(t, err)
 			wantRefusal(t, l.Validate(t.Context(), block), "")
+			if l.AreValid(t.Context(), []Block{w.base, block, w.merged}) {
+				t.Error("it is valid among others")
+			}
 		})
+	}
+}
+
+func TestBlocksAreValidTogetherOnlyIfEachIs(t *testing.T) {
+	w := newWorld(t)
+	blocks := []Block{w.root, w.base, w.ours, w.third, w.theirs, w.dropped, w.merged}
+	if !w.AreValid(t.Context(), blocks) {
+		t.Fatal("the world is not valid")
+	}
+	header := *w.ours.Header
+	header.State = w.base.Header.State
+	var forged Block
+	w.write(func(to store.Writer) { forged = w.sealHeader(to, &header, w.ada) })
+	wantRefusal(t, w.Validate(t.Context(), forged), "state root")
+	for at := range len(blocks) + 1 {
+		if w.AreValid(t.Context(), slices.Insert(slices.Clone(blocks), at, forged)) {
+			t.Errorf("a wrong state passes as block %d", at)
+		}
 	}
 }
 

@@ -1,6 +1,7 @@
 package remote
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"errors"
@@ -15,6 +16,7 @@ import (
 	"aergo/ops/exchange"
 	"aergo/ops/plumbing"
 	"aergo/ops/walk"
+	"aergo/repo/key"
 	"aergo/repo/object"
 	"aergo/repo/store"
 )
@@ -26,6 +28,7 @@ type packCopier struct {
 	checker *Receiver // checks the signatures of the copied objects
 	to      store.FrameWriter
 	seen    walk.HashSet
+	headers headerCache
 
 	objects, bytes atomic.Uint64
 }
@@ -41,15 +44,19 @@ func admitCopied(
 	if !canSend || !canStore {
 		return false, false, nil
 	}
-	c := packCopier{
-		rc: rc, to: to, seen: walk.HashSet{}, checker: &Receiver{Ledger: rc.Ledger, From: CheckedSource{From: to, Failed: rc.From.Failed}},
+	checker := &Receiver{
+		Ledger: rc.Ledger, From: CheckedSource{From: to, Failed: rc.From.Failed}, unverified: key.NewVerifier(rc.Ledger.Keys),
 	}
+	c := packCopier{rc: rc, checker: checker, to: to, seen: walk.HashSet{}, headers: newHeaderCache(rc.Ledger.Objects)}
 	unchecked, err = c.adoptShared(ctx, shared, heads)
 	if err == nil && !unchecked {
 		err = c.copy(ctx, from, fromBytes, heads)
 	}
 	if err != nil || c.objects.Load() == 0 {
 		return false, false, err
+	}
+	if err := c.verifySignatures(ctx); err != nil {
+		return false, false, fmt.Errorf("fetch: %w", err)
 	}
 	rc.Objects += c.objects.Load()
 	rc.Bytes += c.bytes.Load()
@@ -81,7 +88,7 @@ func (c *packCopier) walker() walk.Walker {
 }
 
 func (c *packCopier) walk(ctx context.Context, w walk.Walker, heads []object.Hash) error {
-	if err := w.Blocks(ctx, heads...); err != nil {
+	if err := w.BlocksNewestFirst(ctx, heads...); err != nil {
 		return fmt.Errorf("fetch: %w", err)
 	}
 	return nil
@@ -96,7 +103,7 @@ func (c *packCopier) copyLocal(ctx context.Context, from localSource, fromBytes 
 	}
 
 	kinds := map[object.Hash]object.Kind{}
-	var sealed []object.Hash // in walk order; the other objects can be checked in any order
+	var sealed []object.Hash // in walk order, since checking them reads their frames
 	w := walk.Walker{
 		From: packs, File: c.rc.files.Add,
 		Known: func(_ context.Context, h object.Hash) (bool, error) { return kinds[h] != 0, nil },
@@ -216,22 +223,79 @@ func (c *packCopier) accept(ctx context.Context, kind object.Kind, h object.Hash
 	if err != nil {
 		return fmt.Errorf("%s %s: %w", kind, h.Short(), err)
 	}
-	return nil
+	if kind == object.KindHeader {
+		c.headers.add(h, data)
+	}
+	if c.checker.unverified.Len() < signaturesAhead {
+		return nil
+	}
+	return c.verifySignatures(ctx)
+}
+
+// signaturesAhead is the number of signatures that are collected before they are verified.
+const signaturesAhead = 1 << 13
+
+// verifySignatures verifies the collected signatures as a batch.
+func (c *packCopier) verifySignatures(ctx context.Context) error {
+	defer c.checker.unverified.Reset()
+	err := c.checker.unverified.VerifyAll(ctx, c.rc.Ledger.Workers.Workers())
+	var bad *key.BatchError
+	if errors.As(err, &bad) {
+		return c.checker.From.blame(fmt.Errorf("%s %s: %w: %w", c.to.Kind(bad.ID), bad.ID.Short(), branch.SignatureFault(bad.Domain), err))
+	}
+	return err
+}
+
+// headerCache is a store.Reader that holds the headers which a walk has passed. A header shares its frame
+// with the rest of a small block, so that reading a chain from the packs again would decompress all of it.
+type headerCache struct {
+	store.Reader
+	headers map[object.Hash][]byte
+}
+
+// maxCachedHeaders bounds a headerCache to about 64 MiB.
+const maxCachedHeaders = 1 << 17
+
+func newHeaderCache(objects store.Reader) headerCache {
+	return headerCache{Reader: objects, headers: map[object.Hash][]byte{}}
+}
+
+// add adds a header, unless the cache is full. Nobody may read meanwhile.
+func (c headerCache) add(h object.Hash, data []byte) {
+	if len(c.headers) < maxCachedHeaders {
+		c.headers[h] = bytes.Clone(data)
+	}
+}
+
+// Get implements store.Reader.
+func (c headerCache) Get(ctx context.Context, h object.Hash) ([]byte, error) {
+	if data, ok := c.headers[h]; ok {
+		return data, nil
+	}
+	return c.Reader.Get(ctx, h)
 }
 
 // checkAuthority executes the Directory blocks, which define the permissions, and checks that the producers
 // of the heads were authorized.
 func (c *packCopier) checkAuthority(ctx context.Context, r *plumbing.Repository, heads []object.Hash) error {
-	v, err := walk.NewValidator(ctx, r, c.rc.Ledger)
+	v, err := walk.NewValidator(ctx, r, withObjects(c.rc.Ledger, c.headers))
 	if err != nil {
 		return err
 	}
+	var directories []branch.Block
 	for _, id := range slices.Concat(c.checker.blocks, c.rc.blocks) {
-		b, err := c.rc.Ledger.Block(ctx, id)
-		if err == nil && b.Branch.IsZero() {
-			err = v.Ledger.Validate(ctx, b)
-		}
+		b, err := v.Ledger.Block(ctx, id)
 		if err != nil {
+			return err
+		}
+		if b.Branch.IsZero() {
+			directories = append(directories, b)
+		}
+	}
+
+	slices.SortStableFunc(directories, func(a, b branch.Block) int { return cmp.Compare(a.TimeMillis, b.TimeMillis) })
+	for _, b := range directories {
+		if err := v.Ledger.Validate(ctx, b); err != nil {
 			return err
 		}
 	}

@@ -33,6 +33,9 @@ type Receiver struct {
 	// canTag reports whether a tag may point to a block. If it is nil, any stored block qualifies.
 	canTag   func(object.Hash) bool
 	erasures *erasure.Set // the local erasures plus the incoming erasures; nil if none are incoming
+	// unverified, if not nil, collects signatures to be verified as a batch. The owner of the Receiver must
+	// verify them before it commits.
+	unverified *key.Verifier
 
 	exchange.Transfer
 	blocks []object.Hash // received blocks, ancestors first, except each Directory's genesis
@@ -233,7 +236,11 @@ func (rc *Receiver) fetchSeal(ctx context.Context, kind object.Kind, h object.Ha
 		return nil, err
 	}
 	sig, err := key.SignatureFromBytes(seal)
-	if err == nil {
+	switch {
+	case err != nil:
+	case rc.unverified != nil:
+		rc.unverified.Add(key.Public(who.Key), domain, lineage, h, sig)
+	default:
 		err = rc.Ledger.Keys.Verify(key.Public(who.Key), domain, lineage, h, sig)
 	}
 	if err != nil { // hashes do not cover signatures, so another source may have a valid signature

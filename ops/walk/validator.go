@@ -75,10 +75,6 @@ func newValidator(l *branch.Ledger) *Validator {
 // validatorCacheBytes bounds the cache of the nodes that the states and accounts of successive blocks share.
 const validatorCacheBytes = 192 << 20
 
-// validatedTransactions bounds the transactions of the blocks that are executed at once. Larger blocks
-// keep all workers busy by themselves.
-const validatedTransactions = 1 << 16
-
 // withNodeCache returns a ledger that keeps nodes from one block to the next.
 func withNodeCache(l *branch.Ledger) *branch.Ledger {
 	with := *l
@@ -188,66 +184,6 @@ type ClassifiedBlock struct {
 	Body   *object.Body
 	Own    bool
 	Origin *directory.Directory // under which a foreign block was made; nil for our own
-}
-
-// CheckAll checks blocks, which are given in an order in which ancestors come first, and calls fn for each
-// in that order. Executing a block takes the states that the headers before it name, and not that those
-// blocks have been checked; so CheckAll executes as many small blocks at once as there are workers. It
-// returns the error of the first invalid block.
-func (v *Validator) CheckAll(ctx context.Context, ids []object.Hash, fn func(ClassifiedBlock) error) error {
-	type task struct {
-		ClassifiedBlock
-		err  error
-		done chan struct{}
-	}
-	ctx, cancel := context.WithCancel(ctx)
-	var running []*task
-	transactions := uint64(0) // of the running blocks
-	defer func() {
-		cancel()
-		for _, t := range running {
-			<-t.done
-		}
-	}()
-	first := func() error {
-		t := running[0]
-		running = running[1:]
-		if <-t.done; t.err != nil {
-			return t.err
-		}
-		transactions -= t.Body.Transactions()
-		return fn(t.ClassifiedBlock)
-	}
-	for _, id := range ids {
-		t := &task{done: make(chan struct{})}
-		var err error
-		if t.ClassifiedBlock, err = v.Classify(ctx, id); err != nil {
-			for len(running) > 0 { // the error of an earlier block comes first
-				if earlier := first(); earlier != nil {
-					return earlier
-				}
-			}
-			return err
-		}
-		n := t.Body.Transactions()
-		for len(running) > 0 && (len(running) >= v.Ledger.Workers.Workers() || transactions+n > validatedTransactions) {
-			if err := first(); err != nil {
-				return err
-			}
-		}
-		transactions += n
-		running = append(running, t)
-		go func() {
-			defer close(t.done)
-			t.err = v.Check(ctx, t.ClassifiedBlock)
-		}()
-	}
-	for len(running) > 0 {
-		if err := first(); err != nil {
-			return err
-		}
-	}
-	return nil
 }
 
 // Classify reads a block and finds out whether it is our own. It fails if a foreign block was not sealed as

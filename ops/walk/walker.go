@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 
 	"aergo/branch"
 	"aergo/ops/exchange"
@@ -67,6 +68,36 @@ func (w *Walker) Blocks(ctx context.Context, heads ...object.Hash) error {
 		return w.visitAllBlocks(ctx, heads...)
 	}
 	return w.visitShallowBlocks(ctx, heads...)
+}
+
+// BlocksNewestFirst is Blocks without a boundary, for a caller that needs no order: it may report an object
+// before those to which it refers. It passes each block once instead of twice, and so decompresses half as
+// much of a long history.
+func (w *Walker) BlocksNewestFirst(ctx context.Context, heads ...object.Hash) error {
+	for stack := slices.Clone(heads); len(stack) > 0; {
+		if err := ctx.Err(); err != nil {
+			return err
+		}
+		id := stack[len(stack)-1]
+		stack = stack[:len(stack)-1]
+		known, err := w.Known(ctx, id)
+		if err != nil {
+			return err
+		}
+		if known {
+			continue
+		}
+
+		links, err := w.links(ctx, id)
+		if err == nil {
+			err = w.visitBlock(ctx, id)
+		}
+		if err := w.handleFault(err); err != nil {
+			return err
+		}
+		stack = append(stack, links...)
+	}
+	return nil
 }
 
 // visitAllBlocks is Blocks without a boundary.
