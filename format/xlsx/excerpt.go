@@ -271,7 +271,7 @@ func hasSameLooks(a, b *sheetText, i int) bool {
 	return errBefore == nil && errAfter == nil && slices.Equal(before, after)
 }
 
-// changedRows says of each row of a sheet whether it differs. It reports false if more than values differ.
+// changedRows says of each row of a sheet whether it differs. It reports false if more than rows differ.
 func (c *versionPair) changedRows(a, b *sheetText) (isChanged []bool, ok bool) {
 	frame := func(s *sheetText) []byte { return slices.Concat(s.text[:s.from], s.text[s.to:]) }
 	if len(a.rows) != len(b.rows) || !isSameXML(frame(a), frame(b)) {
@@ -280,11 +280,18 @@ func (c *versionPair) changedRows(a, b *sheetText) (isChanged []bool, ok bool) {
 	isChanged = make([]bool, len(a.rows))
 	for i := 0; i < len(a.rows) && a != b; i++ {
 		isChanged[i] = !c.isSameRow(a, b, i)
-		if isChanged[i] && !hasSameLooks(a, b, i) {
-			return nil, false
-		}
 	}
 	return isChanged, true
+}
+
+// differOnlyInValues reports whether all changed rows of a sheet have kept their looks.
+func differOnlyInValues(a, b *sheetText, isChanged []bool) bool {
+	for i := range isChanged {
+		if isChanged[i] && !hasSameLooks(a, b, i) {
+			return false
+		}
+	}
+	return true
 }
 
 // isSameXML reports whether two parts are equal but for what a spreadsheet writes anew each time: the state
@@ -318,7 +325,7 @@ func (c *versionPair) hasSameParts(table int) bool {
 		case sheet >= 0:
 			a, errBefore := splitSheet(c.a.Part(name))
 			b, errAfter := splitSheet(c.b.Part(name))
-			if _, ok := c.changedRows(&a, &b); !ok || errBefore != nil || errAfter != nil {
+			if isChanged, ok := c.changedRows(&a, &b); !ok || errBefore != nil || errAfter != nil || !differOnlyInValues(&a, &b, isChanged) {
 				return false
 			}
 		case !isSameXML(c.a.Part(name), c.b.Part(name)):
@@ -332,9 +339,11 @@ func (c *versionPair) hasSameParts(table int) bool {
 // would have most rows.
 func (c *versionPair) selectRows(req sheets.ExcerptRequest) (isKept []bool, ok bool) {
 	s := &c.a.table
-	if isKept, ok = c.changedRows(s, &c.b.table); !ok {
+	isChanged, ok := c.changedRows(s, &c.b.table)
+	if !ok {
 		return nil, false
 	}
+	isKept = slices.Clone(isChanged)
 	var cells []cell
 	kept := 0
 	for i, r := range s.rows {
@@ -348,7 +357,8 @@ func (c *versionPair) selectRows(req sheets.ExcerptRequest) (isKept []bool, ok b
 			kept++
 		}
 	}
-	return isKept, 2*kept <= req.To-req.From+1
+	// Looks are compared last: that parses the changed rows, which are all rows of a rewritten workbook.
+	return isKept, 2*kept <= req.To-req.From+1 && differOnlyInValues(s, &c.b.table, isChanged)
 }
 
 // calculatesRows reports whether a formula calculates a cell in the rows that an excerpt may lack. It may do

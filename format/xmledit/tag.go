@@ -41,7 +41,7 @@ func (t Tag) Depth() int {
 // Next returns the first whole tag from an offset on, and false if there is none. It passes over comments.
 func Next(text []byte, at int) (Tag, bool) {
 	for {
-		i := bytes.IndexByte(text[at:], '<')
+		i := indexNear(text[at:], '<')
 		if at += i; i < 0 || at+1 == len(text) {
 			return Tag{}, false
 		}
@@ -54,6 +54,18 @@ func Next(text []byte, at int) (Tag, bool) {
 		}
 		at += n
 	}
+}
+
+// indexNear is bytes.IndexByte for a byte that is usually among the first, as in the cells of a sheet. There
+// a loop is faster than the call.
+func indexNear(text []byte, c byte) int {
+	const near = 12
+	for i, b := range text[:min(near, len(text))] {
+		if b == c {
+			return i
+		}
+	}
+	return bytes.IndexByte(text, c)
 }
 
 const cdata, cdataEnd = "<![CDATA[", "]]>"
@@ -94,7 +106,7 @@ func tagAt(text []byte, at int) (Tag, bool) {
 			t.To, t.Empty = at+1, !t.Ends && text[at-1] == '/'
 			return t, true
 		case '"', '\'':
-			i := bytes.IndexByte(text[at+1:], c)
+			i := indexNear(text[at+1:], c)
 			if i < 0 {
 				return Tag{}, false
 			}
