@@ -58,12 +58,12 @@ func nameOf(data []byte) string {
 
 func pathOfPiece(p pieces.Piece) string { return path.Join(piecesFolder, hex.EncodeToString(p.Sum[:])) }
 
-// errDamaged is wrapped when a content does not match its name.
+// errDamaged is wrapped when a content or a piece is missing, or does not match its name.
 var errDamaged = errors.New("damaged")
 
 func damagedError(name string) error {
 	return hint.With(fmt.Errorf("the saved copy %.8s of a working file is %w", name, errDamaged),
-		"your edits cannot be found without it; run aergo clone to get a fresh copy of the file, and repeat your edits there")
+		"your edits cannot be found without it; run aergo fsck --repair")
 }
 
 // storeContent saves a copy of a working file's bytes, and returns the hash that names the copy.
@@ -84,14 +84,23 @@ func (t *Tree) storeContent(data []byte) (string, error) {
 		return name, replace(t.own, name, t.codec.pack(nil, data))
 	}
 
-	if err := t.own.MkdirAll(piecesFolder, 0o755); err != nil {
+	all := t.scale.Cut(data)
+	if err := t.storePieces(data, all); err != nil {
 		return "", err
+	}
+	return name, replace(t.own, name, seal(name, pieces.Append([]byte(listMagic), all)))
+}
+
+// storePieces stores those pieces of data that are missing. Each appears whole or not at all, and all are
+// durable before a list names them. So a crash leaves only unnamed pieces, which removeUnused removes.
+func (t *Tree) storePieces(data []byte, all []pieces.Piece) error {
+	if err := t.own.MkdirAll(piecesFolder, 0o755); err != nil {
+		return err
 	}
 	stored, err := t.namesIn(piecesFolder)
 	if err != nil {
-		return "", err
+		return err
 	}
-	all := t.scale.Cut(data)
 	var packed []byte
 	for _, p := range all {
 		if _, isStored := slices.BinarySearch(stored, hex.EncodeToString(p.Sum[:])); isStored {
@@ -99,10 +108,16 @@ func (t *Tree) storeContent(data []byte) (string, error) {
 		}
 		packed = t.codec.pack(packed[:0], data[p.From:p.To])
 		if err := replace(t.own, pathOfPiece(p), packed); err != nil {
-			return "", err
+			return err
 		}
 	}
-	return name, replace(t.own, name, seal(name, pieces.Append([]byte(listMagic), all)))
+
+	folder, err := t.own.Open(piecesFolder)
+	if err != nil {
+		return err
+	}
+	_ = folder.Sync() // some systems cannot sync a folder
+	return folder.Close()
 }
 
 // seal appends a checksum to data about a content.
@@ -143,15 +158,24 @@ func (t *Tree) loadContent(name string) ([]byte, error) {
 
 func (t *Tree) appendUnpacked(dst []byte, file string) ([]byte, error) {
 	packed, err := t.own.ReadFile(file)
-	if err != nil {
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, err
 	}
-	return t.codec.unpack(dst, packed)
+	if err == nil {
+		dst, err = t.codec.unpack(dst, packed)
+	}
+	if err != nil {
+		return nil, damagedError(path.Base(file))
+	}
+	return dst, nil
 }
 
 // loadPieceList returns the pieces of a content, or nil if it is stored as a whole.
 func (t *Tree) loadPieceList(name string) ([]pieces.Piece, error) {
 	f, err := t.own.Open(name)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil, damagedError(name)
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -232,7 +256,7 @@ func (t *Tree) removeUnused(used map[string]bool) error {
 			continue
 		}
 		all, err := t.loadPieceList(name)
-		if err != nil && !errors.Is(err, fs.ErrNotExist) && !errors.Is(err, errDamaged) { // else the content is lost anyway
+		if err != nil && !errors.Is(err, errDamaged) { // else the content is lost anyway
 			return err
 		}
 		for _, p := range all {

@@ -146,7 +146,7 @@ damaged one, --repair adds a commit that makes the table readable again.`,
 
 func (a Commands) fsck(ctx context.Context) error {
 	return a.WithRepository(ctx, func(r repo.API) error {
-		f, err := r.Fsck(ctx)
+		f, err := a.fsckWithCopies(ctx, r)
 		if err != nil {
 			return err
 		}

@@ -158,7 +158,7 @@ func (a Commands) checkFolder(context.Context) error {
 // something.
 func (a Commands) checkRepository(ctx context.Context) error {
 	return a.WithFolder(ctx, func(r *repo.Repo) error {
-		f, err := r.Fsck(ctx)
+		f, err := a.fsckWithCopies(ctx, r)
 		if err != nil {
 			return err
 		}

@@ -38,7 +38,11 @@ func (a Commands) repair(ctx context.Context, from []string) error {
 		if err != nil {
 			return err
 		}
-		m.Done = append(settings, m.Done...)
+		copies, err := a.repairCopies(ctx, r, &m.Left)
+		if err != nil {
+			return err
+		}
+		m.Done = slices.Concat(settings, m.Done, copies)
 		if a.UI.JSON {
 			err = a.UI.PrintJSON(RepairedJSON{append([]string{}, m.Done...), m.Received, fsckShape(m.Left)})
 		} else {

@@ -1,0 +1,170 @@
+package worktree
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"path"
+	"slices"
+)
+
+// DamagedCopy is a content that is stored for a working file, and is missing or damaged.
+type DamagedCopy struct {
+	Path   string // of the working file
+	Stored string // path of the content in the repository's folder
+}
+
+// CheckCopies reads all contents that are stored for the working files, and returns the damaged ones. It
+// does not use the repository, which may be damaged too.
+func (t *Tree) CheckCopies(ctx context.Context) ([]DamagedCopy, error) {
+	for tries := 1; ; tries++ {
+		var found []DamagedCopy
+		for _, name := range sortedPaths(t.record.Files) {
+			damaged, err := t.findDamaged(ctx, t.record.Files[name])
+			if err != nil {
+				return nil, err
+			}
+			for _, content := range damaged {
+				found = append(found, DamagedCopy{Path: pathOf(name), Stored: path.Join(ownFolder, content)})
+			}
+		}
+
+		// Another process may have replaced the copies meanwhile.
+		if len(found) == 0 || tries == consistentTries || !t.isReplaced(ctx) {
+			return slices.Compact(found), nil
+		}
+		if err := t.load(); err != nil {
+			return nil, err
+		}
+	}
+}
+
+// findDamaged returns the names of a file's damaged contents.
+func (t *Tree) findDamaged(ctx context.Context, w *fileState) (damaged []string, err error) {
+	used := map[string]bool{}
+	w.uses(used)
+	delete(used, "")
+	for _, content := range sortedPaths(used) {
+		if _, err := t.loadContent(content); errors.Is(err, errDamaged) {
+			damaged = append(damaged, content)
+		} else if err != nil {
+			return nil, err
+		}
+	}
+	return damaged, ctx.Err()
+}
+
+// CopyRepair says how the damaged contents of a working file were repaired.
+type CopyRepair struct {
+	Path string
+	// IsLost is set if they could not be restored. The next Write then makes the file anew, unless it is
+	// external, in which case it is no longer tracked.
+	IsLost     bool
+	IsExternal bool
+	KeptAs     string // the new path of a file whose copy is lost; empty if it was not moved
+}
+
+// RepairCopies restores damaged contents from the working files, as far as these still have the same bytes.
+// Without its copy a file's edits cannot be told from the table's changes, and staging it could revert those.
+// So if that fails, the file is moved aside, with any edits that it has.
+func (t *Tree) RepairCopies(ctx context.Context) (done []CopyRepair, err error) {
+	damaged, err := t.CheckCopies(ctx)
+	if err != nil || len(damaged) == 0 {
+		return nil, err
+	}
+	err = t.update(ctx, func() error {
+		for _, name := range sortedPaths(t.record.Files) {
+			if isOtherTable(name) || !slices.ContainsFunc(damaged, func(c DamagedCopy) bool { return c.Path == name }) {
+				continue
+			}
+			repair, err := t.repairFile(ctx, name)
+			if err != nil {
+				return fmt.Errorf("%s: %w", name, err)
+			}
+			done = append(done, repair)
+		}
+		return nil
+	})
+	return done, err
+}
+
+// repairFile repairs the contents of all tables of a file.
+func (t *Tree) repairFile(ctx context.Context, name string) (CopyRepair, error) {
+	out := CopyRepair{Path: name, IsExternal: isExternal(name)}
+	data, err := t.read(name)
+	isMissing := errors.Is(err, fs.ErrNotExist)
+	if err == nil {
+		err = t.restoreFrom(data)
+	}
+	if err != nil && !isMissing {
+		return out, err
+	}
+
+	for _, other := range t.withOtherTables(name) {
+		w := t.record.Files[other]
+		damaged, err := t.findDamaged(ctx, w)
+		if err != nil {
+			return out, err
+		}
+		// A past copy only spares the file a new spelling when its block is checked out again.
+		w.Past = slices.DeleteFunc(w.Past, func(p pastCopy) bool { return slices.Contains(damaged, p.Copy) })
+		needed := map[string]bool{}
+		w.uses(needed)
+		out.IsLost = out.IsLost || slices.ContainsFunc(damaged, func(content string) bool { return needed[content] })
+	}
+	if !out.IsLost {
+		return out, nil
+	}
+
+	if !isMissing && !out.IsExternal {
+		if out.KeptAs, err = t.moveAside(name); err != nil {
+			return out, err
+		}
+	}
+	t.forget(name)
+	return out, nil
+}
+
+// restoreFrom stores data and its pieces anew, where they are damaged. That also restores other contents
+// whose damaged pieces data has. The next save removes anything that no file needs.
+func (t *Tree) restoreFrom(data []byte) error {
+	files := []string{nameOf(data)}
+	if t.record.Version >= versionWithPieces {
+		for _, p := range t.scale.Cut(data) {
+			if _, err := t.loadPiece(p); errors.Is(err, errDamaged) {
+				files = append(files, pathOfPiece(p))
+			}
+		}
+	}
+	if _, err := t.loadContent(files[0]); !errors.Is(err, errDamaged) {
+		return err
+	}
+
+	for _, file := range files {
+		if err := t.own.Remove(file); err != nil && !errors.Is(err, fs.ErrNotExist) {
+			return err
+		}
+	}
+	_, err := t.storeContent(data)
+	return err
+}
+
+// moveAside gives a working file an unused name with the extension .damaged, and returns that name.
+func (t *Tree) moveAside(name string) (string, error) {
+	if err := t.checkPath(name); err != nil {
+		return "", err
+	}
+	if err := t.checkClosed(name); err != nil {
+		return "", err
+	}
+	aside := name + ".damaged"
+	for n := 2; ; n++ {
+		if _, err := t.root.Lstat(aside); errors.Is(err, fs.ErrNotExist) {
+			return aside, t.root.Rename(name, aside)
+		} else if err != nil {
+			return "", err
+		}
+		aside = fmt.Sprintf("%s.%d.damaged", name, n)
+	}
+}
