@@ -471,7 +471,8 @@ func conflict(a, b []execution.Access) bool {
 func TestCommute(t *testing.T) {
 	g := generator{random.New(t)}
 	pairs := 0
-	for range tier.Rounds(t, 8000) {
+	rounds := tier.Rounds(t, 8000)
+	for range rounds {
 		saw := g.model()
 		start := g.model()
 		if g.IntN(2) == 0 {
@@ -508,8 +509,8 @@ func TestCommute(t *testing.T) {
 			t.Fatalf("on %v\none order:   %s\nthe other:   %s\n%x\n%x", start.text(), results[0], results[1], payloads[0], payloads[1])
 		}
 	}
-	if pairs < 300 {
-		t.Errorf("only %d pairs did not conflict", pairs)
+	if pairs < rounds*3/11 {
+		t.Errorf("only %d of %d pairs did not conflict", pairs, rounds)
 	}
 }
 
