@@ -71,13 +71,7 @@ func (r *resolver) resolveTerms(list []*term, sc *scope, results []Column) {
 func (r *resolver) resolveWindow(w *window, sc *scope) {
 	r.resolveAll(w.partition, sc)
 	r.resolveTerms(w.order, sc, nil)
-	isRange := slices.ContainsFunc(w.frame, func(t token) bool { return t.Word == "range" })
-	hasOffset := slices.ContainsFunc(w.frame, func(t token) bool { return t.Kind == lexer.Number })
-	for _, t := range w.order {
-		if isRange && hasOffset && t.value.odd { // SQLite measures distances between its own numbers only
-			t.value.guard, t.value.wrap, t.collation = guardValue, wrapInteger, ""
-		}
-	}
+	r.resolveRange(w, sc)
 }
 
 // resolveExpr infers the kind of an expression, and how it has to be written for that kind.

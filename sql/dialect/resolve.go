@@ -81,6 +81,7 @@ type scope struct {
 	common  []*commonTable // what WITH has named so far
 	sources []*source
 	items   []*item
+	windows []*window
 }
 
 // resolve resolves a statement or a view, and returns the error at which the other methods panic.
@@ -187,7 +188,7 @@ func (r *resolver) resolveCommonTable(c *commonTable, sc *scope) {
 
 // resolveCore resolves a part, and returns its columns and what names mean in it.
 func (r *resolver) resolveCore(p *selectCore, outer *scope) ([]Column, *scope) {
-	sc := &scope{outer: outer}
+	sc := &scope{outer: outer, windows: p.windows}
 	var columns []Column
 	for i, row := range p.values {
 		r.resolveAll(row, sc)

@@ -119,6 +119,8 @@ type window struct {
 	order     []*term
 	frame     []token
 	plain     bool // OVER name, without brackets
+
+	scaled *window // that is written instead, if the frame is in millionths: see resolveRange
 }
 
 // operation is what an expression does.

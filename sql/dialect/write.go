@@ -210,6 +210,11 @@ func (w *writer) writeOrderBy(terms []*term) {
 
 func (w *writer) writeWindow(win *window) {
 	w.put("(")
+	if win.scaled != nil {
+		w.writeScaledWindow(win.scaled)
+		w.put(")")
+		return
+	}
 	if win.base != nil {
 		w.put(lexer.Quote(win.base.Unquoted()))
 	}

@@ -1,6 +1,7 @@
 package sqlquery
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"math"
@@ -73,12 +74,37 @@ func (s *Session) register() error {
 	add("int_neg", 1, s.integerFunction(func(a, _ int64) (int64, bool) { return -a, a != math.MinInt64 }))
 	add("int_trunc", 1, s.castToInteger)
 	add("int_whole", 1, wholeNumber)
+	add(dialect.RangeFunction, 1, rangeUnits)
+	add("upper", 1, changeCase(bytes.ToUpper))
+	add("lower", 1, changeCase(bytes.ToLower))
 	for _, name := range [...]string{"sum", "avg", "total"} {
 		if err == nil {
 			err = s.conn.CreateWindowFunction("num_"+name, 1, pure, func() sqlite3.AggregateFunction { return &sumAggregate{name: name} })
 		}
 	}
 	return err
+}
+
+// changeCase makes upper or lower. Those of SQLite change only the letters of ASCII.
+func changeCase(change func([]byte) []byte) sqlite3.ScalarFunction {
+	return func(to sqlite3.Context, args ...sqlite3.Value) {
+		if args[0].Type() != sqlite3.NULL {
+			to.ResultText(string(change(args[0].RawText())))
+		}
+	}
+}
+
+// rangeUnits is dialect.RangeFunction.
+func rangeUnits(to sqlite3.Context, args ...sqlite3.Value) {
+	n, ok := operandIn(to, args[0])
+	if !ok {
+		return
+	}
+	if units, fits := dialect.RangeUnits(n); fits {
+		to.ResultInt64(units)
+		return
+	}
+	to.ResultError(fmt.Errorf("%.40s has too many digits for RANGE, which takes 12 digits and %d decimal places", n.Append(nil), dialect.RangePlaces))
 }
 
 // numberOf returns the number that a value is, which is not NULL.

@@ -256,6 +256,7 @@ func adviceForArgument(detail string) string {
 		{"to_char does not support the pattern ", "use fields such as YYYY, MM, DD, HH24, MI and SS; put other letters in double quotes"},
 		{"a number has more than ", "round the intermediate results, or exclude such rows with WHERE"},
 		{"which bitwise operators need", "use whole numbers that fit in 64 bits, or exclude such rows with WHERE"},
+		{"too many digits for RANGE", "round or divide the values in ORDER BY, as in round(x, 6)"},
 		{"a time has no date", "give a date with the time, as in '2024-01-31 14:30:00'"},
 		{" is not a date or time in ISO 8601", "write it as in '2024-01-31' or '2024-01-31 14:30:00', or exclude such rows with WHERE"},
 		{"the pattern has more than ", "use a shorter pattern, or several joined with OR"},
