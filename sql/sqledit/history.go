@@ -34,7 +34,12 @@ func (t *Transaction) replay(ctx context.Context, on edit.Base) (*Transaction, e
 			within, cancel = context.WithTimeout(ctx, left)
 		}
 		began := time.Now()
-		_, err := again.Run(within, was.sql, was.params.unpack(), discardRow)
+		var err error
+		if was.own != nil {
+			err = again.runStep(within, *was.own, true)
+		} else {
+			_, err = again.Run(within, was.sql, was.params.unpack(), discardRow)
+		}
 		if cancel(); !was.changes {
 			left -= time.Since(began)
 		}
@@ -62,6 +67,7 @@ type history struct {
 type step struct {
 	sql     string
 	params  packedParams
+	own     *Step // instead of sql and params
 	changes bool
 	answer  maphash.Hash
 	isWhole bool // it has run to its end
@@ -73,18 +79,23 @@ const stepBytes = 256
 // add records a statement, or gives up the history if it would exceed mostBytes.
 func (h *history) add(sql string, params []param.Param, changes bool, mostBytes int64) *step {
 	s := &step{sql: sql, params: pack(params), changes: changes}
-	s.answer.SetSeed(h.seed)
-
-	h.sizeBytes += int64(stepBytes + len(sql))
+	size := int64(len(sql))
 	for _, p := range params {
-		h.sizeBytes += int64(rowBytes + len(p.Value))
+		size += int64(rowBytes + len(p.Value))
 	}
+	h.record(s, size, mostBytes)
+	return s
+}
+
+// record adds a step that holds on to sizeBytes.
+func (h *history) record(s *step, sizeBytes, mostBytes int64) {
+	s.answer.SetSeed(h.seed)
+	h.sizeBytes += stepBytes + sizeBytes
 	if h.isLost = h.isLost || h.sizeBytes > mostBytes; h.isLost {
 		h.steps = nil
 	} else {
 		h.steps = append(h.steps, s)
 	}
-	return s
 }
 
 // truncate forgets all but the first steps. Queries among the rest may have seen changes that are gone, and

@@ -2,15 +2,21 @@ package sqledit
 
 import (
 	"bytes"
+	"context"
 
 	"aergo/format/keyless"
+	"aergo/ops/query"
 	rowkey "aergo/repo/state/key"
 )
 
 // newKey returns a key that sorts after all others, for a table whose files show no key.
 func (x *executor) newKey(t target) ([]rowkey.Component, error) {
 	if x.keys[t.name] == nil {
-		last, err := x.lastKey(t.id)
+		now, err := x.script.State()
+		if err != nil {
+			return nil, err
+		}
+		last, err := lastKey(x.ctx, now, t.id)
 		if err != nil {
 			return nil, err
 		}
@@ -21,12 +27,8 @@ func (x *executor) newKey(t target) ([]rowkey.Component, error) {
 
 // lastKey returns the highest key of a table that begins with a digit, as generated keys do, or "" if there
 // is none.
-func (x *executor) lastKey(tableName string) (string, error) {
-	now, err := x.script.State()
-	if err != nil {
-		return "", err
-	}
-	prefix, cursor := rowkey.TablePrefix(tableName), now.Tree.Cursor(x.ctx)
+func lastKey(ctx context.Context, now query.Snapshot, tableName string) (string, error) {
+	prefix, cursor := rowkey.TablePrefix(tableName), now.Tree.Cursor(ctx)
 	cursor.Seek(rowkey.Append(bytes.Clone(prefix), rowkey.Text(string('9'+1))))
 	if !cursor.Prev() || !bytes.HasPrefix(cursor.Key(), prefix) {
 		return "", cursor.Err()

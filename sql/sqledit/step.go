@@ -1,0 +1,122 @@
+package sqledit
+
+import (
+	"context"
+	"hash/maphash"
+
+	"aergo/ops/edit"
+	"aergo/sql/sqlquery"
+	"aergo/table"
+)
+
+// Step is a statement that its caller runs itself. A Transaction keeps it, and runs it again on a later
+// state if others have changed the same rows before the commit.
+type Step struct {
+	Changes   bool // it may write
+	Defines   bool // it may change schemas; implies Changes
+	SizeBytes int  // about what Run holds on to
+	Run       func(ctx context.Context, w *Workspace) error
+}
+
+// Workspace is what a Step reads and writes.
+type Workspace struct {
+	// Source reads the repository. In the step's context, the empty revision is the state at the start of
+	// the step.
+	Source sqlquery.Source
+	// Script has the transaction's changes. It is nil for a step that only reads.
+	Script *edit.Script
+	// IsReplay says that the step has run before, and that the client has its answer already.
+	IsReplay    bool
+	MemoryBytes int64 // that a query may take
+
+	tx     *Transaction
+	answer *maphash.Hash // nil if the work is not recorded
+}
+
+// RunStep runs a step, and records it.
+func (t *Transaction) RunStep(ctx context.Context, s Step) error { return t.runStep(ctx, s, false) }
+
+func (t *Transaction) runStep(ctx context.Context, s Step, isReplay bool) error {
+	changes := s.Changes || s.Defines
+	w := t.newWorkspace()
+	w.IsReplay = isReplay
+	if changes {
+		if err := t.openDraft(ctx); err != nil {
+			return err
+		}
+		w.Script = t.draft.Script
+	}
+	if s.Defines {
+		t.draft.Savepoint()
+		clear(t.x.tables)
+	}
+	ctx, err := t.Context(ctx)
+	if err != nil {
+		return err
+	}
+
+	record := &step{own: &s, changes: changes}
+	t.history.record(record, int64(s.SizeBytes), t.opts.WriteBytes)
+	w.answer = &record.answer
+	err = s.Run(ctx, w)
+	record.isWhole = err == nil
+	return err
+}
+
+// Inspect calls fn with a workspace for reading. The transaction does not depend on what fn reads.
+func (t *Transaction) Inspect(ctx context.Context, fn func(ctx context.Context, w *Workspace) error) error {
+	ctx, err := t.Context(ctx)
+	if err != nil {
+		return err
+	}
+	return fn(ctx, t.newWorkspace())
+}
+
+func (t *Transaction) newWorkspace() *Workspace {
+	return &Workspace{Source: t.opts.Source, MemoryBytes: t.opts.MemoryBytes, tx: t}
+}
+
+// Write adds the operations on one row to the script. It fails if the transaction grows too large.
+func (w *Workspace) Write(specs ...table.Spec) error {
+	if err := w.tx.x.chargeSize(specs); err != nil {
+		return err
+	}
+	return w.Script.Write(specs)
+}
+
+// NoteRewrite makes the transaction depend on a row as if it had changed the row.
+func (w *Workspace) NoteRewrite(r edit.Rewrite) { w.tx.draft.NoteRewrite(r) }
+
+// Observe records a part of the step's answer. If a replay observes something else, the commit fails with
+// ErrOvertaken.
+func (w *Workspace) Observe(answer []byte) {
+	if w.answer != nil {
+		_, _ = w.answer.Write(answer) // never fails
+	}
+}
+
+// Latest returns a context in which the empty revision includes the step's own changes so far.
+func (w *Workspace) Latest(ctx context.Context) (context.Context, error) { return w.tx.Context(ctx) }
+
+// Query answers a query in aergo's SQL.
+func (w *Workspace) Query(ctx context.Context, sql string, fn func(sqlquery.Row) error) error {
+	st, err := parseOne(sql, nil)
+	if err != nil {
+		return err
+	}
+	if isWrite(st.Statement) {
+		return st.ErrorAt("", "%s is not a query", st.Verb())
+	}
+	return w.tx.opts.Spare.Use(ctx, w.Source, st.names, w.MemoryBytes, func(s *sqlquery.Session) error {
+		return s.Answer(st.Statement, fn)
+	})
+}
+
+// LastKey returns the highest generated key of a table whose files show no key, or "" if there is none.
+func (w *Workspace) LastKey(ctx context.Context, tableID string) (string, error) {
+	now, err := w.Script.State()
+	if err != nil {
+		return "", err
+	}
+	return lastKey(ctx, now, tableID)
+}
