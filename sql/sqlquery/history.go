@@ -204,6 +204,14 @@ func (s *Session) allHistories() []*historyTable {
 			name: "aergo_excluded", columns: columnsOfKinds("tx, reason, table_name, key, field, words, partial bool, decided bool"),
 			arguments: []string{"REVISION"}, rows: s.excludedRows,
 		},
+		{
+			name: "aergo_status", rows: s.statusRows,
+			columns: columnsOfKinds("table_name, added integer, changed integer, removed integer, schema_changed bool, conflicts integer"),
+		},
+		{
+			name: "aergo_conflicts", columns: columnsOfKinds("table_name, key, field, ours any, theirs any, author, tx, summary"),
+			arguments: []string{"REVISION"}, rows: s.conflictRows,
+		},
 	}
 	for _, h := range all {
 		h.session = s
@@ -215,7 +223,11 @@ func (s *Session) allHistories() []*historyTable {
 func (s *Session) revision(given string) string { return cmp.Or(given, s.at) }
 
 func (s *Session) logRows(arguments []string, yield func(...any) error) error {
-	return s.source.Log(s.ctx, cmp.Or(s.revision(arguments[0]), "HEAD"), 0, func(b query.Block) error {
+	req := query.LogRequest{Rev: cmp.Or(s.revision(arguments[0]), "HEAD")}
+	if from, to, ok := cutRange(req.Rev); ok {
+		req = query.LogRequest{Without: from, Rev: to}
+	}
+	return s.source.SearchLog(s.ctx, req, func(b query.Block) error {
 		author, message := b.Producer.Name, ""
 		if len(b.Batches) > 0 {
 			author, message = b.Batches[0].Author.Name, b.Batches[0].Message
@@ -243,6 +255,12 @@ func (s *Session) findTableArgument(name string, revisions ...string) (string, b
 
 func (s *Session) diffRows(arguments []string, yield func(...any) error) error {
 	from, to := arguments[1], s.revision(arguments[2])
+	if start, end, ok := cutRange(from); ok {
+		if arguments[2] != "" {
+			return dialect.ErrorAt("", 0, "write aergo_diff('TABLE', 'FROM..TO')", "aergo_diff takes a range or two revisions, not both")
+		}
+		from, to = start, end
+	}
 	name := arguments[0]
 	if name != "" {
 		var ok bool

@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"aergo/ops/exchange"
+	"aergo/ops/explain"
 	"aergo/ops/query"
 	"aergo/repo/ref"
 	"aergo/sql/dialect"
@@ -18,11 +19,12 @@ import (
 type Source interface {
 	Reader() *query.Reader
 	Tables(ctx context.Context, at string) ([]query.Table, error)
-	Log(ctx context.Context, rev string, limit int, fn func(query.Block) error) error
+	SearchLog(ctx context.Context, req query.LogRequest, fn func(query.Block) error) error
 	Diff(ctx context.Context, from, to, tableName string, fn func(query.Difference) error) error
 	History(ctx context.Context, tableName, key, at string, fn func(query.Change) error) error
 	Blame(ctx context.Context, tableName, key, at string) ([]query.FieldBlame, error)
 	Excluded(ctx context.Context, rev string, fn func(exchange.Exclusion) error) error
+	OpenCells(ctx context.Context, req explain.OpenCellsRequest, fn func(exchange.OpenCell) error) error
 	Branches(ctx context.Context) (all []ref.Branch, current ref.Name, err error)
 	Tags(ctx context.Context) ([]ref.Tag, error)
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"aergo/ops/exchange"
+	"aergo/ops/explain"
 	"aergo/ops/query"
 	"aergo/repo/ref"
 	"aergo/sql/dialect"
@@ -73,13 +74,25 @@ func (v resolvedSource) Tables(ctx context.Context, at string) ([]query.Table, e
 	return v.Source.Tables(ctx, at)
 }
 
-// Log implements Source.
-func (v resolvedSource) Log(ctx context.Context, rev string, limit int, fn func(query.Block) error) error {
-	rev, err := v.block(ctx, rev)
+// SearchLog implements Source.
+func (v resolvedSource) SearchLog(ctx context.Context, req query.LogRequest, fn func(query.Block) error) (err error) {
+	req.Rev, err = v.block(ctx, req.Rev)
+	if err == nil && req.Without != "" {
+		req.Without, err = v.block(ctx, req.Without)
+	}
 	if err != nil {
 		return err
 	}
-	return v.Source.Log(ctx, rev, limit, fn)
+	return v.Source.SearchLog(ctx, req, fn)
+}
+
+// OpenCells implements Source.
+func (v resolvedSource) OpenCells(ctx context.Context, req explain.OpenCellsRequest, fn func(exchange.OpenCell) error) (err error) {
+	req.At, err = v.block(ctx, req.At)
+	if err != nil {
+		return err
+	}
+	return v.Source.OpenCells(ctx, req, fn)
 }
 
 // Diff implements Source.

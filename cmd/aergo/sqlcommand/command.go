@@ -29,6 +29,11 @@ Each row is one transaction, unless BEGIN and COMMIT group them. EXPLAIN shows
 the changes without making them. If a statement fails, the whole script is
 rolled back.
 
+SELECT aergo_commit('MESSAGE') commits. aergo_branch, aergo_switch, aergo_merge,
+aergo_tag, aergo_revert, aergo_resolve and aergo_propose are called in the same
+way, and aergo_status and aergo_conflicts are tables. A call takes effect at
+once, so a later failure rolls the script back only as far as the last call.
+
 --param id=5 sets :id, and --param 1=5 sets $1 or the first ?. A parameter takes
 the type of the value that it is compared with or stored in; id:=JSON gives it
 an explicit type.
@@ -84,7 +89,7 @@ It prints their connection URL, with a password, and runs until Ctrl-C.`,
 
 func runScript(ctx context.Context, a *cli.App, req repo.ExecuteRequest, format string) error {
 	return a.WithRepository(ctx, func(r repo.API) error {
-		if !repo.IsQuery(req.SQL) { // others would wait until somebody has left the pager
+		if !onlyReads(req) { // others would wait until somebody has left the pager
 			err := run(ctx, r, a.UI, format, req)
 			if err == nil && req.DryRun {
 				a.UI.Note("dry run: nothing has changed")

@@ -3,22 +3,87 @@
 package sqlcommand
 
 import (
+	"cmp"
 	"context"
 	"fmt"
+	"slices"
 
 	"aergo/cmd/aergo/cli"
 	"aergo/cmd/aergo/ui"
 	"aergo/repo"
 	"aergo/repo/shape"
+	"aergo/sql/procedure"
 	"aergo/table"
 	"aergo/table/value"
 )
 
 // run runs a script and prints its results as table, csv or jsonl; an empty format is what suits the streams.
+//
+// Procedures are called from here, and not by Execute, so that they take the way of the commands of the same
+// names: on a delegate that way leads through the network.
 func run(ctx context.Context, r repo.API, to *ui.Streams, format string, req repo.ExecuteRequest) error {
+	parts, err := procedure.Split(req.SQL, req.Params)
+	if err != nil {
+		return err
+	}
+	if parts == nil {
+		return runStatements(ctx, r, to, format, req)
+	}
+
+	first := parts[slices.IndexFunc(parts, func(p procedure.Part) bool { return p.Call != nil })].Call
+	if req.Before != "" {
+		return procedure.InTransactionError(req.SQL, 0, first)
+	}
+	if req.DryRun || req.At != "" {
+		return cli.Usagef("leave out --dry-run and --at", "%s always changes the current branch", first.Name())
+	}
+	for _, part := range parts {
+		if part.Call != nil {
+			err = runCall(ctx, r, to, format, part)
+		} else {
+			err = runStatements(ctx, r, to, format, repo.ExecuteRequest{SQL: part.SQL(), Params: part.Params})
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// onlyReads reports whether a script changes nothing, as far as that can be told before it runs.
+func onlyReads(req repo.ExecuteRequest) bool {
+	parts, _ := procedure.Split(req.SQL, req.Params) // run reports the error
+	return parts == nil && repo.IsQuery(req.SQL)
+}
+
+func openResults(to *ui.Streams, format string) (*ui.Results, error) {
 	out, err := to.Results(format)
 	if err != nil {
-		return cli.Usagef("use table, csv or jsonl", "%v", err)
+		return nil, cli.Usagef("use table, csv or jsonl", "%v", err)
+	}
+	return out, nil
+}
+
+func runCall(ctx context.Context, r repo.API, to *ui.Streams, format string, part procedure.Part) error {
+	out, err := openResults(to, format)
+	if err != nil {
+		return err
+	}
+	defer out.Close()
+
+	row, err := part.Call.Run(ctx, r, part.Texts())
+	if err != nil {
+		return err
+	}
+	printRow := printer(out, nil)
+	return cmp.Or(printRow(repo.QueryRow{Columns: part.Call.Columns}), printRow(repo.QueryRow{Values: row}))
+}
+
+// runStatements runs a script without calls of procedures, all or nothing.
+func runStatements(ctx context.Context, r repo.API, to *ui.Streams, format string, req repo.ExecuteRequest) error {
+	out, err := openResults(to, format)
+	if err != nil {
+		return err
 	}
 	var found warnings
 	defer found.print(to) // after the results

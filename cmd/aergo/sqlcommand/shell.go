@@ -30,8 +30,9 @@ func runShell(ctx context.Context, a *cli.App, r repo.API) error {
 		In: at.In, Out: flushWriter{&at}, HistoryFile: historyFile(a.Env),
 		Run: func(ctx context.Context, out io.Writer, s sqlshell.Statement) error {
 			to := streamsTo(&at, out)
-			err := cmp.Or(run(ctx, r, to, "", repo.ExecuteRequest{SQL: s.SQL, Before: s.Before, DryRun: s.Open}), to.Failed())
-			if err == nil && a.After != nil && !s.Open && !repo.IsQuery(s.SQL) {
+			req := repo.ExecuteRequest{SQL: s.SQL, Before: s.Before, DryRun: s.Open}
+			err := cmp.Or(run(ctx, r, to, "", req), to.Failed())
+			if err == nil && a.After != nil && !s.Open && !onlyReads(req) {
 				a.After(ctx, r)
 			}
 			return err

@@ -13,8 +13,8 @@ NULL OF OFFSET ON OR ORDER OVER PARTITION PRIMARY
 RECURSIVE RENAME ROLLBACK SELECT SET SUM TABLE THEN TO UNION UPDATE USING VALUES WHEN WHERE WITH`
 
 var ledgerTables = []string{
-	"aergo_blame", "aergo_branches", "aergo_columns", "aergo_diff", "aergo_excluded",
-	"aergo_history", "aergo_indexes", "aergo_log", "aergo_tables", "aergo_tags",
+	"aergo_blame", "aergo_branches", "aergo_columns", "aergo_conflicts", "aergo_diff", "aergo_excluded",
+	"aergo_history", "aergo_indexes", "aergo_log", "aergo_status", "aergo_tables", "aergo_tags",
 }
 
 func isNamePart(c byte) bool {

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 )
 
 // branchFamily works with local branches and tags.
@@ -18,7 +19,7 @@ func branchFamily() family {
 		{"merge-into", 1, (*actor).mergeInto},
 		{"rename-branch", 1, (*actor).renameBranch},
 		{"delete-branch", 1, (*actor).deleteBranch},
-		{"tag", 1, func(a *actor) bool { return a.run("tag " + a.newWord("t")) }},
+		{"tag", 1, (*actor).createTag},
 		{"delete-tag", 1, (*actor).deleteTag},
 	}}
 }
@@ -41,9 +42,9 @@ func (a *actor) checkOutNew() bool {
 
 func (a *actor) createBranch(logic string) bool {
 	name := a.newWord("b")
-	line := "branch " + name
+	line := a.orCall("branch "+name, "branch", name)
 	if logic != "" {
-		line += " --merge-logic=" + logic
+		line = "branch " + name + " --merge-logic=" + logic
 	}
 	return a.branch().logic == "" && a.run(line, func() {
 		a.repo.branches[name] = &branch{committed: a.branch().committed, logic: logic}
@@ -53,7 +54,7 @@ func (a *actor) createBranch(logic string) bool {
 func (a *actor) checkOut() bool { return a.checkOutBranch(a.pickOtherBranch()) }
 
 func (a *actor) checkOutBranch(name string) bool {
-	return name != "" && a.run("checkout "+name, func() { a.repo.current = name })
+	return name != "" && a.run(a.orCall("checkout "+name, "switch", name), func() { a.repo.current = name })
 }
 
 func (a *actor) merge() bool { return a.mergeBranch(a.pickOtherBranch()) }
@@ -67,7 +68,8 @@ func (a *actor) mergeBothWays() bool {
 func (a *actor) mergeBranch(name string) bool {
 	option, decides := a.pickMergeOption()
 	source := func() set { return a.repo.branches[name].committed }
-	return name != "" && a.run("merge "+name+option, a.mergeFrom(source, decides))
+	line := a.orCall("merge "+name+option, "merge", name, "", strings.TrimPrefix(option, " --"))
+	return name != "" && a.run(line, a.mergeFrom(source, decides))
 }
 
 func (a *actor) mergeInto() bool {
@@ -91,8 +93,13 @@ func (a *actor) renameBranch() bool {
 
 func (a *actor) deleteBranch() bool {
 	name := a.pickOtherBranch()
-	line := fmt.Sprintf("branch %s %s", a.oneOf("-d", "-D"), name)
+	line := a.oneOf(a.orCall("branch -d "+name, "delete_branch", name), a.orCall("branch -D "+name, "delete_branch", name, "true"))
 	return name != "" && name != master && a.run(line, func() { delete(a.repo.branches, name) })
+}
+
+func (a *actor) createTag() bool {
+	name := a.newWord("t")
+	return a.run(a.orCall("tag "+name, "tag", name))
 }
 
 func (a *actor) deleteTag() bool {

@@ -39,7 +39,8 @@ func (a *actor) resolveRow() bool {
 	if target == "" {
 		target = "--schema"
 	}
-	line := fmt.Sprintf("resolve %s %s %s", a.view.table(row.table).name, target, a.oneOf("--ours", "--theirs"))
+	table, side := a.view.table(row.table).name, a.oneOf("ours", "theirs")
+	line := a.orCall(fmt.Sprintf("resolve %s %s --%s", table, target, side), "resolve", table, row.row, "", side)
 	return a.run(line, a.decide(func(e *edit) bool { return e.dependent || e.overlaps(row) }))
 }
 

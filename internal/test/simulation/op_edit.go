@@ -89,7 +89,7 @@ func (a *actor) stageWrite(c cell) bool {
 }
 
 func (a *actor) commit() bool {
-	return a.view.pending > 0 && a.run("commit -m work", a.commitPending)
+	return a.view.pending > 0 && a.run(a.orCall("commit -m work", "commit", "work"), a.commitPending)
 }
 
 // change runs a command that makes edits pending. Mostly they are committed at once.

@@ -1,6 +1,9 @@
 package simulation
 
-import "slices"
+import (
+	"slices"
+	"strings"
+)
 
 // proposal is an open proposal in the hub.
 type proposal struct {
@@ -20,15 +23,19 @@ func proposalFamily() family {
 
 func (a *actor) propose() bool {
 	defer a.sparePower()() // only its answer says which branch of the hub it has pushed to
+	line, from := a.orCall("propose -m Review", "propose", "Review"), "from"
+	if strings.HasPrefix(line, "sql") {
+		from = "source"
+	}
 	push := func() {
-		if name := a.last.field("from"); a.hub.view.heads[name] != "" {
+		if name := a.last.field(from); a.hub.view.heads[name] != "" {
 			a.pushTo(name, false)()
 		}
 	}
-	if !a.run("propose -m Review", push) {
+	if !a.run(line, push) {
 		return false
 	}
-	if p := (proposal{a.last.field("number"), a.last.field("from")}); !slices.Contains(a.proposals, p) {
+	if p := (proposal{a.last.field("number"), a.last.field(from)}); !slices.Contains(a.proposals, p) {
 		a.proposals = append(a.proposals, p)
 	}
 	return true

@@ -51,12 +51,13 @@ func (a *actor) revert(count int, keepChanged bool) bool {
 		return false
 	}
 
-	line := fmt.Sprint("revert HEAD~", skip)
+	revision := fmt.Sprint("HEAD~", skip)
 	if count > 1 {
-		line = fmt.Sprintf("revert HEAD~%d..HEAD~%d", skip+count, skip)
+		revision = fmt.Sprintf("HEAD~%d..HEAD~%d", skip+count, skip)
 	}
+	line := a.orCall("revert "+revision, "revert", revision)
 	if keepChanged {
-		line += " --keep-changed"
+		line = "revert " + revision + " --keep-changed"
 	}
 	return a.run(line, func() {
 		if a.view.head() == a.before.head() {

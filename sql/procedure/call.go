@@ -1,0 +1,274 @@
+package procedure
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"aergo/internal/hint"
+	"aergo/sql/dialect"
+	"aergo/sql/lexer"
+	"aergo/sql/sqlquery"
+	"aergo/table/value"
+)
+
+// Call is a statement that calls a procedure, in one of these forms:
+//
+//	SELECT aergo_merge('fees') [AS name]    answers with the first column
+//	SELECT * FROM aergo_merge('fees')       answers with all columns
+//	CALL aergo_merge('fees', mode => $1)    likewise
+type Call struct {
+	Columns []sqlquery.Column
+	// Parameters are the names of the statement's parameters, without their sign: 1 for $1.
+	Parameters []string
+
+	definition *definition
+	constants  arguments
+	bound      map[string]string // the statement's parameter, by the procedure's
+}
+
+// Name returns the name of the procedure.
+func (c *Call) Name() string { return c.definition.name }
+
+// Run calls the procedure, and returns the encoded values of its row. params has the statement's parameters
+// as texts, except for those that are NULL.
+func (c *Call) Run(ctx context.Context, r Repository, params map[string]string) ([][]byte, error) {
+	args := arguments{}
+	for i, name := range c.definition.parameters {
+		text, ok := c.constants[name]
+		if !ok {
+			text, ok = params[c.bound[name]]
+		}
+		if ok {
+			args[name] = text
+		}
+		if text == "" && i < c.definition.required {
+			return nil, invalid(c.definition.usage(), "%s needs a value for %s", c.Name(), name)
+		}
+	}
+
+	cells, err := c.definition.run(ctx, r, args)
+	if err != nil {
+		return nil, err
+	}
+	row := make([][]byte, len(c.Columns))
+	for i := range row {
+		switch v := cells[i].(type) {
+		case string:
+			row[i] = value.AppendText(nil, v)
+		case uint64:
+			row[i] = value.AppendUint(nil, v)
+		case bool:
+			row[i] = value.AppendBool(nil, v)
+		default:
+			row[i] = value.AppendNull(nil)
+		}
+	}
+	return row, nil
+}
+
+func (d *definition) usage() string {
+	return "its parameters are " + strings.Join(d.parameters, ", ")
+}
+
+// ArgumentError says that a procedure does not take a value.
+type ArgumentError struct{ message string }
+
+func (e *ArgumentError) Error() string { return e.message }
+
+// Unwrap returns dialect.ErrStatement.
+func (e *ArgumentError) Unwrap() error { return dialect.ErrStatement }
+
+// SQLState returns Postgres' code for an invalid parameter value.
+func (e *ArgumentError) SQLState() string { return "22023" }
+
+func invalid(help, format string, args ...any) error {
+	return hint.With(&ArgumentError{fmt.Sprintf(format, args...)}, help)
+}
+
+// Parse reads the statement in a part of a source. It returns nil if the statement names no procedure, and a
+// *dialect.Error if it names one in any other way than a Call does.
+func Parse(syntax lexer.Syntax, source string, statement lexer.Span) (*Call, error) {
+	source = source[:statement.To]
+	mention, found := findMention(syntax, source, statement.From)
+	if !found {
+		return nil, nil
+	}
+
+	p := &parser{syntax: syntax, source: source, next: syntax.Scan(source, statement.From)}
+	c := &Call{definition: lookup(mention.Word), constants: arguments{}, bound: map[string]string{}}
+	c.Columns = c.definition.columns
+	isCall := p.accept("call")
+	isSelect := !isCall && p.accept("select")
+	isScalar := isSelect && !p.accept("*")
+	if !isCall && !isSelect || isSelect && !isScalar && !p.accept("from") || p.next.At != mention.At {
+		return nil, p.misplaced(mention)
+	}
+	p.take()
+	p.take() // the bracket
+	if err := p.readArguments(c); err != nil {
+		return nil, err
+	}
+
+	if isScalar {
+		c.Columns = []sqlquery.Column{{Name: c.Name(), Type: c.Columns[0].Type}}
+		if p.accept("as") {
+			if p.next.Kind != lexer.Word && p.next.Kind != lexer.Name {
+				return nil, p.unexpected()
+			}
+			c.Columns[0].Name = p.takeName()
+		}
+	}
+	if p.next.Kind != lexer.End {
+		return nil, p.misplaced(mention)
+	}
+	return c, nil
+}
+
+// findMention returns the first name of a procedure that a bracket follows.
+func findMention(syntax lexer.Syntax, source string, from int) (lexer.Token, bool) {
+	if !mayMention(source[from:]) {
+		return lexer.Token{}, false
+	}
+	for t := syntax.Scan(source, from); t.Kind != lexer.End; t = syntax.Scan(source, t.After()) {
+		if t.Kind == lexer.Word && lookup(t.Word) != nil && syntax.Scan(source, t.After()).Word == "(" {
+			return t, true
+		}
+	}
+	return lexer.Token{}, false
+}
+
+// mayMention reports whether a text has the prefix of the procedures' names. It spares nearly all statements
+// a pass of the lexer.
+func mayMention(text string) bool {
+	const prefix = "aergo"
+	for {
+		before, after, ok := strings.Cut(text, "_")
+		if !ok {
+			return false
+		}
+		if strings.EqualFold(before[max(len(before)-len(prefix), 0):], prefix) {
+			return true
+		}
+		text = after
+	}
+}
+
+// parser reads one token at a time, so that a statement of any length takes no memory.
+type parser struct {
+	syntax lexer.Syntax
+	source string
+	next   lexer.Token
+}
+
+func (p *parser) take() lexer.Token {
+	t := p.next
+	p.next = p.syntax.Scan(p.source, t.After())
+	return t
+}
+
+func (p *parser) accept(word string) bool {
+	ok := p.next.Word == word
+	if ok {
+		p.take()
+	}
+	return ok
+}
+
+// acceptSign takes a sign of two characters, which is one token in Postgres' syntax and two in SQLite's.
+func (p *parser) acceptSign(sign string) bool {
+	ok := strings.HasPrefix(p.source[p.next.At:], sign)
+	if ok {
+		p.next = p.syntax.Scan(p.source, p.next.At+len(sign))
+	}
+	return ok
+}
+
+func (p *parser) takeName() string {
+	t := p.take()
+	if t.Kind == lexer.Name {
+		return strings.Clone(t.Unquoted())
+	}
+	return strings.Clone(t.Word)
+}
+
+func (p *parser) unexpected() error {
+	const help = "an argument is a text in quotes, a number, TRUE, FALSE, NULL or a parameter"
+	if p.next.Kind == lexer.End {
+		return dialect.ErrorAt(p.source, p.next.At, help, "unexpected end of statement")
+	}
+	return dialect.ErrorAt(p.source, p.next.At, help, "%.40s is not expected here", p.next.Text)
+}
+
+func (p *parser) misplaced(name lexer.Token) error {
+	help := fmt.Sprintf("write SELECT %[1]s(...) or SELECT * FROM %[1]s(...), and nothing else", name.Word)
+	return dialect.ErrorAt(p.source, name.At, help, "%s changes the repository, so it must be a statement of its own", name.Word)
+}
+
+// readArguments reads up to the closing bracket: arguments by position, and then arguments by name.
+func (p *parser) readArguments(c *Call) error {
+	d := c.definition
+	var given []string
+	hasNamed := false
+	for !p.accept(")") {
+		if len(given) > 0 && !p.accept(",") {
+			return p.unexpected()
+		}
+
+		start, name := *p, ""
+		if word := p.takeName(); start.next.Kind == lexer.Word && p.acceptSign("=>") {
+			name, hasNamed = word, true
+		} else {
+			*p = start
+			if !hasNamed && len(given) < len(d.parameters) {
+				name = d.parameters[len(given)]
+			}
+		}
+		if !slices.Contains(d.parameters, name) || slices.Contains(given, name) {
+			return dialect.ErrorAt(p.source, start.next.At, d.usage(), "%s does not take this argument", d.name)
+		}
+		given = append(given, name)
+		if err := p.readValue(c, name); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (p *parser) readValue(c *Call, name string) error {
+	sign := ""
+	if p.next.Word == "-" && p.syntax.Scan(p.source, p.next.After()).Kind == lexer.Number {
+		sign = p.take().Text
+	}
+	switch t := p.next; {
+	case t.Kind == lexer.String:
+		c.constants[name] = strings.Clone(t.Unquoted())
+	case t.Kind == lexer.Number:
+		c.constants[name] = strings.Clone(sign + t.Text)
+	case t.Word == "true" || t.Word == "false":
+		c.constants[name] = strings.Clone(t.Word)
+	case t.Kind == lexer.Parameter && len(t.Text) > 1:
+		c.bound[name] = parameterName(t)
+		c.Parameters = append(c.Parameters, c.bound[name])
+	case t.Word != "null":
+		return p.unexpected()
+	}
+	p.take()
+
+	// Some drivers cast each text that they send.
+	if p.acceptSign("::") && !p.accept("text") && !p.accept("varchar") {
+		return p.unexpected()
+	}
+	return nil
+}
+
+// parameterName returns the name of a parameter that has one, as package param has it.
+func parameterName(t lexer.Token) string {
+	n, err := strconv.ParseInt(t.Text[1:], 10, 32)
+	if err == nil {
+		return strconv.Itoa(int(n))
+	}
+	return strings.Clone(t.Text[1:])
+}

@@ -1,0 +1,232 @@
+// Package procedure has the functions by which SQL does version control, such as aergo_commit and
+// aergo_merge. Each calls one operation of a repository, which checks the caller's rights.
+//
+// A call takes effect at once, and no ROLLBACK takes it back. So it is a whole statement, never a part of a
+// query that an engine might evaluate twice or not at all, and both aergo sql and the Postgres server run it
+// without their engines.
+package procedure
+
+import (
+	"cmp"
+	"context"
+	"errors"
+
+	"aergo/ops/edit"
+	"aergo/ops/exchange"
+	"aergo/ops/plumbing"
+	"aergo/ops/proposal"
+	"aergo/ops/remote"
+	"aergo/ops/resolve"
+	"aergo/repo/object"
+	"aergo/repo/ref"
+	"aergo/sql/sqlquery"
+	"aergo/table"
+	"aergo/table/value"
+)
+
+// Repository is the part of repo.API that procedures call.
+type Repository interface {
+	Branches(ctx context.Context) (all []ref.Branch, current ref.Name, err error)
+	CreateBranch(ctx context.Context, name ref.Name, at string) (ref.Branch, error)
+	DeleteBranch(ctx context.Context, name ref.Name, force bool) (ref.Branch, error)
+	Checkout(ctx context.Context, name ref.Name) (edit.Checkout, error)
+	Commit(ctx context.Context, req edit.CommitRequest) (edit.CommitResult, error)
+	Merge(ctx context.Context, req edit.MergeRequest) (exchange.MergeResult, error)
+	CreateTag(ctx context.Context, name ref.Name, at, message string) (ref.Tag, error)
+	Revert(ctx context.Context, name, message string) (edit.CommitResult, error)
+	Schema(ctx context.Context, tableName, at string) (*table.Schema, error)
+	Decide(ctx context.Context, req resolve.Request) (resolve.Decision, error)
+	Remotes(ctx context.Context) ([]remote.Info, error)
+	Review(ctx context.Context, req proposal.Request) (proposal.Proposal, error)
+}
+
+// CommitName is the name of the procedure that commits.
+const CommitName = "aergo_commit"
+
+// definition describes a procedure. It answers with one row.
+type definition struct {
+	name       string
+	parameters []string
+	required   int // of the first parameters
+	columns    []sqlquery.Column
+	run        func(ctx context.Context, r Repository, args arguments) ([]any, error)
+}
+
+func text(name string) sqlquery.Column { return sqlquery.Column{Name: name, Type: value.TypeText} }
+func integer(name string) sqlquery.Column {
+	return sqlquery.Column{Name: name, Type: value.TypeInteger}
+}
+
+// lookup returns the procedure of a name in lower case, or nil.
+func lookup(name string) *definition {
+	type columns = []sqlquery.Column
+	switch name {
+	case "aergo_branch":
+		return &definition{name, []string{"name", "at"}, 1, columns{text("name"), text("block")}, createBranch}
+	case "aergo_delete_branch":
+		return &definition{name, []string{"name", "force"}, 1, columns{text("name"), text("block")}, deleteBranch}
+	case "aergo_switch":
+		return &definition{name, []string{"name"}, 1, columns{text("name"), text("block")}, switchTo}
+	case CommitName:
+		return &definition{name, []string{"message"}, 1, columns{text("block"), integer("changes")}, commit}
+	case "aergo_merge":
+		result := columns{text("block"), integer("applied"), integer("conflicts"), {Name: "fast_forward", Type: value.TypeBool}}
+		return &definition{name, []string{"source", "message", "mode"}, 1, result, merge}
+	case "aergo_tag":
+		return &definition{name, []string{"name", "at", "message"}, 1, columns{text("name"), text("block")}, createTag}
+	case "aergo_revert":
+		return &definition{name, []string{"revision", "message"}, 1, columns{text("block"), integer("changes")}, revert}
+	case "aergo_resolve":
+		parameters := []string{"table_name", "key", "field", "choice", "author", "value", "message"}
+		return &definition{name, parameters, 1, columns{text("block"), integer("conflicts")}, resolveConflict}
+	case "aergo_propose":
+		return &definition{name, []string{"title", "target", "description"}, 0, columns{integer("number"), text("source")}, propose}
+	}
+	return nil
+}
+
+// arguments are the values of a call as texts, by the names of their parameters. NULL counts as not given.
+type arguments map[string]string
+
+func createBranch(ctx context.Context, r Repository, args arguments) ([]any, error) {
+	name, err := ref.ParseName(args["name"])
+	if err != nil {
+		return nil, err
+	}
+	b, err := r.CreateBranch(ctx, name, args["at"])
+	return []any{string(b.Name), b.Head.String()}, err
+}
+
+func deleteBranch(ctx context.Context, r Repository, args arguments) ([]any, error) {
+	name, err := ref.ParseName(args["name"])
+	if err != nil {
+		return nil, err
+	}
+	force := cmp.Or(args["force"], "false")
+	if force != "true" && force != "false" {
+		return nil, invalid("write force => true", "force is %.40q, and not true or false", force)
+	}
+	b, err := r.DeleteBranch(ctx, name, force == "true")
+	return []any{string(b.Name), b.Head.String()}, err
+}
+
+func switchTo(ctx context.Context, r Repository, args arguments) ([]any, error) {
+	name, err := ref.ParseName(args["name"])
+	if err != nil {
+		return nil, err
+	}
+	done, err := r.Checkout(ctx, name)
+	return []any{string(name), done.Block.String()}, err
+}
+
+// commit answers with no block if there is nothing to commit. An error would abort the caller's transaction.
+func commit(ctx context.Context, r Repository, args arguments) ([]any, error) {
+	done, err := r.Commit(ctx, edit.CommitRequest{Message: args["message"]})
+	if errors.Is(err, plumbing.ErrNothing) {
+		return []any{nil, uint64(0)}, nil
+	}
+	return []any{done.Block.String(), done.Transactions}, err
+}
+
+func merge(ctx context.Context, r Repository, args arguments) ([]any, error) {
+	req := edit.MergeRequest{Source: args["source"], Message: args["message"]}
+	switch mode := args["mode"]; mode {
+	case "":
+	case "strict":
+		req.Strict = true
+	case "ours":
+		req.Mode = object.ModeOurs
+	case "theirs":
+		req.Mode = object.ModeTheirs
+	default:
+		return nil, invalid("write 'strict', 'ours' or 'theirs'", "%.40q is not a mode of a merge", mode)
+	}
+	done, err := r.Merge(ctx, req)
+	return []any{done.Block.String(), done.Applied, max(done.CellCount, done.Open), done.FastForward}, err
+}
+
+func createTag(ctx context.Context, r Repository, args arguments) ([]any, error) {
+	name, err := ref.ParseName(args["name"])
+	if err != nil {
+		return nil, err
+	}
+	t, err := r.CreateTag(ctx, name, cmp.Or(args["at"], "HEAD"), args["message"])
+	return []any{string(t.Name), t.Block.String()}, err
+}
+
+func revert(ctx context.Context, r Repository, args arguments) ([]any, error) {
+	done, err := r.Revert(ctx, args["revision"], args["message"])
+	return []any{done.Block.String(), done.Transactions}, err
+}
+
+// resolveConflict takes a table, a key and a field as aergo_conflicts shows them: without a key the conflict
+// is in the table's columns or rules, and without a field it is all that is open in the row.
+func resolveConflict(ctx context.Context, r Repository, args arguments) ([]any, error) {
+	key, hasKey := args["key"]
+	req := resolve.Request{
+		Table: args["table_name"], Key: key, Schema: !hasKey, Field: args["field"], Of: args["author"], Message: args["message"],
+	}
+	choice := args["choice"]
+	newValue, hasValue := args["value"]
+	if (choice != "") == (req.Of != "" || hasValue) || req.Of != "" && hasValue {
+		return nil, invalid("as in aergo_resolve('stock', 'pen', 'price', 'theirs')", "give exactly one of choice, author and value")
+	}
+
+	switch {
+	case choice == "ours":
+		req.Side = object.ModeOurs
+	case choice == "theirs":
+		req.Side = object.ModeTheirs
+	case choice == "both" && hasKey && req.Field == "":
+		req.Both = true
+	case choice != "":
+		return nil, invalid("write 'ours' or 'theirs', or 'both' for two new rows with one key", "%.40q is not a choice here", choice)
+	case hasValue && (!hasKey || req.Field == ""):
+		return nil, invalid("name the key and the field", "only a cell can take a value")
+	case hasValue:
+		enc, err := parseCell(ctx, r, req.Table, req.Field, newValue)
+		if err != nil {
+			return nil, err
+		}
+		req.Set = []value.Field{{Name: req.Field, Enc: enc}}
+	}
+	done, err := r.Decide(ctx, req)
+	return []any{done.Block.String(), done.Open}, err
+}
+
+// parseCell reads a text as a value of a column. A type that was found in the data may grow, so there the
+// text says what it is.
+func parseCell(ctx context.Context, r Repository, tableName, field, text string) ([]byte, error) {
+	schema, err := r.Schema(ctx, tableName, "")
+	if err != nil {
+		return nil, err
+	}
+	typ := value.TypeAny
+	if schema != nil {
+		c, ok := schema.Column(field)
+		if ok && (!c.Found || c.Type == value.TypeText) {
+			typ = c.Type
+		}
+	}
+	enc, err := value.ParsePlain(nil, typ, []byte(text))
+	if err != nil {
+		return nil, invalid("", "column %.40s: %v", field, err)
+	}
+	return enc, nil
+}
+
+func propose(ctx context.Context, r Repository, args arguments) ([]any, error) {
+	remotes, err := r.Remotes(ctx)
+	if err != nil {
+		return nil, err
+	}
+	branches, _, err := r.Branches(ctx)
+	if err != nil {
+		return nil, err
+	}
+	p, err := r.Review(ctx, proposal.Request{
+		Remote: proposal.DefaultRemote(remotes, branches), Kind: proposal.Open,
+		Into: ref.Name(args["target"]), Title: args["title"], Text: args["description"],
+	})
+	return []any{p.Number, string(p.From)}, err
+}

@@ -1,0 +1,164 @@
+package procedure
+
+import (
+	"slices"
+	"strconv"
+	"strings"
+	"unicode/utf8"
+
+	"aergo/sql/dialect"
+	"aergo/sql/lexer"
+	"aergo/sql/param"
+	"aergo/table/value"
+)
+
+// Part is a piece of a script in aergo's SQL: one call, or the statements between two calls.
+type Part struct {
+	Call   *Call
+	Params []param.Param // that it uses
+
+	sql          string
+	line, column int // of its start in the script, from 0
+}
+
+// SQL returns the statements of a part that is no call. They are at the same lines and columns as in the
+// script, so that errors name the right place.
+func (p Part) SQL() string {
+	return strings.Repeat("\n", p.line) + strings.Repeat(" ", p.column) + p.sql
+}
+
+// Texts returns the part's parameters for Call.Run.
+func (p Part) Texts() map[string]string {
+	texts := map[string]string{}
+	for _, each := range p.Params {
+		if value.KindOf(each.Value) != value.KindNull {
+			texts[each.Name] = string(value.AppendPlain(nil, each.Value))
+		}
+	}
+	return texts
+}
+
+// Split divides a script at its calls. It returns nil if there are none. Since the parts take effect one by
+// one, it refuses all that can be found wrong without running them.
+func Split(script string, params []param.Param) ([]Part, error) {
+	if len(script) > dialect.MaxScriptBytes { // which the engine refuses
+		return nil, nil
+	}
+	if _, found := findMention(lexer.SQLite, script, 0); !found {
+		return nil, nil
+	}
+
+	s := &splitter{script: numberParameters(script), params: params, used: map[string]bool{}}
+	inTransaction := false
+	for at := 0; at < len(s.script); {
+		o := lexer.SQLite.Outline(s.script, at)
+		at = o.Next
+		switch lexer.SQLite.Scan(s.script, o.From).Word {
+		case "begin", "start":
+			inTransaction = true
+		case "commit", "end", "rollback":
+			inTransaction = false
+		}
+
+		call, err := Parse(lexer.SQLite, s.script, o.Span)
+		switch {
+		case err != nil:
+			return nil, err
+		case call == nil:
+			continue
+		case inTransaction:
+			return nil, InTransactionError(s.script, o.From, call)
+		}
+		if err := s.addPart(o.From, nil); err != nil {
+			return nil, err
+		}
+		if err := s.addPart(o.Next, call); err != nil {
+			return nil, err
+		}
+	}
+	if err := s.addPart(len(s.script), nil); err != nil {
+		return nil, err
+	}
+
+	for _, p := range params {
+		if !s.used[p.Name] {
+			return nil, dialect.ErrorAt("", 0, "write :id or $1 in the statement", "no statement uses the parameter %.40s", p.Name)
+		}
+	}
+	return s.parts, nil
+}
+
+// InTransactionError refuses a call, at an offset of a script, that stands between BEGIN and COMMIT.
+func InTransactionError(script string, at int, c *Call) error {
+	return dialect.ErrorAt(script, at, "write COMMIT before it", "%s cannot run inside a transaction", c.Name())
+}
+
+// numberParameters gives each bare ? its number, which the parts could not count by themselves.
+func numberParameters(script string) string {
+	var out strings.Builder
+	copied, highest := 0, 0
+	for t := range lexer.SQLite.Tokens(script) {
+		if t.Kind != lexer.Parameter {
+			continue
+		}
+		n, err := strconv.ParseInt(t.Text[1:], 10, 32)
+		if err == nil {
+			highest = max(highest, int(n))
+		} else if t.Text == "?" {
+			highest++
+			out.WriteString(script[copied:t.After()] + strconv.Itoa(highest))
+			copied = t.After()
+		}
+	}
+	return out.String() + script[copied:]
+}
+
+type splitter struct {
+	script string
+	params []param.Param
+	used   map[string]bool
+	parts  []Part
+
+	from, line, column int // where the next part begins
+}
+
+// addPart ends a part at an offset. It leaves out a part without statements.
+func (s *splitter) addPart(to int, call *Call) error {
+	part := Part{Call: call, sql: s.script[s.from:to], line: s.line, column: s.column}
+	isEmpty := true
+	named := map[string]bool{}
+	for t := range lexer.SQLite.Tokens(part.sql) {
+		isEmpty = isEmpty && t.Word == ";"
+		if t.Kind != lexer.Parameter || named[parameterName(t)] {
+			continue
+		}
+		name := parameterName(t)
+		named[name], s.used[name] = true, true
+		i := slices.IndexFunc(s.params, func(p param.Param) bool { return p.Name == name })
+		if i < 0 {
+			return dialect.ErrorAt(s.script, s.from+t.At, "pass it with aergo sql --param "+name+"=VALUE", "parameter %s has no value", t.Text)
+		}
+		if slices.ContainsFunc(s.params[i+1:], func(p param.Param) bool { return p.Name == name }) {
+			return dialect.ErrorAt(s.script, s.from+t.At, "pass it once", "parameter %s has two values", t.Text)
+		}
+		part.Params = append(part.Params, s.params[i])
+	}
+
+	if call == nil && !isEmpty {
+		if _, _, err := dialect.Parse(part.SQL()); err != nil {
+			return err
+		}
+	}
+	if !isEmpty {
+		s.parts = append(s.parts, part)
+	}
+
+	lastLine := strings.LastIndexByte(part.sql, '\n') + 1
+	if lastLine > 0 {
+		s.column = 0
+	}
+	s.from = to
+	s.line += strings.Count(part.sql, "\n")
+	s.column += utf8.RuneCountInString(part.sql[lastLine:])
+	return nil
+}

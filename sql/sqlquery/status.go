@@ -1,0 +1,108 @@
+package sqlquery
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"strings"
+
+	"aergo/ops/exchange"
+	"aergo/ops/explain"
+	"aergo/ops/query"
+	"aergo/table/keytext"
+	"aergo/table/value"
+)
+
+// cutRange splits FROM..TO, in which an end that is left out is HEAD.
+func cutRange(revision string) (from, to string, isRange bool) {
+	from, to, isRange = strings.Cut(revision, "..")
+	return cmp.Or(from, "HEAD"), cmp.Or(to, "HEAD"), isRange
+}
+
+// tableStatus is a row of aergo_status.
+type tableStatus struct {
+	rows          map[query.DifferenceKind]int
+	schemaChanged bool
+	conflicts     int
+}
+
+// statusRows gives a row for each table with uncommitted changes or conflicts.
+func (s *Session) statusRows(_ []string, yield func(...any) error) error {
+	tables := map[string]*tableStatus{}
+	of := func(name string) *tableStatus {
+		if tables[name] == nil {
+			tables[name] = &tableStatus{rows: map[query.DifferenceKind]int{}}
+		}
+		return tables[name]
+	}
+
+	err := s.source.Diff(s.ctx, s.at, s.at, "", func(d query.Difference) error {
+		if d.Schema {
+			of(d.Table).schemaChanged = true
+		} else {
+			of(d.Table).rows[d.Kind]++
+		}
+		return nil
+	})
+	if err != nil {
+		return err
+	}
+	err = s.source.OpenCells(s.ctx, explain.OpenCellsRequest{At: s.at}, func(c exchange.OpenCell) error {
+		of(c.Table).conflicts++
+		return nil
+	})
+	if err != nil {
+		return err
+	}
+
+	for _, name := range slices.Sorted(maps.Keys(tables)) {
+		t := tables[name]
+		err := yield(orNull(name), t.rows[query.Added], t.rows[query.Changed], t.rows[query.Removed], t.schemaChanged, t.conflicts)
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// conflictRows gives a row for each value that competes with the one that a branch shows.
+func (s *Session) conflictRows(arguments []string, yield func(...any) error) error {
+	return s.source.OpenCells(s.ctx, explain.OpenCellsRequest{At: s.revision(arguments[0])}, func(c exchange.OpenCell) error {
+		var key any
+		if len(c.Key) > 0 {
+			key = keytext.Format(c.Key)
+		}
+		for _, claim := range c.Others {
+			var author, tx any
+			if claim.By != nil {
+				author, tx = claim.By.Author.Name, claim.By.Transaction.String()
+			}
+			err := yield(orNull(c.Table), key, orNull(c.Field), contentOf(c.Ours), contentOf(claim.Version), author, tx, orNull(c.Summary))
+			if err != nil {
+				return err
+			}
+		}
+		return nil
+	})
+}
+
+// contentOf returns one side of a conflict as a cell: a value, a whole row as a record, or nil.
+func contentOf(v exchange.Version) any {
+	switch {
+	case !v.Known || !v.Exists:
+		return nil
+	case v.Words != "":
+		return v.Words
+	case v.Value != nil:
+		return v.Value
+	}
+	fields := slices.SortedFunc(slices.Values(v.Fields), func(a, b value.Field) int { return strings.Compare(a.Name, b.Name) })
+	return value.AppendRecord(nil, fields)
+}
+
+func orNull(text string) any {
+	if text == "" {
+		return nil
+	}
+	return text
+}
