@@ -45,7 +45,7 @@ type SchemaChange struct {
 	DropIndexes []string      `json:",omitempty"`
 	Indexes     []table.Index `json:",omitempty"`
 	// Notes sets notes of the schema, by name. An empty text removes a note.
-	Notes map[string]string `json:",omitempty"`
+	Notes map[string]string
 	// RenameTo is the table's new name, or empty.
 	RenameTo string `json:",omitempty"`
 }
