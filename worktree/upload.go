@@ -276,7 +276,7 @@ func (p *UploadPlan) importRows(ctx context.Context, api repo.API, isDryRun bool
 	if p.IsNew || p.Base == "" {
 		done, err = api.Import(ctx, bytes.NewReader(p.Data), req)
 	} else {
-		done, err = importer.RunSince(ctx, api, p.Name, p.Data, p.Base, req)
+		done, err = importer.RunSince(ctx, api, importer.Export{Name: p.Name, Data: p.Data, Revision: p.Base, AddsToCounters: true}, req)
 	}
 
 	out := UploadResult{Tables: []StageResult{{

@@ -12,16 +12,25 @@ import (
 	"aergo/table"
 )
 
-// RunSince is like Run for a file that was exported at a revision. It keeps what others have changed since.
-// If they have changed the same cells, it fails with change.ErrDisputed and changes nothing. Counters are set
-// to the file's numbers, so importing it twice is harmless. name is the file's name in errors.
-func RunSince(ctx context.Context, api API, name string, data []byte, rev string, req Request) (out Result, err error) {
-	e, v, err := copyAt(ctx, api, rev, req.Table, req.Format)
+// Export is a file that was exported at a revision, and edited since.
+type Export struct {
+	Name     string // for errors
+	Data     []byte
+	Revision string
+	// AddsToCounters adds the differences in counters to the table, as for a working file. Otherwise counters
+	// are set to the file's numbers, so that importing it twice is harmless.
+	AddsToCounters bool
+}
+
+// RunSince is like Run for an export. It keeps what others have changed since. If they have changed the same
+// cells, it fails with change.ErrDisputed and changes nothing.
+func RunSince(ctx context.Context, api API, file Export, req Request) (out Result, err error) {
+	e, v, err := copyAt(ctx, api, file.Revision, req.Table, req.Format)
 	if err != nil {
 		return out, err
 	}
-	if err := e.Find(v, ReadSettings{Format: req.Format, Order: req.Dates, Known: v.Reading.Known, once: &req}, data, false); err != nil {
-		return out, fmt.Errorf("%s: %w", name, err)
+	if err := e.Find(v, ReadSettings{Format: req.Format, Order: req.Dates, Known: v.Reading.Known, once: &req}, file.Data, false); err != nil {
+		return out, fmt.Errorf("%s: %w", file.Name, err)
 	}
 	if len(e.Fresh) > 0 && !req.AddColumns {
 		return out, &UnknownColumnsError{Table: req.Table, Columns: e.Fresh}
@@ -32,15 +41,19 @@ func RunSince(ctx context.Context, api API, name string, data []byte, rev string
 		return c.Removed || !isLostIn(req.Format, column.Type, f.Before, f.After)
 	})
 
-	since, _ := ChangedSince(ctx, api, req.Table, rev) // on an error, all rows are compared
-	m, err := e.Merge(ctx, since, change.Counters{})
+	var counters change.Counters
+	if file.AddsToCounters {
+		counters = change.CountersOf(e.Table.Schema)
+	}
+	since, _ := ChangedSince(ctx, api, req.Table, file.Revision) // on an error, all rows are compared
+	m, err := e.Merge(ctx, since, counters)
 	if err != nil {
 		return out, err
 	}
 	if len(m.Disputed) > 0 {
-		return out, m.Disputed.ConflictError(name)
+		return out, m.Disputed.ConflictError(file.Name)
 	}
-	transactions, _, err := e.Transactions(m.ForTable, change.Counters{})
+	transactions, _, err := e.Transactions(m.ForTable, counters)
 	if err != nil {
 		return out, err
 	}

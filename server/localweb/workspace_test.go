@@ -351,3 +351,25 @@ func TestChangesAreGuarded(t *testing.T) {
 	})
 	refuse(ann, onBranch, "a branch of your own")
 }
+
+func TestUploadsInAnotherFormatAddToCounters(t *testing.T) {
+	t.Parallel()
+	ann, ben := teamWithStock(t)
+	ann.terminal(func(r repo.API) error {
+		_, err := r.ChangeSchema(t.Context(), repo.SchemaChange{Table: "stock", Counters: []string{"price"}})
+		return err
+	})
+	ann.page("commit", "message=Count", http.StatusOK)
+	ann.sync("Pushed")
+	ben.sync("Pulled")
+
+	for m, price := range map[*member]string{ann: "23", ben: "25"} {
+		m.page("download?table=stock", "", http.StatusOK)
+		file := `[{"id":1,"name":"Ink","price":50},{"id":2,"name":"Pen","price":` + price + `}]`
+		m.mustUpload("name=stock.json&table=stock", file)
+		m.upload("name=stock.json&table=stock", file) // the same file again adds nothing
+	}
+	ann.sync("Pushed")
+	ben.sync("Pushed")
+	ben.wantFile("stock.csv", "id;name;price\n2;Pen;28\n1;Ink;50\n")
+}

@@ -58,7 +58,7 @@ func (a Commands) importSince(
 		if err != nil {
 			return err
 		}
-		done, err = importer.RunSince(ctx, r, file, data, base, o.ImportRequest)
+		done, err = importer.RunSince(ctx, r, importer.Export{Name: file, Data: data, Revision: base}, o.ImportRequest)
 		return err
 	})
 	return done, known, err

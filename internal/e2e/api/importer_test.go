@@ -46,7 +46,7 @@ func (l ledger) run(file string, req imports.Request) (imports.Result, error) {
 // since imports a file that was exported after the first import.
 func (l ledger) since(file string, req imports.Request) (imports.Result, error) {
 	req.Table, req.Format = "t", "csv"
-	return imports.RunSince(l.t.Context(), l, "t.csv", []byte(file), l.base, req)
+	return imports.RunSince(l.t.Context(), l, imports.Export{Name: "t.csv", Data: []byte(file), Revision: l.base}, req)
 }
 
 // bothWays has a test import without a base and with one. While the table is as it began, they have to agree.
