@@ -153,8 +153,9 @@ func (x *Executor) recordOutcome(span *Span, i int) {
 		x.conflicts.Decide(id, cellmerge.Done)
 	}
 
+	isCall := it.tx.Kind == object.TransactionCall || editions.Of(x.edition).WritesAfterCalls && it.tx.RevertsCall()
 	for j := range d.watched {
-		if it.tx.Kind == object.TransactionCall {
+		if isCall {
 			x.conflicts.ApplyCall(&d.watched[j])
 		} else if !span.Merged && x.conflicts.ApplyEdit(&d.watched[j]) {
 			x.isOpaque = true

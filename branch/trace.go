@@ -19,7 +19,7 @@ type TxTrace struct {
 	After   [][]byte              // row after each effect; nil if absent
 	Output  *execution.CallOutput // result and events of a call, or nil
 	Revert  *object.Revert        // its mark as a revert, or nil
-	// IsOfContract is set for a call, and for the strict revert of one.
+	// IsOfContract is set for a call, and for the marked revert of one.
 	IsOfContract bool
 }
 
@@ -82,7 +82,7 @@ func (l *Ledger) traceSpan(ctx context.Context, overlay *Overlay, span *Span, fn
 			return nil
 		}
 		t := TxTrace{Batch: span.Batch, Index: index, Effects: out.Effects, Output: out.Told()}
-		t.IsOfContract = tx.Kind == object.TransactionCall || tx.IsStrict()
+		t.IsOfContract = tx.Kind == object.TransactionCall || tx.RevertsCall()
 		if mark, ok := tx.Revert(); ok {
 			t.Revert = &mark
 		}

@@ -12,27 +12,19 @@ import (
 	"aergo/table/value"
 )
 
-// A value that is put after a call may include what the call did. The revert of a payment is such a put:
+// A value that is put after a call may include what the call did:
 //
 //	theirs: t1: call pay(c, b, 52)   c: 48
 //	        t2: call pay(c, a, 6)    c: 42
-//	        t3: revert of t2         put c=48, put a=100
+//	        t3: put c=48             to refund the 6
 //
 // If t1 waits on the target, t3 would take 52 from c and give them to nobody. If t1 ran after t3, it would
 // take them twice. And if t3 ran after a call that followed it, it would undo a part of that call. So from
 // edition 3 on, a put into a table that calls write keeps its place among the calls, or waits.
 //
 // It waits, too, if a call gives another result on the target than its author saw. Had the target paid 10
-// to a, t2 would leave 116 there, and t3 would take back 16. The cells of the two sides do not show that,
-// since the call has not run yet, so the trial compares the values as it goes.
-//
-// A contract keeps invariants between rows, such as their sum, so a revert that puts several rows is only
-// right for the values that its author saw. Such a revert is marked as strict. It waits after any change
-// of these values other than an addition, and nobody can force it: that would destroy other payments. For the
-// same reason it stays where it has run, as a call does.
-
-// overtakenRevert is the text of the exclusion for a strict transaction.
-const overtakenRevert = "it reverts a call whose rows have changed since; drop it, and reverse the call by another call"
+// to c, t2 would leave 52 there, and t3 would destroy that payment. The cells of the two sides do not show
+// that, since the call has not run yet, so the trial compares the values as it goes.
 
 // callOrder records where the incoming transactions stand among the calls, during one trial.
 type callOrder struct {
@@ -54,13 +46,13 @@ func (t *trial) findCallOrder() callOrder {
 	for i := range t.txs {
 		in := &t.txs[i]
 		order.followsWaiting[in.Tx] = isWaiting
-		isWaiting = isWaiting || in.isCall() && !in.isOut && t.merge.Left[in.Tx]
+		isWaiting = isWaiting || in.isCall && !in.isOut && t.merge.Left[in.Tx]
 	}
 	runs := false
 	for i := len(t.txs) - 1; i >= 0; i-- {
 		in := &t.txs[i]
 		order.precedesCall[in.Tx] = runs
-		runs = runs || in.isCall() && !in.isOut && !t.merge.Left[in.Tx]
+		runs = runs || in.isCall && !in.isOut && !t.merge.Left[in.Tx]
 	}
 	return order
 }
@@ -72,11 +64,11 @@ func (o callOrder) recordEffects(in *incomingTx, effects []execution.Effect) {
 	}
 	for _, e := range effects {
 		for name := range rowcodec.Fields(e.Row) {
-			o.lastCalled[rowField{string(e.Key), string(name)}] = in.isCall()
+			o.lastCalled[rowField{string(e.Key), string(name)}] = in.isCall
 		}
 		for _, f := range e.Fields {
-			if in.isCall() || f.Kind <= execution.FieldUnset {
-				o.lastCalled[rowField{string(e.Key), f.Name}] = in.isCall()
+			if in.isCall || f.Kind <= execution.FieldUnset {
+				o.lastCalled[rowField{string(e.Key), f.Name}] = in.isCall
 			}
 		}
 	}
@@ -85,13 +77,6 @@ func (o callOrder) recordEffects(in *incomingTx, effects []execution.Effect) {
 // checkCalledPuts returns an exclusion if the transaction would replace a value other than its author saw in
 // a table that calls write, and must not. Otherwise it returns nil.
 func (t *trial) checkCalledPuts(in *incomingTx) *object.Exclusion {
-	if t.isStrict(in.tx) && !t.isInPlace(in) {
-		x := cmp.Or(t.findChangedCell(in, func(rowField) bool { return true }), t.findWaitingEdit(in))
-		if x != nil {
-			x.Reason, x.Found = object.ReasonContract, []byte(overtakenRevert)
-		}
-		return x
-	}
 	if !in.followsCall || t.merge.Forced[in.Tx] {
 		return nil
 	}
@@ -123,26 +108,11 @@ func (t *trial) findChangedCell(in *incomingTx, isChecked func(rowField) bool) *
 	return nil
 }
 
-// findWaitingEdit returns an exclusion if the transaction's author saw an edit of one of its rows that waits
-// here. The values may be those that the author saw by chance, and the put would count as replacing the edit.
-func (t *trial) findWaitingEdit(in *incomingTx) *object.Exclusion {
-	waits := func(other *incomingTx) bool { return !other.isOut && t.merge.Left[other.Tx] && t.Saw(in.Tx, other.Tx) }
-	for i, op := range in.ops {
-		if slices.ContainsFunc(t.byRow[string(op.Key)], waits) {
-			return &object.Exclusion{Op: uint64(i), Key: op.Key}
-		}
-	}
-	return nil
-}
-
 // changesAlike reports whether the transaction's share turns now into the value f, and now is the value that
 // its author saw. Both may be greater by the same amount, which the target has added.
 func (t *trial) changesAlike(in *incomingTx, row []byte, f operation.Arg, now []byte) bool {
 	share, hasShare := t.shareOf(in.Tx, rowField{string(row), f.Name})
-	if !hasShare {
-		return operation.SeenMatches(f.Seen, now) && (t.found.Rulings[in.Tx] == nil || !t.isStrict(in.tx))
-	}
-	if value.Same(share, f.Value) || !value.IsNumber(share) || !value.IsNumber(f.Value) || !value.IsNumber(now) {
+	if !hasShare || value.Same(share, f.Value) || !value.IsNumber(share) || !value.IsNumber(f.Value) || !value.IsNumber(now) {
 		return operation.SeenMatches(f.Seen, now)
 	}
 	negated, err := value.AppendNegated(nil, share)
@@ -155,28 +125,6 @@ func (t *trial) changesAlike(in *incomingTx, row []byte, f operation.Arg, now []
 	}
 	seen, err := value.Add(f.Value, decrease)
 	return err == nil && operation.SeenMatches(f.Seen, seen)
-}
-
-func (p *planner) isStrict(tx *object.Transaction) bool {
-	return p.rules.WritesAfterCalls && tx.IsStrict()
-}
-
-// isInPlace reports whether the transaction's values are there already and its ruling changes none, as after
-// another revert of the same call.
-func (t *trial) isInPlace(in *incomingTx) bool {
-	isThere := func(row []byte, field string, v []byte) bool {
-		now, _, err := t.overlay.Field(row, field)
-		return !t.fail(err) && value.Same(now, v)
-	}
-	for _, op := range in.ops {
-		if slices.ContainsFunc(op.Fields, func(f operation.Arg) bool { return !isThere(op.Key, f.Name, f.Value) }) {
-			return false
-		}
-	}
-	ruling := t.found.Rulings[in.Tx]
-	return ruling == nil || !slices.ContainsFunc(ruling.Effects, func(e execution.Effect) bool {
-		return slices.ContainsFunc(e.Fields, func(f execution.FieldEffect) bool { return !isThere(e.Key, f.Name, f.Value) })
-	})
 }
 
 // shareOf returns the value that the ruling of tx gives a cell, and whether it changes the cell.

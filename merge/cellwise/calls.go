@@ -53,7 +53,7 @@ func (p *planner) mayBeCalled(row string) bool {
 		p.callable = p.findCallable()
 	}
 	kind, name, _, err := key.Split([]byte(row))
-	return p.callable.isAll || err == nil && kind == key.KindRow && p.callable.tables[name]
+	return p.callable.isAll || err == nil && kind == key.KindRow && (p.callable.tables[name] || p.revertedTables[name])
 }
 
 // findCallable returns the tables that the contracts of both sides and of the merge bases write.

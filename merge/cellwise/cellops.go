@@ -53,7 +53,7 @@ func (h *history) operations(id cellmerge.Tx) (ops []operation.Op, body *object.
 
 // decode returns a copy of the table operations of tx that the caller may retain.
 func (h *history) decode(tx *object.Transaction, dict any) (ops []operation.Op) {
-	h.ledger.Runtime.Operations(tx, dict, func(decoded []operation.Op) {
+	h.withOperations(tx, dict, func(decoded []operation.Op) {
 		ops = slices.Clone(decoded)
 		for i := range ops {
 			ops[i].Key, ops[i].Fields = slices.Clone(ops[i].Key), slices.Clone(ops[i].Fields)
@@ -73,8 +73,8 @@ func (h *history) loadBatchOps(id object.Hash) *batchOps {
 	isWanted := func(op operation.Op) bool { return h.wanted[string(op.Key)] }
 	h.eachTransaction(&branch.ChunkReader{Chain: h.ledger.Chain}, batch, 0,
 		batch.Count, func(id cellmerge.Tx, tx *object.Transaction, dict any) {
-			h.ledger.Runtime.Operations(tx, dict, func(ops []operation.Op) {
-				if tx.Kind != object.TransactionCall && !slices.ContainsFunc(ops, isWanted) {
+			h.withOperations(tx, dict, func(ops []operation.Op) {
+				if !h.runsAgain(tx) && !slices.ContainsFunc(ops, isWanted) {
 					return
 				}
 				place, isDone := h.origin(id)

@@ -64,7 +64,7 @@ func (p *planner) findClashes() {
 	results := [...]*derived.Records{derived.NewRecords(p.ctx, p.ours.state), derived.NewRecords(p.ctx, p.theirs.state)}
 	for i := 0; i < len(candidates) && p.err == nil; i++ {
 		c := candidates[i]
-		p.ledger.Runtime.Operations(c.in.tx, c.in.dict, func(ops []operation.Op) {
+		p.withOperations(c.in.tx, c.in.dict, func(ops []operation.Op) {
 			if c.isConfirmed(&ops[0], base[i], results) && (theirs == nil || leadsTo(&ops[0], base[i], theirs[i])) {
 				p.addClash(c, &ops[0])
 			}
@@ -124,8 +124,8 @@ func (p *planner) readTargetPuts(byRow map[string]*clash) bool {
 		batch := p.batch(id)
 		p.extendHorizon(p.header(batch.Mark.Block).TimeMillis)
 		p.eachTransaction(chunks, batch, run.First, run.Count, func(id cellmerge.Tx, tx *object.Transaction, dict any) {
-			hasCall = hasCall || tx.Kind == object.TransactionCall
-			p.ledger.Runtime.Operations(tx, dict, func(ops []operation.Op) {
+			hasCall = hasCall || p.runsAgain(tx)
+			p.withOperations(tx, dict, func(ops []operation.Op) {
 				for i := range ops {
 					if c := byRow[string(ops[i].Key)]; c != nil {
 						c.recordTargetOp(id, &ops[i], len(ops) == 1 && p.isEdit(id, c.row.key))

@@ -9,6 +9,7 @@ import (
 	"aergo/branch/ancestry"
 	"aergo/branch/conflicts"
 	"aergo/branch/runset"
+	"aergo/repo/editions"
 	"aergo/repo/object"
 	"aergo/repo/state"
 	"aergo/table/cellmerge"
@@ -20,6 +21,7 @@ import (
 type history struct {
 	ctx    context.Context
 	ledger *branch.Ledger
+	rules  editions.Rules // of the block that is being made or validated
 	nodes  state.NodeReader
 	err    error
 	// horizonMillis is the time of the oldest block that was needed, or 0; see branch.Horizon.
@@ -59,14 +61,14 @@ type difference struct {
 	call cellmerge.Tx
 }
 
-func newHistory(ctx context.Context, l *branch.Ledger, nodes state.NodeReader, heads ...branch.Block) *history {
+func newHistory(ctx context.Context, l *branch.Ledger, rules editions.Rules, m branch.Sides) *history {
 	h := &history{
-		ctx: ctx, ledger: l, nodes: nodes, chunks: branch.ChunkReader{Chain: l.Chain},
+		ctx: ctx, ledger: l, rules: rules, nodes: m.Nodes, chunks: branch.ChunkReader{Chain: l.Chain},
 		blocks: map[object.Hash]*blockView{}, batches: map[object.Hash]branch.Batch{}, bases: map[[2]cellmerge.Block][]cellmerge.Block{},
 		reverts: map[object.Hash][]revertTx{}, marks: map[cellmerge.Tx]object.Revert{},
 	}
 	h.setWantedRows(nil)
-	h.origins.init(heads)
+	h.origins.init([]branch.Block{m.Target, m.Source})
 	return h
 }
 

@@ -24,11 +24,11 @@ type incomingTx struct {
 	// source either, it was given up, or its author's key is revoked.
 	isOut bool
 	ops   []operation.Op // nil unless its rows are contested
+	// isCall is set for a call, and for a revert that merges like one: see callreverts.go.
+	isCall bool
 	// followsCall is set, from edition 3 on, if the merge runs a call before this transaction.
 	followsCall bool
 }
-
-func (t *incomingTx) isCall() bool { return t.tx.Kind == object.TransactionCall }
 
 // rowKeys returns the distinct state keys of the transaction's rows, in the order of its operations.
 func (t *incomingTx) rowKeys() []string {
@@ -137,11 +137,14 @@ func (p *planner) readIncoming(spans []branch.Span) {
 		s := &spans[i]
 		isRevoked := p.Directory.KeyState(s.Batch.Author.Key) == directory.Revoked
 		p.eachTransaction(chunks, s.Batch, s.First, s.Count, func(id cellmerge.Tx, tx *object.Transaction, dict any) {
-			t := incomingTx{Tx: id, span: s, tx: tx, dict: dict}
+			t := incomingTx{Tx: id, span: s, tx: tx, dict: dict, isCall: p.runsAgain(tx)}
 			t.isOut = isRevoked || s.Merged && (s.Verdict == object.VerdictDropped || p.status(p.theirs, id).IsAbsent)
 			t.followsCall = p.hasCalls && p.rules.WritesAfterCalls
-			p.hasCalls = p.hasCalls || t.isCall() && !t.isOut
-			p.ledger.Runtime.Operations(tx, dict, func(ops []operation.Op) {
+			p.hasCalls = p.hasCalls || t.isCall && !t.isOut
+			if p.revertsCall(tx) {
+				p.recordRevertedTables(&t)
+			}
+			p.withOperations(tx, dict, func(ops []operation.Op) {
 				t.rows = allocate(&lists, len(ops))
 				for j := range ops {
 					row := p.touched[string(ops[j].Key)]

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -16,10 +17,18 @@ import (
 	"aergo/repo/ref"
 )
 
-const bankSource = `CREATE TABLE accounts (id TEXT PRIMARY KEY, balance INTEGER CHECK (balance >= 0));
+const bankSource = `CREATE TABLE accounts (id TEXT PRIMARY KEY, balance INTEGER CHECK (balance >= 0), locked INTEGER CHECK (locked >= 0));
 CREATE FUNCTION pay(payer TEXT, payee TEXT, amount INTEGER) AS
   UPDATE accounts SET balance = balance - amount WHERE id = payer;
   UPDATE accounts SET balance = balance + amount WHERE id = payee;
+END;
+CREATE FUNCTION tithe(payer TEXT, payee TEXT, amount INTEGER) AS
+  LET due = (SELECT balance FROM accounts WHERE id = payer) % amount;
+  UPDATE accounts SET balance = balance - due WHERE id = payer;
+  UPDATE accounts SET balance = balance + due WHERE id = payee;
+END;
+CREATE FUNCTION freeze(owner TEXT, unused TEXT, amount INTEGER) AS
+  UPDATE accounts SET balance = balance - amount, locked = locked + amount WHERE id = owner;
 END;`
 
 var (
@@ -39,7 +48,7 @@ func newBank(t *testing.T) *bank {
 	_, err := r.SetContract(t.Context(), "bank", []byte(bankSource))
 	must.Do(t, err)
 	for _, name := range accounts {
-		repotest.Apply(t, r, fmt.Sprintf(`{"op":"insert","table":"accounts","key":%q,"fields":{"balance":100}}`, name))
+		repotest.Apply(t, r, fmt.Sprintf(`{"op":"insert","table":"accounts","key":%q,"fields":{"balance":100,"locked":0}}`, name))
 	}
 	repotest.Commit(t, r, "start")
 	for _, name := range bankBranches {
@@ -49,8 +58,8 @@ func newBank(t *testing.T) *bank {
 	return &bank{t: t, r: r}
 }
 
-// play carries out a step such as "ann pay a b 50" or "ben merge ann", and returns the branch's balances. A
-// step that the product refuses has no effect.
+// play carries out a step such as "ann pay a b 50" or "ben merge ann", and returns the branch's balances,
+// with what is locked. A step that the product refuses has no effect.
 func (b *bank) play(step string) (balances [3]int) {
 	b.played = append(b.played, step)
 	words, ctx := strings.Fields(step), b.t.Context()
@@ -58,8 +67,8 @@ func (b *bank) play(step string) (balances [3]int) {
 
 	var err error
 	switch args := words[2:]; words[1] {
-	case "pay":
-		err = b.commit(fmt.Sprintf(`{"call":"bank.pay","args":[%q,%q,%s]}`, args[0], args[1], args[2]))
+	case "pay", "tithe", "freeze":
+		err = b.commit(fmt.Sprintf(`{"call":"bank.%s","args":[%q,%q,%s]}`, words[1], args[0], args[1], args[2]))
 	case "move":
 		const incr = `{"op":"incr","table":"accounts","key":%q,"fields":{"balance":%s}}`
 		err = b.commit(fmt.Sprintf(`{"tx":[`+incr+","+incr+"]}", args[0], "-"+args[2], args[1], args[2]))
@@ -69,6 +78,8 @@ func (b *bank) play(step string) (balances [3]int) {
 		_, err = b.r.Revert(ctx, "HEAD", "")
 	case "merge":
 		_, err = b.r.Merge(ctx, repo.MergeRequest{Source: args[0]})
+	case "ours":
+		_, err = b.r.Merge(ctx, repo.MergeRequest{Source: args[0], Mode: object.ModeOurs})
 	case "theirs":
 		_, err = b.r.Merge(ctx, repo.MergeRequest{Source: args[0], Mode: object.ModeTheirs})
 	case "replay":
@@ -81,8 +92,11 @@ func (b *bank) play(step string) (balances [3]int) {
 	}
 
 	for i, name := range accounts {
-		balances[i], err = strconv.Atoi(repotest.Field(b.t, b.r, "accounts", name, "balance"))
-		must.Do(b.t, err)
+		for _, field := range []string{"balance", "locked"} {
+			amount, err := strconv.Atoi(repotest.Field(b.t, b.r, "accounts", name, field))
+			must.Do(b.t, err)
+			balances[i] += amount
+		}
 	}
 	return balances
 }
@@ -165,7 +179,7 @@ func TestPutsKeepTheirPlaceAmongCalls(t *testing.T) {
 		{
 			"a revert beside additions",
 			"ann pay a b 20; ann revert; ben move a c 5; ben merge ann",
-			[3]int{95, 100, 105},
+			[3]int{75, 120, 105},
 		},
 		{
 			"additions that are given up after a call has built on them",
@@ -204,6 +218,21 @@ func TestPutsKeepTheirPlaceAmongCalls(t *testing.T) {
 			[3]int{100, 100, 100},
 		},
 		{
+			"a revert of which one field is there by chance",
+			"ann freeze a - 20; ben merge ann; ann revert; ben move b a 20; ben merge ann",
+			[3]int{120, 80, 100},
+		},
+		{
+			"additions after calls that each side has run in another order",
+			"ben pay c b 60; ann pay c b 60; ben revert; cyd merge ann; ann revert; ann ours ben; cyd merge ben; ann move c a 60; cyd merge ann",
+			[3]int{160, 100, 40},
+		},
+		{
+			"additions that cancel out beside a call with another result",
+			"ann move a c 10; ann revert; ben tithe c a 60; ann revert; ann ours ben; ben pay c b 10; ben theirs ann",
+			[3]int{130, 110, 60},
+		},
+		{
 			"puts between calls",
 			"ann pay a b 10; ann put b 7; ann pay b c 5; ann put b 9; ben move a c 1; ben merge ann",
 			[3]int{89, 9, 106},
@@ -233,14 +262,17 @@ func TestPaymentsAndTheirRevertsKeepTheSum(t *testing.T) {
 			order, parties := draw.Perm(3), draw.Perm(3)
 			who := bankBranches[order[0]]
 			payment := fmt.Sprint(accounts[parties[0]], " ", accounts[parties[1]], " ", []int{10, 20, 60, 60, 70}[draw.IntN(5)])
-			pay, merge := "pay "+payment, "merge "+bankBranches[order[1]]
-			step := []string{pay, pay, "move " + payment, "drop", "drop", "replay", merge, merge, merge}[draw.IntN(9)]
+			other := " " + bankBranches[order[1]]
+			changes := []string{"pay " + payment, "pay " + payment, "move " + payment, "move " + payment, "tithe " + payment, "freeze " + payment}
+			others := []string{"drop", "drop", "replay", "merge" + other, "merge" + other, "merge" + other, "ours" + other, "theirs" + other}
+			at := draw.IntN(len(changes) + len(others))
+			step := slices.Concat(changes, others)[at]
 			if mayRevert[who] && draw.IntN(2) == 0 {
 				step = "revert"
 			}
 			before := repotest.Branch(t, b.r, ref.Name(who))
 			got := b.play(who + " " + step)
-			mayRevert[who] = repotest.Head(t, b.r) != before.Head && step != "drop" && step != "replay" && step != merge
+			mayRevert[who] = repotest.Head(t, b.r) != before.Head && (at < len(changes) || step == "revert")
 			if got[0]+got[1]+got[2] != 300 {
 				t.Errorf("seed %d: %s: the balances are %v", seed, b, got)
 				break

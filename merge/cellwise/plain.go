@@ -50,7 +50,7 @@ func (p *planner) findContested() {
 	for i := range p.txs {
 		t := &p.txs[i]
 		isPlain := len(p.common) == 1 && t.span.Verdict == object.VerdictApplied && !t.isOut && !p.Lacks(p.ours.ID, t.Tx)
-		p.ledger.Runtime.Operations(t.tx, t.dict, func(ops []operation.Op) {
+		p.withOperations(t.tx, t.dict, func(ops []operation.Op) {
 			for j := range ops {
 				row := t.rows[j]
 				row.needsBase = row.needsBase || !sawBase[t.span.Batch.Mark.Block]
@@ -117,7 +117,7 @@ func (p *planner) contestHiddenChanges() {
 	}
 	for _, batch := range p.opaqueBatches(asked) {
 		p.eachTransaction(&p.chunks, batch, 0, batch.Count, func(id cellmerge.Tx, tx *object.Transaction, dict any) {
-			p.ledger.Runtime.Operations(tx, dict, func(ops []operation.Op) {
+			p.withOperations(tx, dict, func(ops []operation.Op) {
 				for i := range ops {
 					op, row := &ops[i], p.touched[string(ops[i].Key)]
 					if isAsked(row) && (op.Code.IsDelta() || op.Code == operation.Del || batch.ByMerge() || p.Open(p.Before(id), row.key) != nil) {

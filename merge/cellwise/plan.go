@@ -57,7 +57,6 @@ type Merger struct {
 type planner struct {
 	*history
 	branch.Sides
-	rules        editions.Rules // of the block that is being made or validated
 	ours, theirs *blockView
 	common       []ancestry.Block               // merge bases
 	sourceOnly   map[object.Hash]ancestry.Block // blocks that only the source has
@@ -68,6 +67,7 @@ type planner struct {
 	undecidedCount uint64 // number of txs without a verdict on the target
 	hasCalls       bool
 	callable       *callableTables // computed on demand
+	revertedTables map[string]bool // by incoming reverts of calls
 	touched        map[string]*touchedRow
 	sortedRows     []*touchedRow
 	contested      map[string]bool
@@ -130,9 +130,9 @@ func (merger Merger) Reconcile(ctx context.Context, l *branch.Ledger, m branch.S
 
 func newPlanner(ctx context.Context, l *branch.Ledger, rules editions.Rules, m branch.Sides) (*planner, error) {
 	p := &planner{
-		history: newHistory(ctx, l, m.Nodes, m.Target, m.Source), Sides: m, contested: map[string]bool{}, kept: map[cellmerge.Tx]bool{},
-		rules: rules, found: &branch.Reconciliation{Source: m.Source, Rulings: map[branch.TxID]*execution.Ruling{}},
-		clashes: map[branch.TxID]*execution.Ruling{},
+		history: newHistory(ctx, l, rules, m), Sides: m, contested: map[string]bool{}, kept: map[cellmerge.Tx]bool{},
+		found:   &branch.Reconciliation{Source: m.Source, Rulings: map[branch.TxID]*execution.Ruling{}},
+		clashes: map[branch.TxID]*execution.Ruling{}, revertedTables: map[string]bool{},
 	}
 	p.ours, p.theirs = p.view(m.Target.ID), p.view(m.Source.ID)
 	var err error
@@ -182,7 +182,7 @@ func (p *planner) findDecided() {
 		d := cellmerge.DecidedTx{IncomingTx: cellmerge.IncomingTx{Tx: tx}, Ours: ours.Decision, Theirs: theirs.Decision}
 		if has := p.Has(p.ours.ID, tx); has != p.Has(p.theirs.ID, tx) {
 			ops, body := p.operations(tx)
-			p.kept[tx] = has && (body.Kind == object.TransactionCall || p.isStrict(body)) // neither can be undone
+			p.kept[tx] = has && p.runsAgain(body) // it cannot be undone
 			for _, op := range ops {
 				d.Rows, p.contested[string(op.Key)] = append(d.Rows, string(op.Key)), true
 			}

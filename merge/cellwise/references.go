@@ -149,7 +149,7 @@ func foreignKeysOf(row []byte) (found []*foreignKey) {
 func (p *planner) findReplacedRows() map[string]map[string]bool {
 	rows := map[string]map[string]bool{}
 	for i := range p.txs {
-		p.ledger.Runtime.Operations(p.txs[i].tx, p.txs[i].dict, func(ops []operation.Op) {
+		p.withOperations(p.txs[i].tx, p.txs[i].dict, func(ops []operation.Op) {
 			for j := range ops {
 				if op := &ops[j]; op.Code == operation.Replace {
 					if rows[op.Table] == nil {

@@ -29,8 +29,8 @@ type rowSplit struct {
 	rest *execution.Effect
 	// carrier, if not nil, gets the part that would otherwise go to rest.
 	carrier *incomingTx
-	// mustRun reports whether a transaction's writes have to run in their place, because calls or strict
-	// transactions depend on the values in between: see callorder.go.
+	// mustRun reports whether a transaction's writes have to run in their place, because calls depend on the
+	// values in between: see callorder.go.
 	mustRun func(*incomingTx) bool
 }
 
@@ -230,7 +230,7 @@ func (s *rowSplit) shareField(name string, from, to []byte, steps []step) {
 
 // needsWrites reports whether the field's merged value comes from an incoming write, and a write must run.
 // The writes then run even if the target has the value already, because a call runs again and may change it
-// first. So it is with the revert of a payment.
+// first.
 func (s *rowSplit) needsWrites(name string, to []byte, steps []step) bool {
 	if !slices.ContainsFunc(steps, func(x step) bool { return !x.adds() && s.mustRun(x.tx) }) {
 		return false

@@ -42,7 +42,7 @@ func (p *planner) isSettledOtherwise(in *incomingTx) bool {
 }
 
 func originalsOf(in *incomingTx) []object.Original {
-	if !in.isCall() {
+	if in.tx.Kind != object.TransactionCall {
 		return nil
 	}
 	return in.span.Batch.Originals()

@@ -93,7 +93,7 @@ func (t *trial) makeRulings() (rest []execution.Effect) {
 func (t *trial) addShares(s *rowSplit) {
 	// A row that a call has created is created by that call, or not at all.
 	isKnown := func(b cellmerge.Block) bool { return t.Row(b, s.key).Fields != nil }
-	s.mustRun = func(in *incomingTx) bool { return (in.followsCall || t.isStrict(in.tx)) && t.mayBeCalled(s.key) }
+	s.mustRun = func(in *incomingTx) bool { return in.followsCall && t.mayBeCalled(s.key) }
 	s.divide(s.from != nil || !t.hasCalls || !t.mayBeCalled(s.key) || isKnown(t.ours.ID) ||
 		slices.ContainsFunc(t.Bases(t.ours.ID, t.theirs.ID), isKnown))
 	for _, in := range s.txs {
@@ -187,17 +187,12 @@ func (t *trial) keepUndone(row string) bool {
 
 // run runs a transaction on the overlay, and reports whether it applies. If not, it records the reason.
 func (t *trial) run(in *incomingTx, keep bool) bool {
-	if x := t.checkColumnDrop(in); x != nil {
-		t.refusals[in.Tx] = x
-		return false
-	}
-	if x := t.checkRowsOfCalls(in); x != nil {
-		t.refusals[in.Tx] = x
-		return false
-	}
-	if x := t.checkCalledPuts(in); x != nil {
-		t.refusals[in.Tx] = x
-		return false
+	checks := [...]func(*incomingTx) *object.Exclusion{t.checkColumnDrop, t.checkRowsOfCalls, t.checkCalledPuts, t.checkWholeRevert}
+	for _, check := range checks {
+		if x := check(in); x != nil {
+			t.refusals[in.Tx] = x
+			return false
+		}
 	}
 	if t.isSettledOtherwise(in) {
 		t.refusals[in.Tx] = &object.Exclusion{Reason: object.ReasonContract, Found: []byte(settledOtherwise)}
@@ -216,6 +211,8 @@ func (t *trial) run(in *incomingTx, keep bool) bool {
 			t.order.recordEffects(in, out.Effects)
 		}
 		return true
+	case t.revertsCall(in.tx) && out.Exclusion.Reason.Conflict():
+		t.refusals[in.Tx] = explainOvertaken(out.Exclusion)
 	default:
 		t.refusals[in.Tx] = out.Exclusion
 	}

@@ -235,7 +235,7 @@ func (u *reverter) revert(t *branch.TxTrace) error {
 		return err
 	}
 
-	builder := table.NewBuilder(u.pending.Open)
+	builder, cells, overwrites := table.NewBuilder(u.pending.Open), 0, false
 	for i := len(t.Effects) - 1; i >= 0; i-- {
 		if rowkey.Kind(t.Effects[i].Key[0]) == rowkey.KindSystem {
 			continue // the rules maintain their own records from the rows
@@ -248,6 +248,8 @@ func (u *reverter) revert(t *branch.TxTrace) error {
 			if err := builder.Add(&ops[j]); err != nil {
 				return err
 			}
+			cells += max(1, len(ops[j].Fields))
+			overwrites = overwrites || !ops[j].Code.IsDelta()
 		}
 	}
 	if builder.Count() == 0 {
@@ -257,8 +259,9 @@ func (u *reverter) revert(t *branch.TxTrace) error {
 	if isMarked {
 		tx.Extensions = []object.Extension{mark.Extension()}
 	}
-	if t.IsOfContract && builder.Count() > 1 && editions.Of(u.ledger.Edition).WritesAfterCalls {
-		tx.Extensions = append(tx.Extensions, object.Extension{ID: object.ExtensionStrict})
+	// Additions alone keep the sums of a contract in any merge, and one cell cannot be restored by half.
+	if t.IsOfContract && overwrites && cells > 1 && editions.Of(u.ledger.Edition).WritesAfterCalls {
+		tx.Extensions = append(tx.Extensions, object.Extension{ID: object.ExtensionCallRevert})
 	}
 	_, excluded, err := u.overlay.Try(&tx, u.ledger.Runtime.Prepare(u.pending.Open.Names()))
 	if err != nil {

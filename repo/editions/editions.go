@@ -103,7 +103,7 @@ type Rules struct {
 	// such reverts counts only one.
 	MarkedReverts bool
 	// WritesAfterCalls keeps a put into a table that contracts write in its place among the calls, or makes
-	// it wait.
+	// it wait. The revert of a call merges like a call.
 	WritesAfterCalls bool
 	// ListMoves makes a merge of lists recognize elements that have moved.
 	ListMoves bool

@@ -4,13 +4,13 @@ package object
 const (
 	// ExtensionRevert marks a transaction that takes back the additions of another one.
 	ExtensionRevert = 1
-	// ExtensionStrict marks the revert of a call, or of such a revert. It has no data.
-	ExtensionStrict = 2
+	// ExtensionCallRevert marks the revert of a call, or of such a revert. It has no data.
+	ExtensionCallRevert = 2
 )
 
-// IsStrict reports whether t has ExtensionStrict.
-func (t *Transaction) IsStrict() bool {
-	_, found := FindExtension(t.Extensions, ExtensionStrict)
+// RevertsCall reports whether t has ExtensionCallRevert.
+func (t *Transaction) RevertsCall() bool {
+	_, found := FindExtension(t.Extensions, ExtensionCallRevert)
 	return found && t.Kind == TransactionOperations
 }
 

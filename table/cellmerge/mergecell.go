@@ -16,6 +16,10 @@ type cellMerge struct {
 // run merges the cell, and puts in front the value that the target will show. mustReplay rules out merging by
 // value.
 func (c *cellMerge) run(mustReplay bool) Cell {
+	if c.followsTarget() {
+		return c.incrementTarget()
+	}
+
 	ours, theirs := c.rowAt(c.Ours), c.rowAt(c.Theirs)
 	isKnown := c.field == Existence || ours.Fields != nil && theirs.Fields != nil
 	var cell Cell
