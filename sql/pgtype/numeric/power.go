@@ -1,0 +1,224 @@
+package numeric
+
+import (
+	"math"
+	"math/big"
+
+	"aergo/sql/pgparse"
+)
+
+// Logarithms and powers are computed in binary floating point, with guardDigits more than the result shows,
+// and then rounded. So they are the correctly rounded results, which Postgres' are too but for rare ties.
+
+const (
+	codeLogarithm = "2201E"
+	codePower     = "2201F"
+
+	guardDigits = 30
+	// maxExponent bounds the argument of exp.
+	maxExponent = 6000
+	// maxExactBits bounds the size of an integer power that is multiplied out.
+	maxExactBits = 1 << 19
+	// maxInexactDigits bounds the precision of a logarithm or power, and so its time.
+	maxInexactDigits = 4000
+)
+
+// Sqrt returns the square root.
+func (a Number) Sqrt() Number {
+	if a.Sign() < 0 {
+		panic(pgparse.Errorf(codePower, "cannot take square root of a negative number"))
+	}
+	_, weight := a.firstGroup()
+	return a.SqrtAt(chooseScale(2*weight+1, a, a))
+}
+
+// SqrtAt returns the square root of a number that is not negative, rounded to a scale.
+func (a Number) SqrtAt(scale int) Number {
+	if a.form != finite {
+		return a
+	}
+	exact := max(scale, a.Scale()) + 1
+	square := new(big.Int).Mul(a.Coefficient(), powerOfTen(2*exact-a.Scale()))
+	return NewFromBig(square.Sqrt(square), exact).Round(scale)
+}
+
+// Exp returns e to the power of a.
+func (a Number) Exp() Number {
+	switch a.form {
+	case negativeInfinity:
+		return Number{}
+	case infinity, notANumber:
+		return a
+	}
+
+	x := a.Float()
+	digits := int(min(max(x*math.Log10E, -2000), 2000))
+	scale := chooseScale(digits, a, a)
+	if x >= maxExponent {
+		panic(overflow())
+	} else if x <= -maxExponent {
+		return New(0, scale)
+	}
+	return roundFloat(exponential(a.bigFloat(int(max(x, 0)*math.Log10E)+scale)), scale)
+}
+
+// Ln returns the natural logarithm.
+func (a Number) Ln() Number {
+	if a.checkLogarithm(); a.form != finite {
+		return a
+	}
+	scale := chooseScale(a.logarithmDigits(), a, a)
+	return roundFloat(logarithm(a.bigFloat(scale)), scale)
+}
+
+// Log returns the logarithm of b to the base a.
+func (a Number) Log(b Number) Number {
+	if a.IsNaN() || b.IsNaN() {
+		return NaN()
+	}
+	a.checkLogarithm()
+	b.checkLogarithm()
+	if special, ok := b.specialQuotient(a); ok {
+		return special
+	} else if a.Cmp(Int(1)) == 0 {
+		panic(divisionByZero())
+	}
+
+	digits := b.logarithmDigits() - a.logarithmDigits()
+	scale := chooseScale(digits, a, b)
+	precision := scale + max(digits, 0) + max(-a.logarithmDigits(), 0)
+	result := logarithm(b.bigFloat(precision))
+	return roundFloat(result.Quo(result, logarithm(a.bigFloat(precision))), scale)
+}
+
+func (a Number) checkLogarithm() {
+	if a.Sign() == 0 {
+		panic(pgparse.Errorf(codeLogarithm, "cannot take logarithm of zero"))
+	} else if a.Sign() < 0 {
+		panic(pgparse.Errorf(codeLogarithm, "cannot take logarithm of a negative number"))
+	}
+}
+
+// logarithmDigits estimates the place of the first digit of ln(a).
+func (a Number) logarithmDigits() int {
+	if a.Cmp(New(9, 1)) >= 0 && a.Cmp(New(11, 1)) <= 0 {
+		distance := a.Sub(Int(1))
+		if distance.Sign() == 0 {
+			return 0
+		}
+		return distance.wholeDigits() - 1
+	}
+
+	groups, weight := a.groups()
+	leading := float64(groups[0])
+	if len(groups) > 1 {
+		leading += float64(groups[1]) / 10_000
+	}
+	return int(math.Log10(math.Abs(math.Log(leading) + float64(4*weight)*math.Ln10)))
+}
+
+// Pow returns a to the power of b.
+func (a Number) Pow(b Number) Number {
+	isWhole := b.Trunc(0).Cmp(b) == 0
+	switch {
+	case a.Sign() == 0 && b.Sign() < 0:
+		panic(pgparse.Errorf(codePower, "zero raised to a negative power is undefined"))
+	case a.Sign() < 0 && !isWhole:
+		panic(pgparse.Errorf(codePower, "a negative number raised to a non-integer power yields a complex result"))
+	case a.form != finite || b.form != finite:
+		return FromFloat(math.Pow(a.Float(), b.Float()), -1, 64)
+	}
+
+	n, fits := b.Int64()
+	isSmall := isWhole && fits && n == int64(int32(n))
+	scale := chooseScale(0, a, a)
+	if isSmall && int64(a.Coefficient().BitLen()+4*a.Scale())*max(n, -n) <= maxExactBits {
+		exponent := big.NewInt(max(n, -n))
+		top := NewFromBig(new(big.Int).Exp(a.Coefficient(), exponent, nil), 0)
+		bottom := NewFromBig(powerOfTen(a.Scale()*int(exponent.Int64())), 0)
+		if n < 0 {
+			top, bottom = bottom, top
+		}
+		return top.QuoAt(bottom, scale)
+	}
+	if a.Sign() == 0 {
+		return New(0, significantDigits)
+	}
+
+	result := a.Abs().inexactPower(b, isSmall)
+	if a.Sign() < 0 && b.Mod(Int(2)).Sign() != 0 {
+		return result.Neg()
+	}
+	return result
+}
+
+// inexactPower returns e^(b ln a). A small whole exponent has no say in the scale.
+func (a Number) inexactPower(b Number, isSmall bool) Number {
+	product := func(digits int) *big.Float {
+		digits += max(b.wholeDigits(), 0)
+		x := logarithm(a.bigFloat(digits))
+		return x.Mul(x, b.bigFloat(digits))
+	}
+
+	x, _ := product(0).Float64()
+	digits := int(min(max(x*math.Log10E, -1e6), 1e6))
+	scale := chooseScale(digits, a, b)
+	if isSmall {
+		scale = chooseScale(0, a, a)
+	}
+	switch {
+	case digits > maxWholeDigits || x >= maxExponent && !isSmall:
+		panic(overflow())
+	case x <= -maxExponent:
+		return New(0, scale)
+	}
+	return roundFloat(exponential(product(max(digits, 0)+scale)), scale)
+}
+
+// bigFloat converts a to a precision that serves a result with so many digits.
+func (a Number) bigFloat(digits int) *big.Float {
+	if digits > maxInexactDigits {
+		panic(pgparse.Unsupported("logarithms and powers with more than %d digits", maxInexactDigits))
+	}
+	x := new(big.Float).SetPrec(uint(digits+guardDigits) * 4).SetInt(a.Coefficient())
+	return x.Quo(x, new(big.Float).SetInt(powerOfTen(a.Scale())))
+}
+
+func roundFloat(x *big.Float, scale int) Number {
+	const more = 10 // so that a tie, which x misses by a hair, is rounded as a tie
+	x.Mul(x, new(big.Float).SetInt(powerOfTen(scale+more)))
+	whole, _ := x.Add(x, big.NewFloat(float64(x.Sign())/2)).Int(nil)
+	return NewFromBig(whole, scale+more).Round(scale)
+}
+
+// exponential halves x until Taylor's series converges quickly, and squares the sum as often.
+func exponential(x *big.Float) *big.Float {
+	halvings := max(x.MantExp(nil)+8, 0)
+	x.SetMantExp(x, -halvings)
+
+	sum := new(big.Float).SetPrec(x.Prec()).SetInt64(1)
+	term := new(big.Float).Copy(sum)
+	for i := 1.0; term.Sign() != 0 && term.MantExp(nil) > -int(x.Prec()); i++ {
+		sum.Add(sum, term.Quo(term.Mul(term, x), big.NewFloat(i)))
+	}
+	for range halvings {
+		sum.Mul(sum, sum)
+	}
+	return sum
+}
+
+// logarithm takes square roots until x is near 1, where ln x = 2 (z + z³/3 + ...) with z = (x-1)/(x+1).
+func logarithm(x *big.Float) *big.Float {
+	one, roots := big.NewFloat(1), 0
+	for ; x.Cmp(big.NewFloat(1.01)) > 0 || x.Cmp(big.NewFloat(0.99)) < 0; roots++ {
+		x.Sqrt(x)
+	}
+
+	power := new(big.Float).Sub(x, one)
+	power.Quo(power, x.Add(x, one))
+	square, sum := new(big.Float).Mul(power, power), new(big.Float).Copy(power)
+	for i := 3.0; power.Sign() != 0 && power.MantExp(nil) > -int(x.Prec()); i += 2 {
+		sum.Add(sum, new(big.Float).Quo(power.Mul(power, square), big.NewFloat(i)))
+	}
+	return sum.SetMantExp(sum, roots+1)
+}
