@@ -16,6 +16,8 @@ type Step struct {
 	Defines   bool // it may change schemas; implies Changes
 	SizeBytes int  // about what Run holds on to
 	Run       func(ctx context.Context, w *Workspace) error
+
+	drawn []int64 // the results of Workspace.Draw
 }
 
 // Workspace is what a Step reads and writes.
@@ -31,6 +33,8 @@ type Workspace struct {
 
 	tx     *Transaction
 	answer *maphash.Hash // nil if the work is not recorded
+	step   *Step         // likewise
+	draws  int
 }
 
 // RunStep runs a step, and records it.
@@ -58,6 +62,7 @@ func (t *Transaction) runStep(ctx context.Context, s Step, isReplay bool) error 
 	record := &step{own: &s, changes: changes}
 	t.history.record(record, int64(s.SizeBytes), t.opts.WriteBytes)
 	w.answer = &record.answer
+	w.step = &s
 	err = s.Run(ctx, w)
 	record.isWhole = err == nil
 	return err
@@ -93,6 +98,23 @@ func (w *Workspace) Observe(answer []byte) {
 	if w.answer != nil {
 		_, _ = w.answer.Write(answer) // never fails
 	}
+}
+
+// Draw returns the result of next, such as a value of a sequence. A replay gets the results of the first run
+// instead, since the client may have seen them.
+func (w *Workspace) Draw(next func() (int64, error)) (int64, error) {
+	if w.step == nil {
+		return next()
+	}
+	if w.draws == len(w.step.drawn) {
+		n, err := next()
+		if err != nil {
+			return 0, err
+		}
+		w.step.drawn = append(w.step.drawn, n)
+	}
+	w.draws++
+	return w.step.drawn[w.draws-1], nil
 }
 
 // Latest returns a context in which the empty revision includes the step's own changes so far.

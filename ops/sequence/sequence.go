@@ -1,0 +1,328 @@
+// Package sequence hands out the values of SQL sequences, so that they collide neither between branches nor
+// between clones.
+//
+// As in Postgres, the position of a sequence is outside transactions. It is outside version control too:
+// each folder of a repository has one counter for a sequence, and all its branches draw from that counter.
+//
+// Folders cannot ask each other, so they count in different places. The folder in which the sequence was
+// created counts from its start, unless it is a clone. Every other folder, including a copy or a restored
+// backup, counts from a random value in the far half of the range. Two of those collide only if one counts
+// up to where the other began: for two clones that each draw 10,000 integers the chance is 1 in 50,000, and
+// for bigints it is negligible. A merge then reports rival rows, and loses nothing.
+package sequence
+
+import (
+	"context"
+	"crypto/rand"
+	"crypto/sha256"
+	"encoding/hex"
+	"encoding/json"
+	"errors"
+	"io/fs"
+	"math/big"
+	"os"
+	"path/filepath"
+	"strconv"
+	"sync"
+
+	"aergo/ops/plumbing"
+	"aergo/repo/durable"
+	"aergo/repo/lock"
+)
+
+// Errors of Next and Set.
+var (
+	ErrExhausted = errors.New("the sequence has reached its limit")
+	ErrRange     = errors.New("the value is outside the range of the sequence")
+)
+
+// Definition says which values a sequence has.
+type Definition struct {
+	// Counter names the counter. Restarting a sequence gives it another counter, so that a rollback of the
+	// restart finds the old one.
+	Counter   string `json:"counter"`
+	Start     int64  `json:"start"`
+	Increment int64  `json:"increment"`
+	Min       int64  `json:"min"`
+	Max       int64  `json:"max"`
+	Cycles    bool   `json:"cycle,omitempty"`
+}
+
+// IsValid reports whether the definition has any values.
+func (d Definition) IsValid() bool {
+	return d.Increment != 0 && d.Min < d.Max && d.Min <= d.Start && d.Start <= d.Max
+}
+
+// Position is where a counter stands.
+type Position struct {
+	Last     int64
+	IsCalled bool // Last has been handed out; otherwise it comes next
+}
+
+// advance returns the position after the next value, and false if there is none.
+func (d Definition) advance(p Position) (Position, bool) {
+	next := p.Last
+	if p.IsCalled {
+		next += d.Increment
+	}
+	overflows := p.IsCalled && (next > p.Last) != (d.Increment > 0)
+	switch {
+	case !overflows && d.Min <= next && next <= d.Max:
+		return Position{next, true}, true
+	case !d.Cycles:
+		return p, false
+	case d.Increment > 0:
+		return Position{d.Min, true}, true
+	}
+	return Position{d.Max, true}, true
+}
+
+// maxExact is the largest integer that JavaScript and spreadsheets hold exactly.
+const maxExact = 1<<53 - 1
+
+// randomStart returns a value of the sequence in the far half of its range. The last sixteenth is left as
+// room to count in.
+func (d Definition) randomStart() (int64, error) {
+	end := max(min(d.Max, maxExact), d.Start)
+	if d.Increment < 0 {
+		end = min(max(d.Min, -maxExact), d.Start)
+	}
+	start, increment := big.NewInt(d.Start), big.NewInt(d.Increment)
+	steps := new(big.Int).Sub(big.NewInt(end), start)
+	sixteenth := steps.Quo(steps, increment).Rsh(steps, 4)
+	if sixteenth.Sign() == 0 {
+		return d.Start, nil
+	}
+
+	n, err := rand.Int(rand.Reader, new(big.Int).Mul(sixteenth, big.NewInt(7)))
+	if err != nil {
+		return 0, err
+	}
+	n.Add(n, sixteenth.Lsh(sixteenth, 3))
+	return n.Mul(n, increment).Add(n, start).Int64(), nil
+}
+
+// counter is the stored state of a sequence in one folder.
+type counter struct {
+	Position          // of the last value that any process has reserved
+	Folder     string // a counter that is found elsewhere has been copied, and is void
+	IsRandom   bool   // it began at a random value
+	Branch     string // on which it was used, if that is only one
+	IsShared   bool   // it was used on several branches
+	generation uint64 // counts the reservations of this process, which grow
+
+	at       Position // of the last value that this process has handed out
+	reserved int      // values after it that this process may hand out
+}
+
+// Counters are the counters of an open repository. They are safe for concurrent use.
+type Counters struct {
+	folder  string // empty if the counters live only in memory
+	isClone func() bool
+
+	mu    sync.Mutex
+	known map[string]*counter
+}
+
+// Of returns the counters of a repository.
+func Of(r *plumbing.Repository) *Counters {
+	return plumbing.Shared(r, func(opener *plumbing.Repository) *Counters {
+		c := &Counters{known: map[string]*counter{}, isClone: func() bool { return opener.Config().Remotes["origin"] != "" }}
+		if r.Opts.DerivedPath != "" {
+			c.folder, _ = filepath.Abs(filepath.Join(r.Opts.DerivedPath, "sequences")) // or else in memory
+		}
+		return c
+	})
+}
+
+// A process reserves values with one synced write, and more of them each time. After a restart the sequence
+// skips those that were not used.
+const (
+	firstReservation = 32
+	maxDoublings     = 9
+	maxJumps         = 16
+)
+
+// Next returns the next value of a sequence for a branch. isTaken may be nil. It reports whether a row has
+// the value already, as it can if another folder has counted in the same place.
+func (c *Counters) Next(ctx context.Context, d Definition, branch string, isTaken func(int64) (bool, error)) (int64, error) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	for jumps := 0; ; jumps++ {
+		n := c.known[d.Counter]
+		if n == nil || n.reserved == 0 || !n.IsShared && n.Branch != branch {
+			if err := c.update(ctx, d.Counter, func(n *counter, exists bool) error { return n.reserve(d, branch, exists) }); err != nil {
+				return 0, err
+			}
+			n = c.known[d.Counter]
+		}
+		next, ok := d.advance(n.at)
+		if !ok {
+			return 0, ErrExhausted
+		}
+		n.at = next
+		n.reserved--
+
+		if !n.IsRandom || isTaken == nil || jumps == maxJumps {
+			return next.Last, nil
+		}
+		if taken, err := isTaken(next.Last); err != nil || !taken {
+			return next.Last, err
+		}
+		if err := c.update(ctx, d.Counter, func(n *counter, _ bool) error { return n.reserve(d, branch, false) }); err != nil {
+			return 0, err
+		}
+	}
+}
+
+func (n *counter) reserve(d Definition, branch string, exists bool) error {
+	if !exists {
+		start, err := d.randomStart()
+		if err != nil {
+			return err
+		}
+		n.Position, n.IsRandom, n.reserved = Position{Last: start}, true, 0
+	}
+	n.IsShared = n.IsShared || n.Branch != "" && n.Branch != branch
+	n.Branch = branch
+	if n.reserved > 0 {
+		return nil
+	}
+
+	n.at = n.Position
+	for want := firstReservation << min(n.generation, maxDoublings); n.reserved < want; n.reserved++ {
+		next, ok := d.advance(n.Position)
+		if !ok {
+			break
+		}
+		n.Position = next
+	}
+	n.generation++
+	if n.reserved == 0 {
+		return ErrExhausted
+	}
+	return nil
+}
+
+// Set moves a sequence to a position.
+func (c *Counters) Set(ctx context.Context, d Definition, to Position) error {
+	if to.Last < d.Min || to.Last > d.Max {
+		return ErrRange
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.update(ctx, d.Counter, func(n *counter, _ bool) error {
+		n.Position, n.IsRandom, n.reserved = to, false, 0
+		return nil
+	})
+}
+
+// Position returns where a sequence stands, and false if this folder has not counted it yet.
+func (c *Counters) Position(d Definition) (Position, bool, error) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	n, exists, err := c.read(d.Counter)
+	if n.reserved > 0 && n.Position == c.known[d.Counter].Position {
+		return n.at, true, err
+	}
+	return n.Position, exists, err
+}
+
+// Create returns the name of the counter for a new sequence that begins at start.
+//
+// A sequence that was dropped and is created again begins anew. But if another branch has used a sequence of
+// this name, the two share its counter: that branch has probably run the same migration, and will be merged.
+func (c *Counters) Create(ctx context.Context, name, branch string, start int64) (string, error) {
+	return c.choose(ctx, name, Position{Last: start}, func(n *counter) bool { return n.IsShared || n.Branch != "" && n.Branch != branch })
+}
+
+// Restart returns the name of a new counter that begins at start.
+func (c *Counters) Restart(ctx context.Context, name string, start int64) (string, error) {
+	return c.choose(ctx, name, Position{Last: start}, nil)
+}
+
+// choose returns the last counter of a name if that can be kept, and otherwise starts the next one.
+func (c *Counters) choose(ctx context.Context, name string, start Position, shares func(*counter) bool) (string, error) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	var last *counter
+	var lastID string
+	id := name
+	for generation := 2; ; generation++ {
+		n, exists, err := c.read(id)
+		if err != nil {
+			return "", err
+		}
+		if !exists {
+			break
+		}
+		last, lastID, id = n, id, name+"/"+strconv.Itoa(generation)
+	}
+
+	switch {
+	case last != nil && (last.Position == start && last.Branch == "" || shares != nil && shares(last)):
+		return lastID, nil
+	case shares != nil && c.isClone():
+		return id, nil // Next begins at a random value
+	}
+	return id, c.update(ctx, id, func(n *counter, _ bool) error {
+		n.Position = start
+		return nil
+	})
+}
+
+func fileName(id string) string {
+	sum := sha256.Sum256([]byte(id))
+	return hex.EncodeToString(sum[:16])
+}
+
+// read returns a copy of a counter with its stored state, and reports whether it has one.
+func (c *Counters) read(id string) (*counter, bool, error) {
+	n, exists := new(counter), c.known[id] != nil
+	if exists {
+		*n = *c.known[id]
+	}
+	if c.folder == "" {
+		return n, exists, nil
+	}
+
+	data, err := os.ReadFile(filepath.Join(c.folder, fileName(id)))
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return n, false, err
+	}
+	if json.Unmarshal(data, n) != nil || n.Folder != c.folder {
+		return new(counter), false, nil //nolint:nilerr // a lost counter begins again at a random value
+	}
+	return n, true, nil
+}
+
+// update changes a counter, and makes the change durable.
+func (c *Counters) update(ctx context.Context, id string, change func(n *counter, exists bool) error) error {
+	if c.folder != "" {
+		if err := os.MkdirAll(c.folder, 0o777); err != nil {
+			return err
+		}
+		unlock, err := lock.NewFile(filepath.Join(c.folder, "lock"), "a sequence").Acquire(ctx, nil)
+		if err != nil {
+			return err
+		}
+		defer unlock()
+	}
+
+	n, exists, err := c.read(id)
+	if err != nil {
+		return err
+	}
+	if err := change(n, exists); err != nil {
+		return err
+	}
+	if c.folder != "" {
+		n.Folder = c.folder
+		data, _ := json.Marshal(n) // it has only texts and numbers
+		if err := durable.Replace(durable.Disk(c.folder), fileName(id), data, 0o666); err != nil {
+			return err
+		}
+	}
+	c.known[id] = n
+	return nil
+}

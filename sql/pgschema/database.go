@@ -1,0 +1,290 @@
+package pgschema
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"strings"
+
+	"aergo/ops/query"
+	rowkey "aergo/repo/state/key"
+	"aergo/sql/sqlquery"
+)
+
+// Objects that belong to no table are rows of ObjectTable, so they are signed, merged and cloned like all
+// data. The key is an ObjectKind and a name.
+const (
+	ObjectTable = "aergo.objects"
+	ObjectField = "definition"
+)
+
+// ObjectKind is the kind of an object that belongs to no table.
+type ObjectKind string
+
+// The kinds of objects, and their definitions.
+const (
+	SchemaObject    ObjectKind = "schema"    // {}
+	ExtensionObject ObjectKind = "extension" // {}
+	SequenceObject  ObjectKind = "sequence"  // a Sequence that no column owns
+	EnumObject      ObjectKind = "enum"      // the list of labels
+	CommentObject   ObjectKind = "comment"   // the text; the name is a kind, a space and a name
+	ViewObject      ObjectKind = "view"      // only as the subject of a comment
+)
+
+// Object is a row of ObjectTable.
+type Object struct {
+	Kind             ObjectKind
+	Name, Definition string
+}
+
+// Public is the schema of the objects whose names state none.
+const Public = "public"
+
+// StoredName returns the name under which a repository has an object of a schema.
+func StoredName(schema, name string) string {
+	if schema == "" || schema == Public {
+		return name
+	}
+	return schema + "." + name
+}
+
+// Database reads the definitions in one state, and caches them. It is for one goroutine.
+type Database struct {
+	ctx    context.Context
+	source sqlquery.Source
+	reader *query.Reader
+
+	branch  string
+	tables  map[string]*Table
+	all     []*Table // nil until it is read
+	objects []Object // likewise
+}
+
+// Open returns the definitions in the state that the empty revision has in ctx. It reads nothing yet.
+func Open(ctx context.Context, source sqlquery.Source) *Database {
+	return &Database{ctx: ctx, source: source, reader: source.Reader(), tables: map[string]*Table{}}
+}
+
+// Reader returns the reader of the state.
+func (d *Database) Reader() *query.Reader { return d.reader }
+
+// Branch returns the name of the branch that statements change.
+func (d *Database) Branch() (string, error) {
+	if d.branch == "" {
+		_, current, err := d.source.Branches(d.ctx)
+		if err != nil {
+			return "", err
+		}
+		d.branch = string(current)
+	}
+	return d.branch, nil
+}
+
+// Table returns the table of a name, or nil if there is none. A table whose schema states no columns or no
+// key has no Columns.
+func (d *Database) Table(name string) (*Table, error) {
+	if t, ok := d.tables[name]; ok {
+		return t, nil
+	}
+	stored, err := d.reader.Table(d.ctx, name, "")
+	if errors.Is(err, query.ErrNoTable) {
+		return nil, nil
+	}
+	if err != nil {
+		return nil, err
+	}
+
+	t := Of(name, stored.Schema)
+	if t == nil {
+		t = &Table{Name: name, Schema: stored.Schema}
+	}
+	_, rows := stored.State()
+	if _, t.ID, _, err = rowkey.Split(rows.From); err != nil {
+		return nil, err
+	}
+	d.tables[name] = t
+	return t, nil
+}
+
+// TableByID is Table for the ID of a table.
+func (d *Database) TableByID(id string) (*Table, error) {
+	state, err := d.reader.State(d.ctx, "")
+	if err != nil {
+		return nil, err
+	}
+	return d.Table(state.Schemas(d.ctx).TableName(id))
+}
+
+// Tables returns all tables that may be read, sorted by name.
+func (d *Database) Tables() ([]*Table, error) {
+	if d.all != nil {
+		return d.all, nil
+	}
+	listed, err := d.source.Tables(d.ctx, "")
+	if err != nil {
+		return nil, err
+	}
+	all := []*Table{}
+	for _, each := range listed {
+		t, err := d.Table(each.Name)
+		if err != nil {
+			return nil, err
+		}
+		if t != nil {
+			all = append(all, t)
+		}
+	}
+	d.all = all
+	return all, nil
+}
+
+// Reference is a foreign key together with its table.
+type Reference struct {
+	From *Table
+	*Constraint
+	To []int // the columns that it refers to
+}
+
+// ReferencedColumns returns the columns of t that a foreign key refers to, and reports whether they exist.
+func (t *Table) ReferencedColumns(c *Constraint) ([]int, bool) {
+	if c.Key == nil {
+		return t.Key, len(t.Key) == len(c.Columns)
+	}
+	columns, ok := t.ColumnsByID(c.Key)
+	return columns, ok && len(columns) == len(c.Columns)
+}
+
+// ReferencesTo returns the foreign keys that refer to a table of this database, including its own.
+func (d *Database) ReferencesTo(t *Table) ([]Reference, error) {
+	if !t.IsReferenced {
+		return nil, nil
+	}
+	all, err := d.Tables()
+	var found []Reference
+	for _, from := range all {
+		for _, c := range from.Constraints {
+			if c.Kind != ForeignKey || c.Table != t.ID {
+				continue
+			}
+			if to, ok := t.ReferencedColumns(c); ok {
+				found = append(found, Reference{From: from, Constraint: c, To: to})
+			}
+		}
+	}
+	return found, err
+}
+
+// Objects returns the objects of a kind, sorted by name.
+func (d *Database) Objects(kind ObjectKind) ([]Object, error) {
+	if d.objects == nil {
+		if err := d.readObjects(); err != nil {
+			return nil, err
+		}
+	}
+	return slices.DeleteFunc(slices.Clone(d.objects), func(o Object) bool { return o.Kind != kind }), nil
+}
+
+// Object returns the definition of an object, or "" if there is none.
+func (d *Database) Object(kind ObjectKind, name string) (string, error) {
+	all, err := d.Objects(kind)
+	for _, o := range all {
+		if o.Name == name {
+			return o.Definition, nil
+		}
+	}
+	return "", err
+}
+
+func (d *Database) readObjects() error {
+	objects := []Object{}
+	err := d.eachRecord(ObjectTable, ObjectField, func(key []rowkey.Component, text string) {
+		if len(key) == 2 {
+			objects = append(objects, Object{Kind: ObjectKind(key[0].String()), Name: key[1].String(), Definition: text})
+		}
+	})
+	if err == nil {
+		d.objects = objects
+	}
+	return err
+}
+
+// SplitName reverses StoredName. A dot separates a schema only if that schema exists.
+func (d *Database) SplitName(stored string) (schema, name string, err error) {
+	schema, name, ok := strings.Cut(stored, ".")
+	if !ok {
+		return Public, stored, nil
+	}
+	definition, err := d.Object(SchemaObject, schema)
+	if definition == "" {
+		return Public, stored, err
+	}
+	return schema, name, nil
+}
+
+// OwnedSequence is a sequence with the column that owns it.
+type OwnedSequence struct {
+	*Sequence
+	Table  *Table // nil if no column owns it
+	Column int
+}
+
+// Sequences returns all sequences.
+func (d *Database) Sequences() ([]OwnedSequence, error) {
+	objects, err := d.Objects(SequenceObject)
+	if err != nil {
+		return nil, err
+	}
+	var all []OwnedSequence
+	for _, o := range objects {
+		if s := new(Sequence); decode(o.Definition, s) && s.IsValid() {
+			all = append(all, OwnedSequence{Sequence: s})
+		}
+	}
+
+	tables, err := d.Tables()
+	for _, t := range tables {
+		all = append(all, t.sequences()...)
+	}
+	return all, err
+}
+
+func (t *Table) sequences() (all []OwnedSequence) {
+	for i, c := range t.Columns {
+		if c.Sequence != nil {
+			all = append(all, OwnedSequence{Sequence: c.Sequence, Table: t, Column: i})
+		}
+	}
+	return all
+}
+
+// Sequence returns the sequence of a name. Its Sequence is nil if there is none.
+func (d *Database) Sequence(name string) (OwnedSequence, error) {
+	isNamed := func(s OwnedSequence) bool { return s.Name == name }
+
+	// Most names begin with that of their table, which spares each INSERT reading all schemas.
+	for end := len(name); end > 0; end = strings.LastIndexByte(name[:end], '_') {
+		if t, _ := d.Table(name[:end]); t != nil {
+			if at := slices.IndexFunc(t.sequences(), isNamed); at >= 0 {
+				return t.sequences()[at], nil
+			}
+		}
+	}
+
+	all, err := d.Sequences()
+	if at := slices.IndexFunc(all, isNamed); at >= 0 {
+		return all[at], nil
+	}
+	return OwnedSequence{}, err
+}
+
+// Labels returns the labels of an enum type, and reports whether the type exists.
+func (d *Database) Labels(name string) (labels []string, exists bool, err error) {
+	definition, err := d.Object(EnumObject, name)
+	exists = decode(definition, &labels)
+	return labels, exists, err
+}
+
+// Comment returns the comment of a view or of an object that belongs to no table.
+func (d *Database) Comment(kind ObjectKind, name string) (string, error) {
+	return d.Object(CommentObject, string(kind)+" "+name)
+}

@@ -1,0 +1,194 @@
+package pgschema
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"aergo/ops/edit"
+	"aergo/sql/pgparse"
+	"aergo/sql/pgtype"
+	"aergo/table"
+)
+
+// The SQLSTATEs of violated constraints.
+const (
+	CodeNotNull         = "23502"
+	CodeForeignKey      = "23503"
+	CodeUnique          = "23505"
+	CodeCheck           = "23514"
+	CodeColumnReference = "42P10"
+)
+
+// Error is a violated constraint, with the names that clients read from the fields of an error.
+type Error struct {
+	Code, Message, Detail     string
+	Table, Column, Constraint string
+}
+
+func (e *Error) Error() string { return e.Message }
+
+// SQLState returns the code by which clients tell errors apart.
+func (e *Error) SQLState() string { return e.Code }
+
+// maxShownBytes bounds a value in the detail of an error.
+const maxShownBytes = 64
+
+// showValues returns the values of some columns of a row, with commas between them.
+func (t *Table) showValues(env *pgtype.Env, columns []int, row []pgtype.Value) string {
+	var all []string
+	for _, i := range columns {
+		text := "null"
+		if row[i] != nil {
+			text = pgtype.Show(env, t.Columns[i].Type, row[i])
+		}
+		if len(text) > maxShownBytes {
+			text = strings.ToValidUTF8(text[:maxShownBytes], "") + "..."
+		}
+		all = append(all, text)
+	}
+	return strings.Join(all, ", ")
+}
+
+// List returns the names of some columns as a statement writes them.
+func (t *Table) List(columns []int) string {
+	names := t.Names(columns)
+	for i, name := range names {
+		names[i] = pgparse.Identifier(name)
+	}
+	return strings.Join(names, ", ")
+}
+
+// DescribeKey returns the beginning of a detail about some columns of a row: Key (id)=(7).
+func (t *Table) DescribeKey(env *pgtype.Env, columns []int, row []pgtype.Value) string {
+	return "Key (" + t.List(columns) + ")=(" + t.showValues(env, columns, row) + ")"
+}
+
+func (t *Table) describeRow(env *pgtype.Env, row []pgtype.Value) string {
+	if row == nil {
+		return ""
+	}
+	var shown []int
+	for i, c := range t.Columns {
+		if !c.IsHidden {
+			shown = append(shown, i)
+		}
+	}
+	return "Failing row contains (" + t.showValues(env, shown, row) + ")."
+}
+
+// CheckNotNull fails if a row has NULL in a column that is NOT NULL. It ignores a hidden key.
+func (t *Table) CheckNotNull(env *pgtype.Env, row []pgtype.Value) error {
+	for i := range t.Columns {
+		if c := &t.Columns[i]; c.NotNull && !c.IsHidden && row[i] == nil {
+			return t.nullError(env, c.Name, row)
+		}
+	}
+	return nil
+}
+
+func (t *Table) nullError(env *pgtype.Env, column string, row []pgtype.Value) error {
+	return &Error{
+		Code: CodeNotNull, Table: t.Name, Column: column, Detail: t.describeRow(env, row),
+		Message: fmt.Sprintf("null value in column %q of relation %q violates not-null constraint", column, t.Name),
+	}
+}
+
+// Violation returns the error for a new or changed row that breaks a constraint. row may be nil.
+func (t *Table) Violation(env *pgtype.Env, c *Constraint, row []pgtype.Value) error {
+	e := &Error{Table: t.Name, Constraint: c.Name}
+	ending := " already exists."
+	switch c.Kind {
+	case Check:
+		e.Code, e.Detail = CodeCheck, t.describeRow(env, row)
+		e.Message = fmt.Sprintf("new row for relation %q violates check constraint %q", t.Name, c.Name)
+		return e
+	case ForeignKey:
+		e.Code, ending = CodeForeignKey, fmt.Sprintf(" is not present in table %q.", c.Table)
+		e.Message = fmt.Sprintf("insert or update on table %q violates foreign key constraint %q", t.Name, c.Name)
+	default:
+		e.Code = CodeUnique
+		e.Message = fmt.Sprintf("duplicate key value violates unique constraint %q", c.Name)
+	}
+	if row != nil {
+		e.Detail = t.DescribeKey(env, c.Columns, row) + ending
+	}
+	return e
+}
+
+// RefusalOf returns the words with which a rule has refused a write, without the table before them. It
+// returns "" for any other error.
+func RefusalOf(err error) string {
+	if !errors.Is(err, edit.ErrBreaksRule) {
+		return ""
+	}
+	_, reason, _ := strings.Cut(err.Error(), edit.ErrRefused.Error()+": ")
+	_, words, _ := strings.Cut(reason, ": ")
+	return words
+}
+
+// The words of rules about references. They are a part of blocks, so they never change.
+const (
+	wordsNoRow      = "there is no row in "
+	wordsReferredTo = "other rows refer to this one"
+)
+
+// BreaksReference reports whether a write was refused because of a reference to or from its row.
+func BreaksReference(err error) bool {
+	words := RefusalOf(err)
+	return words == wordsReferredTo || strings.HasPrefix(words, wordsNoRow)
+}
+
+// BrokenBy returns the constraint for which a write was refused, or nil.
+func (t *Table) BrokenBy(err error) *Constraint {
+	words := RefusalOf(err)
+	at := slices.IndexFunc(t.Constraints, func(c *Constraint) bool {
+		if c.Kind == PrimaryKey {
+			return errors.Is(err, table.ErrRowExists)
+		}
+		return c.Rule != "" && t.isAbout(c, words)
+	})
+	if at < 0 {
+		return nil
+	}
+	return t.Constraints[at]
+}
+
+// isAbout reports whether the words of a refusal are those of a constraint's rule.
+func (t *Table) isAbout(c *Constraint, words string) bool {
+	namesColumns := func(before, after string) bool {
+		list, ok := strings.CutPrefix(words, before)
+		names := strings.Split(strings.TrimSuffix(list, after), " and ")
+		return ok && slices.Equal(slices.Sorted(slices.Values(names)), slices.Sorted(slices.Values(t.Names(c.Columns))))
+	}
+	switch c.Kind {
+	case Unique:
+		return namesColumns("there is a row with this ", " already")
+	case ForeignKey:
+		return namesColumns(wordsNoRow+c.Table+" with this ", "")
+	}
+	return slices.ContainsFunc([]string{c.Rule, "check (" + c.Check + ")"}, func(label string) bool {
+		return words == label+" does not hold" || strings.HasPrefix(words, label+": ")
+	})
+}
+
+// Explain turns the refusal of a write into the error of Postgres, and returns other errors unchanged. row
+// is the new row, or the old one of a deletion. It may be nil.
+func (t *Table) Explain(env *pgtype.Env, err error, row []pgtype.Value) error {
+	if err == nil {
+		return nil
+	}
+	if c := t.BrokenBy(err); c != nil {
+		return t.Violation(env, c, row)
+	}
+
+	words := RefusalOf(err)
+	if name, ok := strings.CutSuffix(words, " is required"); ok && t.Column(name) >= 0 {
+		return t.nullError(env, name, row)
+	}
+	if words == wordsReferredTo {
+		return &Error{Code: CodeForeignKey, Table: t.Name, Message: fmt.Sprintf("update or delete on table %q violates a foreign key constraint", t.Name)}
+	}
+	return err
+}

@@ -1,0 +1,167 @@
+package pgschema
+
+import (
+	"encoding/json"
+	"slices"
+	"strings"
+
+	"aergo/sql/lexer"
+	"aergo/sql/pgparse"
+	"aergo/sql/pgtype"
+	"aergo/table/value"
+)
+
+// The topics of notes. A note about a column is named after the column's ID, and expressions name columns by
+// their IDs, so a rename changes no note. A note counts only while what it describes is there: that of a
+// dropped column returns with the column, and a declared type lapses if another command gives the column a
+// storage type that does not fit it. So a merge or a revert needs to know nothing about notes.
+const (
+	// Of the table:
+	CommentNote    = "comment"    // also of a column
+	KeyNote        = "key"        // the name of the primary key
+	OrderNote      = "order"      // present if the key columns keep their places, instead of coming first
+	ReferencedNote = "referenced" // present if a foreign key without a rule may refer to the table
+
+	// Of a column:
+	TypeNote      = "type"      // as format_type writes it
+	LabelsNote    = "labels"    // those of an enum type, in JSON
+	DefaultNote   = "default"   // an expression; a constant is a rule instead
+	GeneratedNote = "generated" // an expression
+	IdentityNote  = "identity"  // an Identity
+	SequenceNote  = "sequence"  // a Sequence, in JSON
+
+	// Of a name:
+	ConstraintNote = "constraint" // a ConstraintRecord, in JSON
+	IndexNote      = "index"      // an IndexRecord, in JSON
+	RemarkNote     = "remark"     // the comment of a constraint or an index
+)
+
+// NoteName returns the name of the note about a column's ID or about a name.
+func NoteName(topic, subject string) string { return topic + "." + subject }
+
+// Encode returns a record as a note holds it.
+func Encode(record any) string {
+	var text strings.Builder
+	encoder := json.NewEncoder(&text)
+	encoder.SetEscapeHTML(false)
+	_ = encoder.Encode(record) // records have only texts, numbers and lists
+	return strings.TrimSpace(text.String())
+}
+
+func decode(text string, record any) bool {
+	return text != "" && json.Unmarshal([]byte(text), record) == nil
+}
+
+func (t *Table) readColumnNotes(c *Column) {
+	note := func(topic string) string { return t.Schema.Note(NoteName(topic, c.ID)) }
+	if declared := note(TypeNote); declared != "" {
+		typ, mod, err := parseType(declared, note(LabelsNote))
+		if err == nil && typ.Storage() == c.Storage {
+			c.Type, c.Mod, c.IsDeclared = typ, mod, true
+		}
+	}
+
+	c.Comment = note(CommentNote)
+	c.Default = note(DefaultNote)
+	if text, _, ok := t.showExpression(note(GeneratedNote)); ok {
+		c.Generated = text
+	}
+
+	var owned Sequence
+	if !decode(note(SequenceNote), &owned) || !owned.IsValid() {
+		return
+	}
+	c.Sequence = &owned
+	identity := Identity(note(IdentityNote))
+	if identity == IdentityAlways || identity == IdentityByDefault {
+		c.Identity, c.Default = identity, NextValueCall(owned.Name)
+	}
+}
+
+// DefaultText returns a stored constant as Postgres shows it in the default of a column of type t.
+func DefaultText(enc []byte, t pgtype.Type) string {
+	v, ok := pgtype.Decode(t, enc)
+	if ok && v == nil {
+		return ""
+	}
+	text := string(value.AppendPlain(nil, enc))
+	if t == pgtype.Bool && ok {
+		return text
+	}
+	if ok {
+		text = pgtype.Show(&pgtype.Env{}, t, v)
+	}
+
+	switch {
+	case t.Info().Category == "N" && strings.Trim(text, "0123456789.") == "":
+		return text
+	case t == pgtype.BPChar:
+		return lexer.Literal(text) + "::bpchar" // character alone has a length of 1
+	}
+	return lexer.Literal(text) + "::" + t.String()
+}
+
+// StoreExpression returns an expression over the table's columns as a note holds it, and the columns that it
+// names.
+func (t *Table) StoreExpression(text string) (stored string, columns []int) {
+	stored = replaceNames(text, func(token lexer.Token) (string, bool) {
+		name := token.Word
+		if token.Kind == lexer.Name {
+			name = token.Unquoted()
+		}
+		at := t.Column(name)
+		if at < 0 || token.Kind == lexer.Word && pgparse.Identifier(name) != name {
+			return "", false
+		}
+		if !slices.Contains(columns, at) {
+			columns = append(columns, at)
+		}
+		return "`" + strings.ReplaceAll(t.Columns[at].ID, "`", "``") + "`", true
+	})
+	return stored, columns
+}
+
+// showExpression reverses StoreExpression, with the names that the columns have now. It reports whether all
+// of them still exist.
+func (t *Table) showExpression(stored string) (text string, columns []int, ok bool) {
+	var out strings.Builder
+	from := 0
+	for token := range lexer.Postgres.Tokens(stored) {
+		if token.Kind != lexer.Name || token.Text[0] != '`' {
+			continue
+		}
+		found, ok := t.ColumnsByID([]string{token.Unquoted()})
+		if !ok {
+			return "", nil, false
+		}
+		if !slices.Contains(columns, found[0]) {
+			columns = append(columns, found[0])
+		}
+		out.WriteString(stored[from:token.At] + pgparse.Identifier(t.Columns[found[0]].Name))
+		from = token.After()
+	}
+	return out.String() + stored[from:], columns, true
+}
+
+// replaceNames replaces the tokens of an expression that can be columns. A name is none if it begins a call
+// or a typed literal, belongs to the type of a cast, or is the field of EXTRACT.
+func replaceNames(text string, replace func(lexer.Token) (string, bool)) string {
+	c, _ := lexer.Postgres.Cursor(text) // the text has been parsed
+	var out strings.Builder
+	from := 0
+	for ; c.Next().Kind != lexer.End; c.Pos++ {
+		token, before, after := c.Next(), c.Peek(-1).Word, c.Peek(1)
+		switch {
+		case token.Kind != lexer.Word && token.Kind != lexer.Name:
+		case after.Word == "(" || after.Word == "." || after.Kind == lexer.String:
+		case before == "::" || before == "as" || before == "collate" || before == "(" && c.Peek(-2).Word == "extract":
+		case token.Word == "time" && after.Word == "zone", token.Word == "zone" && before == "time":
+		default:
+			if name, ok := replace(token); ok {
+				out.WriteString(text[from:token.At] + name)
+				from = token.After()
+			}
+		}
+	}
+	return out.String() + text[from:]
+}

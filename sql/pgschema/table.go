@@ -1,0 +1,175 @@
+// Package pgschema presents the schemas of a repository as Postgres has them: columns with declared types and
+// defaults, named constraints, indexes, sequences and comments.
+//
+// Whatever blocks can enforce is a part of the schema itself: the key, the storage types, and the rules for
+// NOT NULL, UNIQUE, references, constant defaults and simple checks. It therefore holds for every writer and
+// after every merge. The rest is in the schema's notes (see notes.go), and holds over the Postgres port.
+//
+// The package only reads. Package pgdefine changes definitions.
+package pgschema
+
+import (
+	"cmp"
+	"slices"
+
+	"aergo/format"
+	"aergo/format/keyless"
+	"aergo/sql/pgparse"
+	"aergo/sql/pgtype"
+	"aergo/table"
+	"aergo/table/value"
+)
+
+// Table is the definition of a table.
+type Table struct {
+	Name   string
+	ID     string        // the table's first name; set only by a Database
+	Schema *table.Schema // nil if the table has none
+
+	Columns     []Column // in the order of SELECT *
+	Key         []int    // the columns of the stored key, which may be hidden
+	Constraints []*Constraint
+	Indexes     []*Index // except those of unique constraints
+	Comment     string
+
+	IsReferenced bool // other tables may have foreign keys to it
+}
+
+// Identity says whether a column is GENERATED ... AS IDENTITY.
+type Identity string
+
+// The kinds of identity.
+const (
+	NoIdentity        Identity = ""
+	IdentityAlways    Identity = "always"
+	IdentityByDefault Identity = "by default"
+)
+
+// Column is a column of a table.
+type Column struct {
+	Name    string
+	ID      string // the field in stored rows
+	Storage value.Type
+	Type    pgtype.Type
+	Mod     pgtype.Mod
+
+	IsDeclared bool // a definition has stated Type; otherwise it follows from Storage
+	IsHidden   bool // the generated key of a table without a primary key
+	NotNull    bool
+
+	Default   string // an expression; an identity column calls nextval
+	Generated string // an expression over the row
+	Identity  Identity
+	Sequence  *Sequence // that the column owns
+	Comment   string
+}
+
+// Of returns the definition of a table, or nil if its schema does not state its columns and key.
+func Of(name string, s *table.Schema) *Table {
+	if s.IsOpen() || len(s.Key) == 0 {
+		return nil
+	}
+	return OfColumns(name, s, format.SchemaColumns(s))
+}
+
+// OfColumns returns the definition of a table with the given columns, whose key comes first. s may be nil.
+func OfColumns(name string, s *table.Schema, columns []format.Column) *Table {
+	t := &Table{Name: name, Schema: s, Comment: s.Note(CommentNote)}
+	var key []string
+	for _, c := range columns {
+		if c.Key {
+			key = append(key, c.Name)
+		}
+	}
+	if s.Note(OrderNote) != "" {
+		columns = slices.Clone(columns)
+		slices.SortStableFunc(columns, func(a, b format.Column) int { return cmp.Compare(a.Position, b.Position) })
+	}
+
+	for _, c := range columns {
+		column := Column{Name: c.Name, ID: c.Name, Storage: c.Type, Type: pgtype.Of(c.Type), Mod: pgtype.NoMod, NotNull: c.Key}
+		column.IsHidden = c.Key && keyless.Is(key)
+		if stated, ok := s.Column(c.Name); ok {
+			column.ID = stated.Field()
+		}
+		t.Columns = append(t.Columns, column)
+	}
+	for _, name := range key {
+		t.Key = append(t.Key, t.Column(name))
+	}
+	for i := range t.Columns {
+		t.readColumnNotes(&t.Columns[i])
+	}
+	t.readConstraints()
+	return t
+}
+
+// Column returns the position of a column, or -1 if there is none of that name.
+func (t *Table) Column(name string) int {
+	return slices.IndexFunc(t.Columns, func(c Column) bool { return c.Name == name })
+}
+
+// ColumnsByID returns the positions of columns, and reports whether all of them exist.
+func (t *Table) ColumnsByID(ids []string) (columns []int, ok bool) {
+	for _, id := range ids {
+		columns = append(columns, slices.IndexFunc(t.Columns, func(c Column) bool { return c.ID == id }))
+	}
+	return columns, !slices.Contains(columns, -1)
+}
+
+// Names returns the names of some columns.
+func (t *Table) Names(columns []int) (names []string) {
+	for _, i := range columns {
+		names = append(names, t.Columns[i].Name)
+	}
+	return names
+}
+
+// IDs returns the IDs of some columns.
+func (t *Table) IDs(columns []int) (ids []string) {
+	for _, i := range columns {
+		ids = append(ids, t.Columns[i].ID)
+	}
+	return ids
+}
+
+// HasPrimaryKey reports whether the stored key is one that clients see.
+func (t *Table) HasPrimaryKey() bool { return len(t.Key) > 0 && !t.Columns[t.Key[0]].IsHidden }
+
+// Constraint returns the constraint or unique index of a name, or nil.
+func (t *Table) Constraint(name string) *Constraint {
+	for _, c := range t.Constraints {
+		if c.Name == name {
+			return c
+		}
+	}
+	return nil
+}
+
+// Arbiters returns the unique constraints that an ON CONFLICT is about: those on exactly the given columns,
+// the constraint of the given name, or all of them if neither is given.
+func (t *Table) Arbiters(columns []int, constraint string) ([]*Constraint, error) {
+	var found []*Constraint
+	for _, c := range t.Constraints {
+		switch {
+		case !c.IsUnique():
+		case constraint != "" && c.Name != constraint:
+		case len(columns) > 0 && !SameColumns(c.Columns, columns):
+		default:
+			found = append(found, c)
+		}
+	}
+
+	switch {
+	case found != nil || constraint == "" && len(columns) == 0:
+		return found, nil
+	case constraint != "":
+		return nil, pgparse.Errorf(pgparse.CodeUndefinedObject, "constraint %q for table %q does not exist", constraint, t.Name)
+	}
+	return nil, pgparse.Errorf(CodeColumnReference, "there is no unique or exclusion constraint matching the ON CONFLICT specification")
+}
+
+// SameColumns reports whether two lists have the same columns, in any order.
+func SameColumns(a, b []int) bool {
+	return slices.Equal(slices.Compact(slices.Sorted(slices.Values(a))), slices.Compact(slices.Sorted(slices.Values(b))))
+}

@@ -1,0 +1,145 @@
+package pgschema
+
+import (
+	"cmp"
+	"errors"
+	"slices"
+	"strings"
+
+	"aergo/ops/query"
+	rowkey "aergo/repo/state/key"
+	"aergo/sql/lexer"
+	"aergo/sql/sqlquery"
+	"aergo/table"
+	"aergo/table/value"
+)
+
+// View is a stored query.
+type View struct{ Name, Query string }
+
+// Views returns all views, sorted by name.
+func (d *Database) Views() (all []View, err error) {
+	err = d.eachRecord(sqlquery.ViewTable, sqlquery.ViewField, func(key []rowkey.Component, text string) {
+		all = append(all, View{Name: key[0].String(), Query: text})
+	})
+	return all, err
+}
+
+// eachRecord calls fn with the key and a text field of each row of one of aergo's own tables. It skips
+// malformed rows, which any writer can make.
+func (d *Database) eachRecord(tableName, field string, fn func(key []rowkey.Component, text string)) error {
+	stored, err := d.reader.Table(d.ctx, tableName, "")
+	if errors.Is(err, query.ErrNoTable) || err != nil && d.reader.Repository().CheckCanRead(tableName) != nil {
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+
+	rows := stored.Rows(d.ctx)
+	for ok := rows.Seek(nil, nil); ok; ok = rows.Next() {
+		key, err := rowkey.Decode(rows.Tuple())
+		enc, found := table.Lookup(rows.Data(), field)
+		if err != nil || len(key) == 0 || !found {
+			continue
+		}
+		if enc, err = d.reader.ReadValue(d.ctx, enc); err != nil {
+			return err
+		}
+		text, _ := value.AsText(enc)
+		fn(key, string(text))
+	}
+	return rows.Err()
+}
+
+// Tables returns the stored names of the tables and views that the view reads.
+func (v View) Tables() (names []string) {
+	v.ReplaceTables(func(name string) string {
+		names = append(names, name)
+		return ""
+	})
+	return names
+}
+
+// ReplaceTables returns the view's query with other names for its tables. replace gets a stored name, and
+// returns "" to keep it. It works on tokens, since the query may be in either dialect of SQL.
+func (v View) ReplaceTables(replace func(name string) string) string {
+	c, _ := lexer.Postgres.Cursor(v.Query)
+	common := commonTables(c)
+	var out strings.Builder
+	copied := 0
+	inFrom := []bool{false} // for each open bracket
+	for ; c.Pos < len(c.Tokens)-1; c.Pos++ {
+		token, before, top := c.Next(), c.Peek(-1).Word, len(inFrom)-1
+		startsItem := inFrom[top] && slices.Contains([]string{"from", "join", ",", "(", "only"}, before)
+		switch token.Word {
+		case "(", "[":
+			inFrom = append(inFrom, startsItem)
+		case ")", "]":
+			inFrom = inFrom[:max(top, 1)]
+		case "from":
+			inFrom[top] = before != "distinct" && !isInCall(c)
+		case "select", "values", "with", "where", "group", "having", "window", "order", "limit", "offset":
+			inFrom[top] = false
+		case "lateral", "only":
+		default:
+			if !startsItem || token.Kind != lexer.Word && token.Kind != lexer.Name {
+				continue
+			}
+			name := nameOf(token)
+			isCommon := slices.Contains(common, name)
+			if c.Peek(1).Word == "." {
+				c.Pos += 2
+				name, isCommon = StoredName(name, nameOf(c.Peek(0))), false
+			}
+			if isCommon || c.Peek(1).Word == "(" {
+				continue
+			}
+			if other := replace(name); other != "" {
+				out.WriteString(v.Query[copied:token.At] + other)
+				copied = c.Peek(0).After()
+			}
+		}
+	}
+	return out.String() + v.Query[copied:]
+}
+
+func nameOf(t lexer.Token) string { return cmp.Or(t.Word, t.Unquoted()) }
+
+// commonTables returns the names that WITH gives anywhere in a query.
+func commonTables(c lexer.Cursor) (names []string) {
+	for ; c.Pos < len(c.Tokens); c.Pos++ {
+		if !c.Has("as", "(") && !c.Has("as", "materialized") && !c.Has("as", "not") {
+			continue
+		}
+		back := -1
+		if c.Peek(back).Word == ")" { // the names of its columns
+			for c.Pos+back > 0 && c.Peek(back).Word != "(" {
+				back--
+			}
+			back--
+		}
+		names = append(names, nameOf(c.Peek(back)))
+	}
+	return names
+}
+
+// isInCall reports whether the FROM that comes next separates arguments, as in EXTRACT(year FROM day).
+func isInCall(c lexer.Cursor) bool {
+	for depth := 0; c.Pos > 0; c.Pos-- {
+		switch c.Next().Word {
+		case ")":
+			depth++
+		case "(":
+			if depth == 0 {
+				return true
+			}
+			depth--
+		case "select":
+			if depth == 0 {
+				return false
+			}
+		}
+	}
+	return false
+}
