@@ -1,6 +1,7 @@
 package daemon
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -143,10 +144,7 @@ func (g *pgClient) readableRepositories(ctx context.Context) ([]string, error) {
 
 // May implements database.Writer.
 func (g *pgClient) May(ctx context.Context, r *repo.Repo, branch ref.Name) error {
-	if g.token == "" {
-		return database.ReadOnlyError("connect with your name, and a token as the password", "it was opened without a token")
-	}
-	if _, err := g.identify(ctx); err != nil {
+	if err := g.checkToken(ctx); err != nil {
 		return err
 	}
 	if err := g.allow(ctx, r, transfer.Write, branch); errors.Is(err, transfer.ErrDenied) {
@@ -155,7 +153,19 @@ func (g *pgClient) May(ctx context.Context, r *repo.Repo, branch ref.Name) error
 	} else if err != nil {
 		return err
 	}
+	return g.checkSigner(ctx, r)
+}
 
+func (g *pgClient) checkToken(ctx context.Context) error {
+	if g.token == "" {
+		return database.ReadOnlyError("connect with your name, and a token as the password", "it was opened without a token")
+	}
+	_, err := g.identify(ctx)
+	return err
+}
+
+// checkSigner fails unless the repository signs as the client. Otherwise it would sign as the daemon.
+func (g *pgClient) checkSigner(ctx context.Context, r *repo.Repo) error {
 	if signer, err := r.Inside().Signer(ctx, r.Inside().Opts.Identity); err != nil || signer.Identity != g.who {
 		const hint = "ask the operator for an identity whose key the daemon holds; see aergo daemon token --help"
 		return database.ReadOnlyError(hint, "the daemon has no key to sign changes as %s", g.who.Name)
@@ -163,11 +173,30 @@ func (g *pgClient) May(ctx context.Context, r *repo.Repo, branch ref.Name) error
 	return nil
 }
 
+// Operate implements database.Writer. In a network it returns when the result is final.
+func (g *pgClient) Operate(ctx context.Context, r *repo.Repo, name ref.Name, fn func(*repo.Repo) (any, error)) (any, error) {
+	err := cmp.Or(g.checkToken(ctx), g.checkSigner(ctx, r))
+	if err == nil && name != "" {
+		err = g.May(ctx, r, name)
+	}
+	if err != nil {
+		return nil, err
+	}
+
+	member := g.d.networks.await(ctx, g.repository)
+	if member == nil {
+		return fn(r)
+	}
+	out, err := runInTurn(ctx, member, r, fn)
+	return out, explainNodeError(err)
+}
+
 // Write implements database.Writer. It returns when a block holds the changes, and that block is final.
 func (g *pgClient) Write(
 	ctx context.Context, r *repo.Repo, branch ref.Name, message string, fn func(*edit.Script) error,
-) (repo.PendingSummary, error) {
-	out, submitted, err := g.submit(ctx, r, branch, message, fn)
+) (database.CommitResult, error) {
+	summary, submitted, err := g.submit(ctx, r, branch, message, fn)
+	out := database.CommitResult{PendingSummary: summary, Block: submitted.Block}
 	if err != nil || submitted.State == "" {
 		return out, err
 	}
@@ -183,6 +212,7 @@ func (g *pgClient) Write(
 		err = fmt.Errorf("%w: %w", database.ErrUnknown, err)
 		return out, problem.WithHint("run SELECT * FROM aergo_log to see whether it was committed", err)
 	}
+	out.Block = submitted.Block
 	return out, database.CheckApplied(submitted)
 }
 

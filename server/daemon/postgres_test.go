@@ -145,6 +145,41 @@ func TestPostgresRights(t *testing.T) {
 	cyd.check(t, "ROLLBACK", "ROLLBACK")
 }
 
+func TestPostgresProceduresNeedTheRightsOfAPush(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	w.init("open")
+	d := w.startWithPostgres()
+	ada := w.connectSQL(d, "ada", "open")
+	ada.check(t, "CREATE TABLE notes (id INT PRIMARY KEY, x TEXT); INSERT INTO notes VALUES (1, 'a')", "INSERT 0 1")
+	w.grant(d, "open", "cyd", directory.Write) // the daemon lacks her key
+	w.grant(d, "open", "bob", directory.Propose)
+
+	for _, who := range []string{"anybody", "cyd", "bob"} {
+		c := w.connectSQL(d, who, "open")
+		for _, call := range []string{
+			"branch('b')", "tag('t')", "delete_branch('b')", "commit('m')", "merge('master')", "revert('HEAD')", "resolve('notes', 1, 'x', 'ours')",
+		} {
+			c.check(t, "CALL aergo_"+call, "25006")
+		}
+		if who != "bob" {
+			c.check(t, "CALL aergo_propose('p')", "25006")
+		}
+	}
+
+	bob := w.connectSQL(d, "bob", "open")
+	bob.check(t, "CALL aergo_branch('bob+old', '@{1}')", "3D000")
+	bob.check(t, "CALL aergo_branch('bob+x'); CALL aergo_switch('bob+x'); SHOW transaction_read_only", "[off]")
+	bob.check(t, "CALL aergo_revert('master@{1}..HEAD')", "3D000")
+	bob.check(t, "UPDATE notes SET x = 'b'; CALL aergo_commit('B'); SELECT author, message FROM aergo_log", "[bob B]")
+	bob.check(t, "CALL aergo_propose('Say b')", "[1 bob+x]")
+	ada.check(t, "UPDATE notes SET x = 'c'", "UPDATE 1")
+	bob.check(t, "CALL aergo_merge('master'); SELECT ours, theirs, author FROM aergo_conflicts", "[b c ada]")
+	bob.check(t, "CALL aergo_resolve('notes', 1, 'x', 'ours'); SELECT message FROM aergo_log", "[Resolve notes/1 x, as bob has chosen]")
+	bob.check(t, "CALL aergo_switch('master'); CALL aergo_delete_branch('bob+x', force => true)", "42501")
+	ada.check(t, "CALL aergo_merge('bob+x'); CALL aergo_delete_branch('bob+x'); SELECT x FROM notes", "[b]")
+}
+
 // TestPostgresWritersTakeTurns has clients change one row at once: nothing is lost, and nothing is excluded.
 func TestPostgresWritersTakeTurns(t *testing.T) {
 	t.Parallel()
@@ -214,6 +249,10 @@ func TestPostgresInANetwork(t *testing.T) {
 	commits.Wait()
 	c.check(t, sum, "[2]")
 	other.check(t, sum, "[2]")
+
+	c.check(t, "CALL aergo_branch('more'); CALL aergo_switch('more'); INSERT INTO notes VALUES (3, 3); CALL aergo_tag('v1'); "+sum, "[5]")
+	c.check(t, "CALL aergo_revert('HEAD'); CALL aergo_switch('master'); CALL aergo_merge('v1'); "+sum, "[5]")
+	must.Become(t, "the merge at the founder", func() bool { return other.ask(sum) == "[5]" })
 }
 
 // TestPostgresMeetsAnotherSubmitter has a batch arrive between the signing of a transaction and its receipt.

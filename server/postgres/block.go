@@ -7,6 +7,7 @@ import (
 	"aergo/repo/shape"
 	"aergo/server/postgres/command"
 	"aergo/server/postgres/database"
+	"aergo/server/postgres/locks"
 	"aergo/sql/sqledit"
 )
 
@@ -26,6 +27,12 @@ type txBlock struct {
 	hasFailed  bool
 	isAllowed  bool // the user's right to read has been checked for the message at hand
 	savepoints []savepoint
+	statements int // that have run
+
+	locks       []locks.Request // in the order in which they were taken
+	lockAnswers lockAnswers
+	isBehind    bool // the last statement has taken a lock: see catchUp
+	checksReads bool // at COMMIT, as SERIALIZABLE does
 }
 
 type savepoint struct {
@@ -33,6 +40,7 @@ type savepoint struct {
 	at       sqledit.Savepoint
 	settings settingValues
 	portals  uint64 // that had been opened
+	locks    int    // that had been taken
 }
 
 // checkCommand refuses all commands but those that end or roll back a transaction, once that has failed.
@@ -101,18 +109,59 @@ func (s *session) endImplicit() error {
 // commit ends the block, whether its changes can be written or not.
 func (s *session) commit(ctx context.Context) error {
 	defer s.rollback()
-	s.closePortals()
-	if tx := s.block.tx; tx != nil {
-		message, _ := s.settings.get(messageSetting)
-		done, err := tx.Commit(ctx,
-			sqledit.WriteOptions{AsOne: s.block.isExplicit, Serializable: s.settings.modes().Isolation == "serializable"}, message)
-		if err != nil {
-			return err
+	s.endPortals(true)
+	message, _ := s.settings.get(messageSetting)
+	if _, err := s.writeChanges(ctx, message); err != nil {
+		if s.held != nil { // the client gets the error alone
+			s.out = slices.Delete(s.out, s.held.from, s.held.to)
 		}
-		s.reportCommit(done)
+		return err
 	}
 	s.settings.commit()
 	return nil
+}
+
+// commitSoFar commits the block's changes, and lets the block go on with a new transaction.
+func (s *session) commitSoFar(ctx context.Context, message string) (database.CommitResult, error) {
+	b := &s.block
+	s.startCursors()
+	done, err := s.writeChanges(ctx, message)
+	if err != nil || b.tx == nil {
+		return done, err
+	}
+	for _, p := range s.portals {
+		if p.next != nil && p.heldTx == nil {
+			p.heldTx = b.tx.Retain()
+		}
+	}
+	b.tx.Close()
+	b.tx, b.lockAnswers, b.checksReads = nil, lockAnswers{}, false
+	return done, nil
+}
+
+// writeChanges commits the block's transaction, if it has begun.
+func (s *session) writeChanges(ctx context.Context, message string) (done database.CommitResult, err error) {
+	b := &s.block
+	if b.tx == nil {
+		return done, nil
+	}
+	if err := s.awaitRowLocks(ctx); err != nil {
+		return done, err
+	}
+
+	opts := database.CommitOptions{Message: message, Redo: s.redo()}
+	opts.AsOne = b.isExplicit
+	opts.Serializable = b.checksReads || s.settings.modes().Isolation == "serializable"
+	b.lockAnswers.rewind()
+	s.isCommitting = true
+	done, err = b.tx.Commit(ctx, opts)
+	s.isCommitting = false
+	if err != nil {
+		return done, err
+	}
+	s.holdCursors(b.tx)
+	s.reportCommit(done)
+	return done, nil
 }
 
 func (s *session) reportCommit(done database.CommitResult) {
@@ -131,10 +180,12 @@ func (s *session) reportCommit(done database.CommitResult) {
 
 // rollback ends the block, and takes back what it has not committed.
 func (s *session) rollback() {
-	s.closePortals()
+	s.endPortals(false)
 	if s.block.tx != nil {
 		s.block.tx.Close()
 	}
+	s.releaseLocks(&s.block.locks, 0)
+	s.held = nil
 	s.block = txBlock{}
 	s.settings.rollback()
 }
@@ -151,7 +202,7 @@ func (s *session) savepoint(name string) error {
 		return errorf(codeLimit, "", "a savepoint's name can have at most %d bytes", maxSavepointNameBytes)
 	}
 
-	p := savepoint{name: name, settings: s.settings.settingValues, portals: s.opened}
+	p := savepoint{name: name, settings: s.settings.settingValues, portals: s.opened, locks: len(b.locks)}
 	if b.tx != nil {
 		p.at = b.tx.Save()
 	}
@@ -193,6 +244,7 @@ func (s *session) rollbackTo(name string) error {
 	}
 
 	b.savepoints, b.hasFailed = b.savepoints[:i+1], false
+	s.releaseLocks(&b.locks, b.savepoints[i].locks)
 	s.settings.settingValues = b.savepoints[i].settings
 	for name, p := range s.portals {
 		if p.number > b.savepoints[i].portals {

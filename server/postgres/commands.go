@@ -10,6 +10,7 @@ import (
 	"aergo/server/postgres/catalog"
 	"aergo/server/postgres/command"
 	"aergo/server/postgres/wiretype"
+	"aergo/sql/lexer"
 	"aergo/table/value"
 )
 
@@ -23,6 +24,12 @@ func (s *session) describeCommand(st *statement) error {
 		}
 	case command.Return:
 		st.verb = verbRollback
+	case command.Constraints:
+		st.verb = "SET CONSTRAINTS"
+	case command.Lock:
+		st.verb = "LOCK TABLE"
+	case command.Call:
+		return describeCall(st, c.Procedure)
 	case command.SetModes:
 		st.verb = "SET"
 	case command.Nothing:
@@ -76,6 +83,12 @@ func (s *session) runCommand(ctx context.Context, p *portal) (tag string, err er
 		return s.closeCursor(c.Name)
 	case command.Copy:
 		return s.copy(ctx, c)
+	case command.Lock:
+		err = s.lockTables(ctx, c)
+	case command.Nothing:
+		err = s.checkTables(ctx, c.Tables)
+	case command.Call:
+		return s.call(ctx, p, c.Procedure)
 	}
 	return p.verb, err
 }
@@ -134,6 +147,7 @@ func (s *session) discard(what string) error {
 		return errorf(codeInTransaction, "run COMMIT or ROLLBACK first", "DISCARD ALL is not allowed in a transaction")
 	}
 	s.closePortals()
+	s.releaseLocks(&s.locks, 0)
 	_, _ = s.deallocateNamed("")
 	return s.set(command.Set{IsDefault: true})
 }
@@ -153,18 +167,6 @@ func (s *session) deallocateNamed(name string) (tag string, err error) {
 	return "DEALLOCATE ALL", nil
 }
 
-// declare opens a cursor, whose parameters are those of the portal that declares it.
-func (s *session) declare(ctx context.Context, p *portal, c command.Declare) error {
-	if !s.block.isExplicit {
-		return errorf(codeNoTransaction, "run BEGIN first", "a cursor needs a transaction")
-	}
-	st, err := s.prepareQuery(ctx, c.Query, p.params)
-	if err != nil {
-		return err
-	}
-	return s.openPortal(c.Name, &portal{statement: st, values: p.values})
-}
-
 // prepareQuery prepares the query inside a command, which may use only the command's parameters.
 func (s *session) prepareQuery(ctx context.Context, sql string, params []parameter) (*statement, error) {
 	st, err := s.prepareInner(ctx, sql, params)
@@ -179,34 +181,16 @@ func (s *session) prepareQuery(ctx context.Context, sql string, params []paramet
 	return st, nil
 }
 
-func (s *session) fetchFrom(ctx context.Context, p *portal, c command.Fetch) (tag string, err error) {
-	cursor, err := s.portal(c.Name)
-	if err != nil {
-		return "", err
-	}
-	if cursor.verb != verbSelect {
-		return "", errorf(codeNoCursor, "", "%.40q is not a query", c.Name)
-	}
-
-	out := s.newRowEncoder(p)
-	defer out.reportMisfits()
-	verb, take := "FETCH", out.send
-	if c.Moves {
-		verb, take = "MOVE", func([][]byte) error {
-			out.count++
-			return nil
+// checkTables fails unless all names are those of tables or views.
+func (s *session) checkTables(ctx context.Context, names []string) error {
+	for _, name := range names {
+		quoted := lexer.Quote(name)
+		if schema, rest, ok := strings.Cut(name, "."); ok {
+			quoted = lexer.Quote(schema) + "." + lexer.Quote(rest)
+		}
+		if _, err := s.prepareInner(ctx, "SELECT 1 FROM "+quoted, nil); err != nil {
+			return err
 		}
 	}
-	err = s.fetch(ctx, cursor, c.Count, take)
-	return fmt.Sprintf("%s %d", verb, out.count), err
-}
-
-func (s *session) closeCursor(name string) (tag string, err error) {
-	if name == "" {
-		s.closePortals()
-		return "CLOSE CURSOR ALL", nil
-	}
-	_, err = s.portal(name)
-	s.closePortal(name)
-	return "CLOSE CURSOR", err
+	return nil
 }

@@ -15,6 +15,7 @@ import (
 	"aergo/repo/ref"
 	"aergo/server/postgres/copyformat"
 	"aergo/server/postgres/database"
+	"aergo/server/postgres/locks"
 	"aergo/server/postgres/wiretype"
 	"aergo/sql/dialect"
 	"aergo/sql/pgparse"
@@ -25,6 +26,7 @@ import (
 // SQLSTATEs, as the manual of Postgres lists them.
 const (
 	codeDone               = "00000"
+	codeWarning            = "01000"
 	codeProtocol           = "08P01"
 	codeUnsupported        = pgparse.CodeUnsupported
 	codeOutOfRange         = "22003"
@@ -48,6 +50,7 @@ const (
 	codeTooManyConnections = "53300"
 	codeLimit              = "54000"
 	codeFixed              = "55P02"
+	codeLockBusy           = "55P03"
 	codeCanceled           = "57014"
 	codeInternal           = "XX000"
 )
@@ -90,6 +93,7 @@ func codeOf(ctx context.Context, err error) string {
 		code string
 	}{
 		{database.ErrUnknown, "08007"}, {sqledit.ErrOvertaken, "40001"}, {database.ErrReadOnly, "25006"}, {ErrPassword, "28P01"},
+		{locks.ErrBusy, codeLockBusy}, {locks.ErrDeadlock, "40P01"},
 		{errStale, codeUnsupported}, {problem.ErrStopping, "57P01"}, {errGone, "08006"}, {errBug, codeInternal},
 		{repo.ErrNoRepository, "3D000"}, {repo.ErrNoRevision, "3D000"}, {ref.ErrNotFound, "3D000"}, {repo.ErrNoTable, "42P01"},
 		{table.ErrRowExists, "23505"}, {edit.ErrClosed, codeNotPermitted}, {edit.ErrContractRefuses, "P0001"},
@@ -144,7 +148,7 @@ func codeOfExit(exit problem.Exit) string {
 	case problem.ExitNotPermitted:
 		return codeNotPermitted
 	case problem.ExitBusy:
-		return "55P03"
+		return codeLockBusy
 	case problem.ExitInterrupted:
 		return codeCanceled
 	case problem.ExitStorage, problem.ExitNetwork:

@@ -157,15 +157,19 @@ func (s *session) execute(msg *pgproto3.Execute) error {
 		return nil
 	}
 
-	tag, err := s.run(p, uint64(max(int32(msg.MaxRows), 0)))
-	switch {
-	case err != nil:
-	case tag == "":
-		s.send(&pgproto3.PortalSuspended{})
-	default:
-		s.send(&pgproto3.CommandComplete{CommandTag: []byte(tag)})
-	}
-	return err
+	most := uint64(max(int32(msg.MaxRows), 0))
+	return s.runPortal(p, func() error {
+		tag, err := s.run(p, most)
+		switch {
+		case err != nil:
+		case tag == "":
+			s.held = nil // the client reads in parts
+			s.send(&pgproto3.PortalSuspended{})
+		default:
+			s.send(&pgproto3.CommandComplete{CommandTag: []byte(tag)})
+		}
+		return err
+	})
 }
 
 // closeObject closes a portal or a statement, which need not be there.

@@ -8,15 +8,20 @@ import (
 	"aergo/sql/lexer"
 )
 
-// memoryLimits bound what all connections of a server take together for their input. Small amounts are not
+// memoryLimits bound what all connections of a server take together. Small amounts are not
 // counted, so ordinary statements never wait for large ones.
 //
-// A session takes from messages before it takes from tokens, and it never waits for kept. So two sessions
-// cannot wait for each other.
+// A session takes from messages before it takes from tokens, and from work last. It never waits for kept. So
+// two sessions can wait for each other only if one keeps work from an earlier statement, and then no longer
+// than wait.
 type memoryLimits struct {
 	messages budget // bytes of the messages that are being received or answered
 	tokens   budget // of the statements that are being parsed or run
-	kept     budget // bytes of prepared statements and cursors
+	kept     budget // bytes of prepared statements, cursors and held answers
+	work     budget // bytes of running queries and uncommitted changes
+	// overdraft is full while a session goes beyond work. Queries that grow side by side could otherwise use
+	// it up, and none of them finish.
+	overdraft chan struct{}
 
 	wait time.Duration // for messages or tokens, before the client gets an error
 	// stall is how long a counted message may fall behind minBytesPerSecond.
@@ -27,6 +32,7 @@ const (
 	allMessageBytes = maxMessageBytes * 3 / 2
 	allTokens       = lexer.MaxTokens * 3 / 2
 	allKeptBytes    = 128 << 20
+	allWorkBytes    = 256 << 20
 
 	// What a connection may take without being counted.
 	freeMessageBytes = 64 << 10
@@ -40,7 +46,7 @@ const (
 func newMemoryLimits() memoryLimits {
 	return memoryLimits{
 		messages: budget{free: allMessageBytes}, tokens: budget{free: allTokens}, kept: budget{free: allKeptBytes},
-		wait: time.Minute, stall: 30 * time.Second,
+		work: budget{free: allWorkBytes}, overdraft: make(chan struct{}, 1), wait: time.Minute, stall: 30 * time.Second,
 	}
 }
 
@@ -115,6 +121,9 @@ func (s *session) withTokens(ctx context.Context, tokens int, fn func() error) e
 // and some more bytes. It returns the part that is no longer needed.
 func (s *session) reserveKept(moreBytes int) error {
 	kept := &s.server.limits.kept
+	if s.held != nil {
+		moreBytes += len(s.out)
+	}
 	want := max(s.statementBytes+s.portalBytes()+moreBytes-freeKeptBytes, 0)
 	if want <= s.keptBytes {
 		kept.release(s.keptBytes - want)
@@ -126,8 +135,58 @@ func (s *session) reserveKept(moreBytes int) error {
 	return nil
 }
 
+// workShare is the memory of a session's queries and changes.
+type workShare struct {
+	countedBytes int64 // taken from memoryLimits.work
+	beyondBytes  int64
+	hasOverdraft bool
+}
+
+// reserveQuery takes memory for a query or for changes, or returns some if moreBytes is negative. The caller
+// has a limit of its own, which bounds the overdraft.
+func (s *session) reserveQuery(moreBytes int64) error {
+	limits, w := &s.server.limits, &s.work
+	if moreBytes < 0 {
+		beyond := min(-moreBytes, w.beyondBytes)
+		w.beyondBytes -= beyond
+		w.countedBytes += moreBytes + beyond
+		limits.work.release(int(-moreBytes - beyond))
+		if w.hasOverdraft && w.beyondBytes == 0 {
+			w.hasOverdraft = false
+			<-limits.overdraft
+		}
+		return nil
+	}
+
+	late := time.After(limits.wait)
+	for !w.hasOverdraft {
+		ok, released := limits.work.tryAcquire(int(moreBytes))
+		if ok {
+			w.countedBytes += moreBytes
+			return nil
+		}
+		if s.isCommitting { // with the write lock, for which the session with the overdraft may be waiting
+			break
+		}
+		select {
+		case <-released:
+		case limits.overdraft <- struct{}{}:
+			w.hasOverdraft = true
+		case <-s.workCtx.Done():
+			return context.Cause(s.workCtx)
+		case <-late:
+			return errorf(codeNoMemory, "try again later", "the server's memory is taken by other queries and transactions")
+		}
+	}
+	w.beyondBytes += moreBytes
+	return nil
+}
+
 // releaseMemory returns all that a session has taken from the server's limits.
 func (s *session) releaseMemory() {
 	s.server.limits.kept.release(s.keptBytes)
 	s.server.limits.messages.release(s.messageBytes)
+	if all := s.work.countedBytes + s.work.beyondBytes; all > 0 { // after a panic
+		_ = s.reserveQuery(-all)
+	}
 }

@@ -27,6 +27,7 @@ type portal struct {
 	*statement
 	values  []param.Param
 	formats formats
+	cursor
 
 	number    uint64 // among those of its session, from 1
 	heldBytes int    // of its statement and values
@@ -109,6 +110,10 @@ func (p *portal) close() {
 		p.stop()
 		p.cancel(nil)
 		p.next = nil
+	}
+	if p.heldTx != nil {
+		p.heldTx.Close()
+		p.heldTx = nil
 	}
 }
 

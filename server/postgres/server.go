@@ -11,6 +11,7 @@ import (
 
 	"aergo/internal/problem"
 	"aergo/server/postgres/database"
+	"aergo/server/postgres/locks"
 )
 
 // Anybody is the user name that needs no password.
@@ -63,6 +64,7 @@ type Report struct {
 type Server struct {
 	opts   Options
 	writes database.WriteLog
+	locks  locks.Manager
 	limits memoryLimits
 
 	mu       sync.Mutex

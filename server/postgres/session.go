@@ -16,6 +16,7 @@ import (
 	"aergo/server/postgres/catalog"
 	"aergo/server/postgres/command"
 	"aergo/server/postgres/database"
+	"aergo/server/postgres/locks"
 	"aergo/table"
 )
 
@@ -35,12 +36,17 @@ type session struct {
 	received     pgproto3.FrontendMessage // last
 	messageBytes int                      // taken from memoryLimits.messages
 	keptBytes    int                      // taken from memoryLimits.kept
+	work         workShare                // of memoryLimits.work
 
 	name     string // of the database, as the client has written it
 	db       *database.Database
 	catalog  *catalog.Catalog
 	settings settings
 	block    txBlock
+	locks    []locks.Request // advisory locks that outlast transactions
+	held     *heldAnswer     // nil if all of out may be sent
+
+	isCommitting bool // others may be waiting for the session
 
 	statements     map[string]*statement
 	statementBytes int
@@ -49,10 +55,11 @@ type session struct {
 	skipping       bool   // an extended query has failed, and Sync has not come yet
 
 	running atomic.Pointer[context.CancelCauseFunc] // ends the present work; nil for none
+	workCtx context.Context                         // of the present work
 }
 
 func newSession(ctx context.Context, v *Server, conn net.Conn) *session {
-	return &session{ctx: ctx, server: v, conn: conn, statements: map[string]*statement{}, portals: map[string]*portal{}}
+	return &session{ctx: ctx, workCtx: ctx, server: v, conn: conn, statements: map[string]*statement{}, portals: map[string]*portal{}}
 }
 
 // newCatalog returns one that sees what the session's transaction does.
@@ -166,10 +173,12 @@ func (s *session) query(script string) error {
 
 	for sql != "" {
 		next, nextAt := command.Cut(script, at+len(sql))
-		tag, err := s.runSimple(sql)
+		var tag string
+		err := s.runSimple(sql, &tag)
 		if err == nil && next == "" {
 			err = s.endImplicit()
 		}
+		s.held = nil
 		if err != nil {
 			return shiftPosition(err, script[:at])
 		}
@@ -182,14 +191,15 @@ func (s *session) query(script string) error {
 	return nil
 }
 
-// runSimple runs a statement without parameters, and sends its rows as text after their description.
-func (s *session) runSimple(sql string) (tag string, err error) {
+// runSimple runs a statement without parameters, and sends its rows as text after their description. It
+// sets tag, and so does a commit that runs the statement again.
+func (s *session) runSimple(sql string, tag *string) error {
 	st, err := s.prepare(sql, nil)
 	if err != nil {
-		return "", err
+		return err
 	}
 	if len(st.params) > 0 {
-		return "", errorf(codeNoParameter, `send the values separately from the statement; psql has \bind`, "parameter $1 has no value")
+		return errorf(codeNoParameter, `send the values separately from the statement; psql has \bind`, "parameter $1 has no value")
 	}
 
 	p := &portal{statement: st}
@@ -197,7 +207,10 @@ func (s *session) runSimple(sql string) (tag string, err error) {
 	if st.columns != nil {
 		s.send(p.description())
 	}
-	return s.run(p, 0)
+	return s.runPortal(p, func() (err error) {
+		*tag, err = s.run(p, 0)
+		return err
+	})
 }
 
 // runCancelable runs fn with a context that ends when the client cancels or the statement times out, and
@@ -205,10 +218,12 @@ func (s *session) runSimple(sql string) (tag string, err error) {
 func (s *session) runCancelable(verb string, fn func(ctx context.Context) error) error {
 	ctx, cancel := context.WithCancelCause(s.ctx)
 	defer cancel(nil)
-	s.running.Store(&cancel)
-	defer s.running.Store(nil)
+	defer s.running.Store(s.running.Swap(&cancel))
+	outer := s.workCtx
+	s.workCtx = ctx
+	defer func() { s.workCtx = outer }()
 
-	most := s.settings.timeout()
+	most := s.settings.duration("statement_timeout")
 	if most == 0 || s.db.MaxTime > 0 && s.db.MaxTime < most {
 		most = s.db.MaxTime
 	}
@@ -266,5 +281,7 @@ func (s *session) sendReady() error {
 func (s *session) close() {
 	defer s.releaseMemory()
 	s.rollback()
+	s.closePortals()
+	s.releaseLocks(&s.locks, 0)
 	s.db.Close()
 }

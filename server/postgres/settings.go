@@ -53,6 +53,8 @@ var known = [...]setting{
 	{name: "application_name", isReported: true},
 	{name: "client_min_messages", value: "notice"},
 	{name: "statement_timeout", value: "0"},
+	{name: "lock_timeout", value: "0"},
+	{name: "idle_in_transaction_session_timeout", value: "0"},
 	{name: "default_transaction_isolation", value: "repeatable read"},
 	{name: "default_transaction_read_only", value: "off", isReported: true},
 	{name: "transaction_isolation"},
@@ -66,6 +68,13 @@ var known = [...]setting{
 	{name: "synchronous_commit", value: "on"},
 	{name: "default_tablespace"},
 	{name: "jit", value: "off"},
+	{name: "check_function_bodies", value: "on"},
+	{name: "default_table_access_method", value: "heap"},
+	{name: "default_with_oids", value: "off"},
+	{name: "escape_string_warning", value: "on"},
+	{name: "row_security", value: "on"},
+	{name: "synchronize_seqscans", value: "on"},
+	{name: "xmloption", value: "content"},
 }
 
 func lookupSetting(name string) *setting {
@@ -252,7 +261,7 @@ func normalizeSetting(name, value string) (string, error) {
 		ok = value != ""
 	case "transaction_isolation":
 		value, ok = lower, slices.Contains([]string{"serializable", "repeatable read", "read committed", "read uncommitted"}, lower)
-	case "statement_timeout":
+	case "statement_timeout", "lock_timeout", "idle_in_transaction_session_timeout":
 		_, isDuration := parseDuration(value)
 		ok = ok && isDuration
 	}
@@ -271,9 +280,9 @@ func parseDuration(text string) (time.Duration, bool) {
 	return d, err == nil && d >= 0
 }
 
-// timeout returns how long the client lets a statement take; 0 for ever.
-func (s *settings) timeout() time.Duration {
-	text := cmp.Or(s.local["statement_timeout"], s.session["statement_timeout"])
+// duration returns a timeout that the client has set; 0 for none.
+func (s *settings) duration(name string) time.Duration {
+	text := cmp.Or(s.local[name], s.session[name])
 	if text == "" {
 		return 0
 	}
@@ -286,6 +295,14 @@ func (s *settings) modes() (m command.Modes) {
 	m.Isolation, _ = s.clientValue("transaction_isolation")
 	m.ReadOnly, _ = s.clientValue("transaction_read_only")
 	return m
+}
+
+// wantsOneState reports whether the client has asked for an isolation level at which a transaction never sees
+// later commits.
+func (s *settings) wantsOneState() bool {
+	const name = "transaction_isolation"
+	level := cmp.Or(s.local[name], s.local["default_"+name], s.session["default_"+name])
+	return level == "repeatable read" || level == "serializable"
 }
 
 func (s *settings) wantsReadOnly() bool { return s.modes().ReadOnly == "on" }

@@ -16,8 +16,6 @@ import (
 	"time"
 
 	"github.com/jackc/pgx/v5/pgproto3"
-
-	"aergo/server/postgres/database"
 )
 
 const (
@@ -78,6 +76,7 @@ func (s *session) logIn(end context.CancelCauseFunc) error {
 		return err
 	}
 	s.db.Log = &s.server.writes
+	s.db.Reserve = s.reserveQuery
 	_, _ = rand.Read(s.secret[:]) // it never fails
 	if err := s.server.register(s); err != nil {
 		return err
@@ -174,17 +173,11 @@ func (s *session) askPassword() (string, error) {
 
 // finishStartup checks the database, and sends the messages that end the startup.
 func (s *session) finishStartup() error {
-	tx, err := s.db.Begin(s.ctx)
+	refusal, err := s.noteWhetherReadOnly()
 	if err != nil {
 		return err
 	}
-	refusal := tx.MayWrite(s.ctx)
-	tx.Close()
-	if refusal != nil && !errors.Is(refusal, database.ErrReadOnly) {
-		return refusal
-	}
-
-	if s.settings.onlyReads = refusal != nil; refusal != nil && s.db.Revision == "" {
+	if refusal != nil && s.db.Revision == "" {
 		s.notice(levelNotice, refusal)
 	}
 	s.catalog = s.newCatalog()

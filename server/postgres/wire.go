@@ -37,6 +37,7 @@ func (s *session) send(msg pgproto3.BackendMessage) {
 
 // flush sends what waits. After a failure it sends nothing more.
 func (s *session) flush() error {
+	s.held = nil
 	if s.broken == nil && len(s.out) > 0 {
 		s.broken = s.conn.SetWriteDeadline(time.Now().Add(s.server.opts.Patience))
 		if s.ctx.Err() != nil {
@@ -57,6 +58,9 @@ func (s *session) flush() error {
 func (s *session) flushIfFull() error {
 	if len(s.out) < bufferBytes {
 		return nil
+	}
+	if ok, err := s.keepHeld(); ok || err != nil {
+		return err
 	}
 	return s.flush()
 }
@@ -175,8 +179,13 @@ func (in *inboundReader) beginMessage() error {
 func (in *inboundReader) readChunk(p []byte) (int, error) {
 	s := in.session
 	var impatient, stalled <-chan time.Time
-	if len(in.rest) == 0 && s.block.tx != nil {
-		impatient = time.After(s.server.opts.Patience)
+	patience := s.server.opts.Patience
+	if len(in.rest) == 0 && s.hasOpenTransaction() {
+		own := s.settings.duration("idle_in_transaction_session_timeout")
+		if own > 0 && s.block.tx != nil {
+			patience = min(patience, own)
+		}
+		impatient = time.After(patience)
 	}
 	if len(in.rest) == 0 && !in.due.IsZero() {
 		stalled = time.After(time.Until(in.due))
@@ -195,7 +204,7 @@ func (in *inboundReader) readChunk(p []byte) (int, error) {
 			return 0, errorf(codeProtocol, "send smaller statements", "a large message is arriving at less than %d KiB a second",
 				minBytesPerSecond>>10)
 		case <-impatient:
-			return 0, errorf(codeIdle, "end transactions with COMMIT or ROLLBACK", "the transaction has been idle for %v", s.server.opts.Patience)
+			return 0, errorf(codeIdle, "end transactions with COMMIT or ROLLBACK", "the transaction has been idle for %v", patience)
 		}
 	}
 

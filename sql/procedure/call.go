@@ -32,20 +32,29 @@ type Call struct {
 // Name returns the name of the procedure.
 func (c *Call) Name() string { return c.definition.name }
 
+// Argument returns the value of one of the procedure's parameters. It fails if a required one has none.
+func (c *Call) Argument(name string, params map[string]string) (text string, isGiven bool, err error) {
+	text, isGiven = c.constants[name]
+	if !isGiven {
+		text, isGiven = params[c.bound[name]]
+	}
+	if d := c.definition; text == "" && slices.Contains(d.parameters[:d.required], name) {
+		return "", false, invalid(d.usage(), "%s needs a value for %s", d.name, name)
+	}
+	return text, isGiven, nil
+}
+
 // Run calls the procedure, and returns the encoded values of its row. params has the statement's parameters
 // as texts, except for those that are NULL.
 func (c *Call) Run(ctx context.Context, r Repository, params map[string]string) ([][]byte, error) {
 	args := arguments{}
-	for i, name := range c.definition.parameters {
-		text, ok := c.constants[name]
-		if !ok {
-			text, ok = params[c.bound[name]]
+	for _, name := range c.definition.parameters {
+		text, isGiven, err := c.Argument(name, params)
+		if err != nil {
+			return nil, err
 		}
-		if ok {
+		if isGiven {
 			args[name] = text
-		}
-		if text == "" && i < c.definition.required {
-			return nil, invalid(c.definition.usage(), "%s needs a value for %s", c.Name(), name)
 		}
 	}
 

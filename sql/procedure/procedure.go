@@ -40,8 +40,11 @@ type Repository interface {
 	Review(ctx context.Context, req proposal.Request) (proposal.Proposal, error)
 }
 
-// CommitName is the name of the procedure that commits.
-const CommitName = "aergo_commit"
+// The procedures that concern a server's transactions and connections.
+const (
+	CommitName = "aergo_commit"
+	SwitchName = "aergo_switch"
+)
 
 // definition describes a procedure. It answers with one row.
 type definition struct {
@@ -65,7 +68,7 @@ func lookup(name string) *definition {
 		return &definition{name, []string{"name", "at"}, 1, columns{text("name"), text("block")}, createBranch}
 	case "aergo_delete_branch":
 		return &definition{name, []string{"name", "force"}, 1, columns{text("name"), text("block")}, deleteBranch}
-	case "aergo_switch":
+	case SwitchName:
 		return &definition{name, []string{"name"}, 1, columns{text("name"), text("block")}, switchTo}
 	case CommitName:
 		return &definition{name, []string{"message"}, 1, columns{text("block"), integer("changes")}, commit}

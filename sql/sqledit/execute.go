@@ -163,7 +163,8 @@ type executor struct {
 	now    query.Snapshot // what the present statement sees
 	pinned bool
 
-	writtenBytes, mostBytes int64 // of the changes, which only a Transaction bounds
+	writtenBytes, mostBytes int64        // of the changes, which only a Transaction bounds
+	share                   *memoryShare // of the Transaction; otherwise nil
 }
 
 // answerer is a sqlquery.Session.

@@ -14,11 +14,33 @@ import (
 // maxAskingAgain bounds how long others wait while the queries of a transaction are run again.
 const maxAskingAgain = time.Second
 
-// replay runs the statements on another base.
-func (t *Transaction) replay(ctx context.Context, on edit.Base) (*Transaction, error) {
+// Position returns the current point, for Rebase. Unlike Save it costs nothing, and cannot be rolled back to.
+func (t *Transaction) Position() Savepoint {
 	if t.history.isLost {
-		return nil, ErrOvertaken
+		return Savepoint{steps: -1}
 	}
+	return Savepoint{steps: len(t.history.steps)}
+}
+
+// Rebase moves the transaction to another base, with the statements that it had run at a point: none for the
+// zero Savepoint. The error wraps ErrOvertaken unless each gives the same answer as before. All savepoints
+// but the zero one become invalid.
+func (t *Transaction) Rebase(on edit.Base, upTo Savepoint) error {
+	if upTo.steps != 0 && t.history.isLost {
+		return ErrOvertaken
+	}
+	again, err := t.replay(t.ctx, on, t.history.steps[:upTo.steps])
+	if err != nil {
+		return err
+	}
+	again.opts.MayWrite = t.opts.MayWrite
+	t.Close()
+	*t = *again
+	return nil
+}
+
+// replay runs statements on another base.
+func (t *Transaction) replay(ctx context.Context, on edit.Base, steps []*step) (_ *Transaction, err error) {
 	opts := t.opts
 	opts.Base, opts.MayWrite = on, func(context.Context) error { return nil }
 	again, err := Begin(ctx, opts)
@@ -26,9 +48,14 @@ func (t *Transaction) replay(ctx context.Context, on edit.Base) (*Transaction, e
 		return nil, err
 	}
 	again.history.seed = t.history.seed
+	defer func() {
+		if err != nil {
+			again.Close()
+		}
+	}()
 
 	left := maxAskingAgain
-	for i, was := range t.history.steps {
+	for i, was := range steps {
 		within, cancel := ctx, context.CancelFunc(func() {})
 		if !was.changes {
 			within, cancel = context.WithTimeout(ctx, left)

@@ -61,6 +61,10 @@ func (t *Transaction) runStep(ctx context.Context, s Step, isReplay bool) error 
 
 	record := &step{own: &s, changes: changes}
 	t.history.record(record, int64(s.SizeBytes), t.opts.WriteBytes)
+	t.share.historyBytes = min(t.history.sizeBytes, t.opts.WriteBytes)
+	if err := t.share.cover(); err != nil {
+		return err
+	}
 	w.answer = &record.answer
 	w.step = &s
 	err = s.Run(ctx, w)

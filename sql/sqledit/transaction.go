@@ -31,6 +31,9 @@ type Options struct {
 	MayWrite func(ctx context.Context) error
 	// MemoryBytes bounds each query, and WriteBytes the changes of all statements.
 	MemoryBytes, WriteBytes int64
+	// Reserve, if not nil, is asked before the transaction takes more memory for its statements and changes.
+	// Close returns it, with a negative amount.
+	Reserve func(moreBytes int64) error
 }
 
 // Transaction runs statements one by one, for a client that may take its time. They see one state plus their
@@ -45,11 +48,12 @@ type Transaction struct {
 	draft   *edit.Draft // nil before the first change
 	x       *executor   // on the draft
 	history history
+	share   *memoryShare
 }
 
 // Begin begins a transaction. ctx bounds all of it.
 func Begin(ctx context.Context, opts Options) (*Transaction, error) {
-	t := &Transaction{ctx: ctx, opts: opts, history: history{seed: maphash.MakeSeed()}}
+	t := &Transaction{ctx: ctx, opts: opts, history: history{seed: maphash.MakeSeed()}, share: &memoryShare{reserve: opts.Reserve}}
 	on := opts.Base
 	var err error
 	if t.begun, err = query.ViewOf(ctx, opts.Repo, on.Ledger, on.Head); err == nil && on.Pending != nil {
@@ -57,6 +61,9 @@ func Begin(ctx context.Context, opts Options) (*Transaction, error) {
 	}
 	return t, err
 }
+
+// Close returns the memory that the transaction has reserved.
+func (t *Transaction) Close() { t.share.release() }
 
 // Context returns a context in which the empty revision is what the transaction sees now.
 func (t *Transaction) Context(ctx context.Context) (context.Context, error) {
@@ -234,6 +241,7 @@ func (t *Transaction) openDraft(ctx context.Context) error {
 	t.draft, t.x = draft, newExecutor(draft.Script, t.opts.Source)
 	t.x.draft = draft
 	t.x.mostBytes = t.opts.WriteBytes
+	t.x.share = t.share
 	return nil
 }
 
@@ -303,9 +311,16 @@ func (t *Transaction) WriteTo(ctx context.Context, s *edit.Script, how WriteOpti
 		}
 	}
 	if !same {
-		again, err := t.replay(ctx, s.Base())
-		if err != nil || !again.HasChanges() {
+		if t.history.isLost {
+			return false, ErrOvertaken
+		}
+		again, err := t.replay(ctx, s.Base(), t.history.steps)
+		if err != nil {
 			return false, err
+		}
+		defer again.Close()
+		if !again.HasChanges() {
+			return false, nil
 		}
 		t.draft = again.draft
 	}
@@ -331,5 +346,9 @@ func (x *executor) chargeSize(specs []table.Spec) error {
 		return hint.With(fmt.Errorf("%w: a transaction's changes are limited to %d MiB here", plumbing.ErrTooLarge, x.mostBytes>>20),
 			"make the changes in several smaller transactions")
 	}
-	return nil
+	if x.share == nil {
+		return nil
+	}
+	x.share.changeBytes = x.writtenBytes
+	return x.share.cover()
 }

@@ -1,7 +1,9 @@
 // Package command parses the statements of Postgres that concern a connection rather than tables:
-// transactions, settings, cursors and COPY. It also splits scripts into statements. It runs nothing, and
-// parses no other statements.
+// transactions, locks, settings, cursors, procedures and COPY. It also splits scripts into statements. It
+// runs nothing, and parses no other statements.
 package command
+
+import "aergo/sql/procedure"
 
 // Command is one of the types below.
 type Command interface{ isCommand() }
@@ -37,10 +39,30 @@ type (
 	// Deallocate drops a prepared statement, or all if Name is empty.
 	Deallocate struct{ Name string }
 	// Nothing is a statement that has no effect here, such as UNLISTEN.
-	Nothing struct{ Tag string }
+	Nothing struct {
+		Tag    string
+		Tables []string // that must exist
+	}
+	// Constraints is SET CONSTRAINTS.
+	Constraints struct {
+		Names      []string // nil for all
+		IsDeferred bool
+	}
+	// Lock is LOCK TABLE.
+	Lock struct {
+		Tables       []string
+		StopsWriters bool // the mode is SHARE or stronger
+		IsShared     bool // the mode is SHARE
+		NoWait       bool
+	}
+	// Call calls a procedure.
+	Call struct{ Procedure *procedure.Call }
 
 	// Declare opens a cursor.
-	Declare struct{ Name, Query string }
+	Declare struct {
+		Name, Query string
+		WithHold    bool
+	}
 	// Fetch asks for rows of a cursor, or skips them.
 	Fetch struct {
 		Name  string
@@ -60,21 +82,24 @@ type (
 	}
 )
 
-func (Begin) isCommand()      {}
-func (End) isCommand()        {}
-func (Savepoint) isCommand()  {}
-func (Release) isCommand()    {}
-func (Return) isCommand()     {}
-func (Set) isCommand()        {}
-func (SetModes) isCommand()   {}
-func (Show) isCommand()       {}
-func (Discard) isCommand()    {}
-func (Deallocate) isCommand() {}
-func (Nothing) isCommand()    {}
-func (Declare) isCommand()    {}
-func (Fetch) isCommand()      {}
-func (Close) isCommand()      {}
-func (Copy) isCommand()       {}
+func (Begin) isCommand()       {}
+func (End) isCommand()         {}
+func (Savepoint) isCommand()   {}
+func (Release) isCommand()     {}
+func (Return) isCommand()      {}
+func (Set) isCommand()         {}
+func (SetModes) isCommand()    {}
+func (Show) isCommand()        {}
+func (Discard) isCommand()     {}
+func (Deallocate) isCommand()  {}
+func (Nothing) isCommand()     {}
+func (Constraints) isCommand() {}
+func (Lock) isCommand()        {}
+func (Call) isCommand()        {}
+func (Declare) isCommand()     {}
+func (Fetch) isCommand()       {}
+func (Close) isCommand()       {}
+func (Copy) isCommand()        {}
 
 // Modes are the modes of a transaction. An empty field was not specified.
 type Modes struct {

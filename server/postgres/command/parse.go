@@ -1,12 +1,14 @@
 package command
 
 import (
+	"fmt"
 	"slices"
 	"strconv"
 	"strings"
 
 	"aergo/sql/lexer"
 	"aergo/sql/pgparse"
+	"aergo/sql/procedure"
 )
 
 // Cut returns the first statement of a script at or after an offset, and where it begins. It skips empty
@@ -32,12 +34,20 @@ func Cut(script string, from int) (sql string, at int) {
 var verbs = [...]string{
 	"begin", "start", "commit", "end", "rollback", "abort", "savepoint", "release", "set", "reset", "show", "discard",
 	"deallocate", "unlisten", "listen", "notify", "prepare", "execute", "declare", "fetch", "move", "close", "copy",
+	"lock", "vacuum", "analyze", "analyse", "checkpoint",
 }
 
-// Parse parses one statement. It returns nil, without reading further, if the first word is not that of a
-// command. Errors are of type *pgparse.Error.
+// Parse parses one statement. It returns nil if that is not a command. Errors are of type *pgparse.Error, or
+// *dialect.Error for a procedure.
 func Parse(sql string) (_ Command, err error) {
 	defer pgparse.Catch(&err)
+	call, err := procedure.Parse(lexer.Postgres, sql, lexer.Span{To: len(sql)})
+	if err != nil {
+		return nil, err
+	}
+	if call != nil {
+		return Call{call}, nil
+	}
 	if !slices.Contains(verbs[:], lexer.Postgres.Scan(sql, 0).Word) {
 		return nil, nil
 	}
@@ -127,7 +137,15 @@ func (p *parser) command() Command {
 		return Deallocate{p.nameOrAll()}
 	case "unlisten":
 		p.Take()
-		return Nothing{"UNLISTEN"}
+		return Nothing{Tag: "UNLISTEN"}
+	case "checkpoint":
+		return Nothing{Tag: "CHECKPOINT"}
+	case "vacuum":
+		return p.maintenance("VACUUM")
+	case "analyze", "analyse":
+		return p.maintenance("ANALYZE")
+	case "lock":
+		return p.lock()
 	case "listen", "notify":
 		p.unsupported(strings.ToUpper(verb), "query aergo_log to see the changes")
 	case "prepare", "execute":
@@ -211,7 +229,7 @@ func (p *parser) set() Command {
 		return SetModes{Modes: p.modes()}
 	}
 	if p.Accept("constraints") {
-		p.unsupported("SET CONSTRAINTS", "rules are checked after each row, so change the rows in an order that satisfies them")
+		return p.constraints()
 	}
 
 	if c.Name = p.setting(); c.Name == "" {
@@ -221,7 +239,98 @@ func (p *parser) set() Command {
 	if c.IsDefault = p.Accept("default") || c.Name == "timezone" && p.Accept("local"); c.IsDefault {
 		return c
 	}
-	c.Value = strings.Join(lexer.List(&p.Cursor, p.value), ", ")
+	if c.Name == "timezone" && p.Accept("interval") {
+		c.Value = p.zoneInterval()
+		return c
+	}
+	value := p.value
+	if c.Name == "search_path" {
+		value = func() string { return pgparse.Identifier(p.value()) }
+	}
+	c.Value = strings.Join(lexer.List(&p.Cursor, value), ", ")
+	return c
+}
+
+// zoneInterval reads an offset such as '+05:30' HOUR TO MINUTE, and returns the zone's name as Postgres makes
+// it. In such a name the offset counts westwards: <+05:30>-05:30.
+func (p *parser) zoneInterval() string {
+	text := p.value()
+	hasUnit := p.Accept("hour", "to", "minute") || p.Accept("hour")
+	hours, minutes, hasColon := strings.Cut(strings.TrimPrefix(strings.TrimPrefix(text, "+"), "-"), ":")
+	h, errHours := strconv.ParseUint(hours, 10, 8)
+	m, errMinutes := strconv.ParseUint(minutes, 10, 8)
+	if errHours != nil || hasColon && (errMinutes != nil || m > 59) || !hasColon && !hasUnit || p.Peek(-1).Word == "hour" && m > 0 {
+		p.unsupported("this interval as a time zone", "write INTERVAL '+05:30' HOUR TO MINUTE")
+	}
+
+	offset := fmt.Sprintf("%02d", h)
+	if m > 0 {
+		offset += fmt.Sprintf(":%02d", m)
+	}
+	if strings.HasPrefix(text, "-") && h+m > 0 {
+		return "<-" + offset + ">+" + offset
+	}
+	return "<+" + offset + ">-" + offset
+}
+
+func (p *parser) constraints() Command {
+	var c Constraints
+	if !p.Accept("all") {
+		c.Names = lexer.List(&p.Cursor, p.qualifiedName)
+	}
+	c.IsDeferred = p.Accept("deferred")
+	if !c.IsDeferred {
+		p.expect("immediate")
+	}
+	return c
+}
+
+// qualifiedName reads a name, with its schema unless that is public.
+func (p *parser) qualifiedName() string {
+	name := p.name()
+	if p.Accept(".") {
+		name = strings.TrimPrefix(name+"."+p.name(), "public.")
+	}
+	return name
+}
+
+// maintenance reads VACUUM or ANALYZE, for which a repository has no need.
+func (p *parser) maintenance(tag string) Command {
+	if p.Is("(") {
+		p.brackets()
+	}
+	for p.Is("full", "freeze", "verbose", "analyze", "analyse") {
+		p.Take()
+	}
+	c := Nothing{Tag: tag}
+	for more := p.Next().Kind != lexer.End; more; more = p.Accept(",") {
+		c.Tables = append(c.Tables, p.qualifiedName())
+		if p.Is("(") {
+			p.brackets()
+		}
+	}
+	return c
+}
+
+func (p *parser) lock() Command {
+	p.Accept("table")
+	c := Lock{StopsWriters: true}
+	c.Tables = lexer.List(&p.Cursor, func() string {
+		p.Accept("only")
+		return p.qualifiedName()
+	})
+	if p.Accept("in") {
+		switch {
+		case p.Accept("access", "share"), p.Accept("row", "share"), p.Accept("row", "exclusive"), p.Accept("share", "update", "exclusive"):
+			c.StopsWriters = false
+		case p.Accept("share", "row", "exclusive"), p.Accept("access", "exclusive"), p.Accept("exclusive"):
+		default:
+			p.expect("share")
+			c.IsShared = true
+		}
+		p.expect("mode")
+	}
+	c.NoWait = p.Accept("nowait")
 	return c
 }
 
@@ -249,9 +358,7 @@ func (p *parser) declare() Command {
 	}
 	p.expect("cursor")
 	p.Accept("without", "hold")
-	if p.Accept("with", "hold") {
-		p.unsupported("cursors that outlast their transaction", "leave WITH HOLD out, and run BEGIN first")
-	}
+	c.WithHold = p.Accept("with", "hold")
 	p.expect("for")
 	c.Query, p.Pos = strings.Clone(p.Source[p.Next().At:]), len(p.Tokens)-1
 	return c

@@ -14,6 +14,7 @@ import (
 	"aergo/internal/problem"
 	"aergo/ops/edit"
 	"aergo/repo"
+	"aergo/repo/object"
 	"aergo/repo/ref"
 	"aergo/sql/sqledit"
 	"aergo/sql/sqlquery"
@@ -71,7 +72,13 @@ type Database struct {
 	MemoryBytes, WriteBytes int64         // see sqledit.Options
 	MaxTime                 time.Duration // of a statement; 0 for no limit
 
+	// Reserve is passed on to transactions: see sqledit.Options.
+	Reserve func(moreBytes int64) error
+
 	spare sqlquery.SessionCache
+	// hasSwitched says that aergo_switch has chosen the branch. The owner then works on it as if it were
+	// checked out.
+	hasSwitched bool
 }
 
 // Close frees what is kept between transactions.
@@ -83,17 +90,22 @@ type Writer interface {
 	May(ctx context.Context, r *repo.Repo, branch ref.Name) error
 	// Write calls fn with a script on the current state of the branch, and keeps all that fn writes or
 	// nothing.
-	Write(ctx context.Context, r *repo.Repo, branch ref.Name, message string, fn func(s *edit.Script) error) (repo.PendingSummary, error)
+	Write(ctx context.Context, r *repo.Repo, branch ref.Name, message string, fn func(s *edit.Script) error) (CommitResult, error)
+	// Operate runs an operation that is signed by the user, if the user may write the branch or tag that it
+	// changes. name is empty if the operation checks the rights itself. fn may run several times.
+	Operate(ctx context.Context, r *repo.Repo, name ref.Name, fn func(r *repo.Repo) (any, error)) (any, error)
 }
 
 // Transaction is a transaction on a database. It keeps the repository open until Close.
 type Transaction struct {
 	*sqledit.Transaction
-	db      *Database
-	repo    *repo.Repo
-	release func()
-	branch  ref.Name // empty for a revision
-	began   uint64   // by the clock of the WriteLog
+	db        *Database
+	repo      *repo.Repo
+	revisions *revisionResolver
+	release   func()
+	retained  int      // Close calls that do not end it yet
+	branch    ref.Name // empty for a revision
+	began     uint64   // by the clock of the WriteLog
 }
 
 // Begin begins a transaction on the current state of the database. ctx bounds all of it.
@@ -106,10 +118,15 @@ func (db *Database) Begin(ctx context.Context) (*Transaction, error) {
 	if db.Log == nil {
 		db.Log = new(WriteLog)
 	}
-	t := &Transaction{db: db, repo: r, release: release, began: db.Log.now()}
-	opts := sqledit.Options{Repo: r.Inside(), Spare: &db.spare, MayWrite: t.MayWrite, MemoryBytes: db.MemoryBytes, WriteBytes: db.WriteBytes}
-	at := &revisionResolver{repo: r, isOwn: db.IsOwn, blocks: map[string]string{}}
-	if opts.Base, err = t.resolveBase(ctx, at); err == nil {
+	if db.IsOwn && db.hasSwitched && db.Branch != "" {
+		r = onBranch(r, db.Branch)
+	}
+	at := &revisionResolver{repo: r, isOwn: db.IsOwn}
+	t := &Transaction{db: db, repo: r, revisions: at, release: release}
+	opts := sqledit.Options{
+		Repo: r.Inside(), Spare: &db.spare, MayWrite: t.MayWrite, MemoryBytes: db.MemoryBytes, WriteBytes: db.WriteBytes, Reserve: db.Reserve,
+	}
+	if opts.Base, err = t.resolveBase(ctx); err == nil {
 		opts.Source = sqlquery.WithResolver(source{r, t.branch}, at.resolve, at.state)
 		t.Transaction, err = sqledit.Begin(ctx, opts)
 	}
@@ -122,8 +139,10 @@ func (db *Database) Begin(ctx context.Context) (*Transaction, error) {
 
 // resolveBase sets the branch of the transaction and the HEAD of its revisions, and returns what it begins
 // on.
-func (t *Transaction) resolveBase(ctx context.Context, at *revisionResolver) (on edit.Base, err error) {
-	in := t.repo.Inside()
+func (t *Transaction) resolveBase(ctx context.Context) (on edit.Base, err error) {
+	in, at := t.repo.Inside(), t.revisions
+	at.head, at.blocks = "", map[string]string{}
+	t.began = t.db.Log.now()
 	if err := in.RefreshConfig(); err != nil {
 		return on, err
 	}
@@ -156,6 +175,29 @@ func (t *Transaction) resolveBase(ctx context.Context, at *revisionResolver) (on
 
 	on.Head, err = t.repo.Resolve(ctx, at.head)
 	return on, err
+}
+
+// Advance moves the transaction to the current state of its branch: see sqledit.Transaction.Rebase.
+func (t *Transaction) Advance(ctx context.Context, upTo sqledit.Savepoint) error {
+	was := t.branch
+	on, err := t.resolveBase(ctx)
+	if err != nil {
+		return err
+	}
+	if t.branch != was {
+		t.branch = was
+		return fmt.Errorf("%w: another branch has been checked out", sqledit.ErrOvertaken)
+	}
+	return t.Rebase(on, upTo)
+}
+
+// Scope names the transaction's branch among those of all repositories.
+func (t *Transaction) Scope() string { return t.db.Repository + "@" + string(t.branch) }
+
+// IsWrittenSince reports whether another transaction of the server has written one of some rows since this
+// transaction's state.
+func (t *Transaction) IsWrittenSince(keys [][]byte) bool {
+	return t.db.Log.isWrittenSince(t.began, t.Scope(), keys)
 }
 
 // MayRead fails if the user has lost the right to read since the transaction began.
@@ -196,11 +238,21 @@ func (t *Transaction) Schema(ctx context.Context, name string) (*table.Schema, e
 // CommitResult is the outcome of a commit.
 type CommitResult struct {
 	repo.PendingSummary
-	Split bool // they were too many for one transaction of aergo's
+	Block object.Hash // that holds the changes; zero if they are pending
+	Split bool        // they were too many for one transaction of aergo's
 }
 
-// Commit writes the changes, if there are any. The message is used if the Writer makes a block.
-func (t *Transaction) Commit(ctx context.Context, how sqledit.WriteOptions, message string) (out CommitResult, err error) {
+// CommitOptions say how a transaction is committed.
+type CommitOptions struct {
+	sqledit.WriteOptions
+	Message string // used if the Writer makes a block
+	// Redo, if not nil, is called when others have overtaken the transaction. It runs the statements again,
+	// after the transaction has begun anew on a state that nobody else can change.
+	Redo func() error
+}
+
+// Commit writes the changes, if there are any.
+func (t *Transaction) Commit(ctx context.Context, opts CommitOptions) (out CommitResult, err error) {
 	if !t.HasChanges() {
 		return out, nil
 	}
@@ -208,24 +260,65 @@ func (t *Transaction) Commit(ctx context.Context, how sqledit.WriteOptions, mess
 		return out, err
 	}
 
+	how := opts.WriteOptions
 	how.AsOne = how.AsOne || !t.db.IsOwn
 	how.Guarded = !t.db.IsOwn && t.repo.IsDelegated() // other nodes accept transactions at the same time
 
-	log, commit, branch := t.db.Log, new(loggedCommit), t.db.Repository+"@"+string(t.branch)
+	log, commit, split := t.db.Log, new(loggedCommit), false
 	defer log.finish(commit)
-	out.PendingSummary, err = t.db.Writer.Write(ctx, t.repo, t.branch, message, func(s *edit.Script) (err error) {
-		how.Serializable = how.Serializable || log.isWrittenSince(t.began, branch, t.WrittenKeys())
-		if out.Split, err = t.WriteTo(ctx, s, how); err != nil {
+	attempts := 0
+	write := func(s *edit.Script) (err error) {
+		if attempts == 1 {
+			how.Serializable = how.Serializable || t.IsWrittenSince(t.WrittenKeys())
+			split, err = t.WriteTo(ctx, s, how)
+		}
+		if attempts > 1 || errors.Is(err, sqledit.ErrOvertaken) && opts.Redo != nil {
+			split, err = t.redo(ctx, s, how, opts.Redo)
+		}
+		if err != nil {
 			return err
 		}
-		log.add(commit, branch, t.WrittenKeys())
+		log.add(commit, t.Scope(), t.WrittenKeys())
 		return nil
-	})
-	return out, err
+	}
+	for {
+		attempts++
+		out, err = t.db.Writer.Write(ctx, t.repo, t.branch, opts.Message, write)
+		if !errors.Is(err, errRejected) || opts.Redo == nil || attempts == maxAttempts {
+			out.Split = split
+			return out, err
+		}
+	}
+}
+
+// maxAttempts bounds how often a transaction is submitted, when other submitters keep overtaking it.
+const maxAttempts = 16
+
+// redo begins the transaction anew on the state of a script, has run repeat its work, and writes the result.
+func (t *Transaction) redo(ctx context.Context, s *edit.Script, how sqledit.WriteOptions, run func() error) (split bool, err error) {
+	if err := t.Rebase(s.Base(), sqledit.Savepoint{}); err != nil {
+		return false, err
+	}
+	if err := run(); err != nil || !t.HasChanges() {
+		return false, err
+	}
+	return t.WriteTo(ctx, s, how)
+}
+
+// Retain keeps the transaction's state readable until one more call of Close.
+func (t *Transaction) Retain() *Transaction {
+	t.retained++
+	return t
 }
 
 // Close ends the transaction. What was not committed is lost.
-func (t *Transaction) Close() { t.release() }
+func (t *Transaction) Close() {
+	t.retained--
+	if t.retained < 0 {
+		t.Transaction.Close()
+		t.release()
+	}
+}
 
 // ReadOnlyError returns an error that wraps ErrReadOnly.
 func ReadOnlyError(hint, format string, args ...any) error {

@@ -165,7 +165,7 @@ func TestChangesGoToTheBranchThatIsCheckedOut(t *testing.T) {
 		if s.pending() != before {
 			t.Fatal("changes are pending before the commit")
 		}
-		_, err := tx.Commit(t.Context(), sqledit.WriteOptions{AsOne: c.asOne}, "")
+		_, err := tx.Commit(t.Context(), CommitOptions{WriteOptions: sqledit.WriteOptions{AsOne: c.asOne}})
 		if got := s.pending() - before; err != nil || got != c.want {
 			t.Errorf("%+v makes %d transactions: %v", c, got, err)
 		}

@@ -15,9 +15,9 @@ type PendingWriter struct{}
 
 // May implements Writer.
 func (PendingWriter) May(ctx context.Context, r *repo.Repo, branch ref.Name) error {
-	head, err := r.Inside().Refs.Head(ctx)
+	head, err := r.Inside().Head(ctx)
 	if err == nil && head.Branch != branch {
-		return ReadOnlyError("aergo checkout "+string(branch), "only the checked-out branch can be changed, and %s is not checked out", branch)
+		return ReadOnlyError("run SELECT aergo_switch('"+string(branch)+"'), or aergo checkout "+string(branch), "%s is not checked out", branch)
 	}
 	return err
 }
@@ -25,12 +25,18 @@ func (PendingWriter) May(ctx context.Context, r *repo.Repo, branch ref.Name) err
 // Write implements Writer.
 func (p PendingWriter) Write(
 	ctx context.Context, r *repo.Repo, branch ref.Name, _ string, fn func(s *edit.Script) error,
-) (repo.PendingSummary, error) {
-	return edit.RunScript(ctx, r.Inside(), "sql", false, func(s *edit.Script) error {
+) (CommitResult, error) {
+	out, err := edit.RunScript(ctx, r.Inside(), "sql", false, func(s *edit.Script) error {
 		if err := p.May(ctx, r, branch); err != nil { // now that nobody can check out another one
 			return fmt.Errorf("%w: %w", sqledit.ErrOvertaken, err)
 		}
 		s.ExpectMore()
 		return fn(s)
 	})
+	return CommitResult{PendingSummary: out}, err
+}
+
+// Operate implements Writer.
+func (PendingWriter) Operate(_ context.Context, r *repo.Repo, _ ref.Name, fn func(r *repo.Repo) (any, error)) (any, error) {
+	return fn(r)
 }

@@ -2,6 +2,7 @@ package database
 
 import (
 	"context"
+	"errors"
 	"fmt"
 
 	"aergo/branch"
@@ -102,11 +103,14 @@ func NotAtomicError(transactions uint64) error {
 			repo.ErrTooLarge, transactions))
 }
 
+// errRejected says that a submission has left no trace.
+var errRejected = errors.New("the transaction was rejected")
+
 // CheckApplied returns nil if a block has applied a submission, and otherwise an error that says what
 // happened. The submission must be a single transaction, or have been sealed as a whole.
 func CheckApplied(s repo.SubmitResult) error {
 	if !s.Held() {
-		return fmt.Errorf("%w: the transaction was rejected: %s", sqledit.ErrOvertaken, s.Refusal)
+		return fmt.Errorf("%w: %w: %s", sqledit.ErrOvertaken, errRejected, s.Refusal)
 	}
 	excluded := s.Exclusions()
 	if len(excluded) == 0 {

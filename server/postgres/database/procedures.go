@@ -1,0 +1,170 @@
+package database
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+
+	"aergo/internal/hint"
+	"aergo/ops/proposal"
+	"aergo/repo"
+	"aergo/repo/ref"
+	"aergo/sql/procedure"
+	"aergo/table"
+)
+
+// Call runs a procedure on the database, and returns its row. committed is the connection's commit just
+// before the call, which is the answer of aergo_commit where each commit makes a block.
+func (db *Database) Call(ctx context.Context, c *procedure.Call, params map[string]string, committed CommitResult) ([][]byte, error) {
+	t, err := db.Begin(ctx)
+	if err != nil {
+		return nil, err
+	}
+	defer t.Close()
+	return c.Run(ctx, operator{t, committed}, params)
+}
+
+// operator is a repository as the procedures of one connection see it: its current branch is that of the
+// database, revisions mean what they do in a query, and each change needs the right to write what it moves.
+type operator struct {
+	t         *Transaction
+	committed CommitResult
+}
+
+// operate has the Writer run an operation that changes a branch or a tag.
+func operate[T any](ctx context.Context, o operator, name ref.Name, op func(r *repo.Repo) (T, error)) (T, error) {
+	out, err := o.t.db.Writer.Operate(ctx, o.t.repo, name, func(r *repo.Repo) (any, error) { return op(r) })
+	result, _ := out.(T) // nil if it has not run
+	return result, err
+}
+
+// operateHere is operate for an operation on the branch of the database.
+func operateHere[T any](ctx context.Context, o operator, op func(r *repo.Repo) (T, error)) (T, error) {
+	if err := o.t.MayWrite(ctx); err != nil {
+		var nothing T
+		return nothing, err
+	}
+	return operate(ctx, o, o.t.branch, func(r *repo.Repo) (T, error) { return op(onBranch(r, o.t.branch)) })
+}
+
+func onBranch(r *repo.Repo, name ref.Name) *repo.Repo { return repo.Over(r.Inside().OnBranch(name)) }
+
+func (o operator) Branches(ctx context.Context) ([]ref.Branch, ref.Name, error) {
+	return source{o.t.repo, o.t.branch}.Branches(ctx)
+}
+
+func (o operator) Schema(ctx context.Context, name, _ string) (*table.Schema, error) {
+	return o.t.Schema(ctx, name)
+}
+
+func (o operator) Remotes(ctx context.Context) ([]repo.RemoteInfo, error) {
+	if !o.t.db.IsOwn {
+		return nil, nil
+	}
+	return o.t.repo.Remotes(ctx)
+}
+
+func (o operator) CreateBranch(ctx context.Context, name ref.Name, at string) (ref.Branch, error) {
+	start, err := o.t.revisions.resolve(ctx, at)
+	if err != nil {
+		return ref.Branch{}, err
+	}
+	return operate(ctx, o, name, func(r *repo.Repo) (ref.Branch, error) { return r.CreateBranch(ctx, name, start) })
+}
+
+func (o operator) DeleteBranch(ctx context.Context, name ref.Name, force bool) (ref.Branch, error) {
+	if name == o.t.branch {
+		return ref.Branch{}, hint.With(fmt.Errorf("branch %s: %w", name, repo.ErrCurrent), "call aergo_switch first")
+	}
+	if force && !o.t.db.IsOwn { // no push can drop commits either
+		err := fmt.Errorf("branch %s: %w: only the operator can delete a branch by force", name, repo.ErrNotPermitted)
+		return ref.Branch{}, hint.With(err, "merge the branch, and then delete it without force")
+	}
+	return operate(ctx, o, name, func(r *repo.Repo) (ref.Branch, error) { return r.DeleteBranch(ctx, name, force) })
+}
+
+func (o operator) CreateTag(ctx context.Context, name ref.Name, at, message string) (ref.Tag, error) {
+	block, err := o.t.revisions.resolve(ctx, at)
+	if err != nil {
+		return ref.Tag{}, err
+	}
+	return operate(ctx, o, name, func(r *repo.Repo) (ref.Tag, error) { return r.CreateTag(ctx, name, block, message) })
+}
+
+// Checkout moves this connection alone. The repository's HEAD belongs to all of them, and to the commands.
+func (o operator) Checkout(ctx context.Context, name ref.Name) (repo.Checkout, error) {
+	db, refs := o.t.db, o.t.repo.Inside().Refs
+	b, err := refs.Branch(ctx, name)
+	if err == nil {
+		db.Name = Name{Repository: db.Repository, Branch: name}
+		db.hasSwitched = true
+		return repo.Checkout{Branch: name, Block: b.Head}, nil
+	}
+	if !errors.Is(err, ref.ErrNotFound) {
+		return repo.Checkout{}, err
+	}
+
+	tag, err := refs.Tag(ctx, name)
+	if errors.Is(err, ref.ErrNotFound) {
+		err = hint.With(fmt.Errorf("%q: %w: no branch or tag has this name", name, repo.ErrNoRevision), "SELECT * FROM aergo_branches lists them")
+	}
+	if err != nil {
+		return repo.Checkout{}, err
+	}
+	db.Name = Name{Repository: db.Repository, Revision: string(name)}
+	return repo.Checkout{Tag: name, Block: tag.Block}, nil
+}
+
+// Commit never signs what is pending in another's repository.
+func (o operator) Commit(ctx context.Context, req repo.CommitRequest) (repo.CommitResult, error) {
+	if o.t.db.IsOwn {
+		return operateHere(ctx, o, func(r *repo.Repo) (repo.CommitResult, error) { return r.Commit(ctx, req) })
+	}
+	if err := o.t.MayWrite(ctx); err != nil {
+		return repo.CommitResult{}, err
+	}
+	if o.committed.Transactions == 0 {
+		return repo.CommitResult{}, repo.ErrNothing
+	}
+	return repo.CommitResult{Block: o.committed.Block, Transactions: o.committed.Transactions}, nil
+}
+
+func (o operator) Merge(ctx context.Context, req repo.MergeRequest) (out repo.MergeResult, err error) {
+	req.Message = cmp.Or(req.Message, "Merge "+req.Source)
+	req.Source, err = o.t.revisions.resolve(ctx, req.Source)
+	if err != nil {
+		return out, err
+	}
+	return operateHere(ctx, o, func(r *repo.Repo) (repo.MergeResult, error) { return r.Merge(ctx, req) })
+}
+
+func (o operator) Revert(ctx context.Context, name, message string) (repo.CommitResult, error) {
+	// The name may be that of a transaction, so it is passed on as it is. Only these forms can be hidden.
+	for end := range strings.SplitSeq(name, "..") {
+		if !strings.ContainsAny(end, "/{") {
+			continue
+		}
+		if _, err := o.t.revisions.resolve(ctx, end); err != nil {
+			return repo.CommitResult{}, err
+		}
+	}
+	return operateHere(ctx, o, func(r *repo.Repo) (repo.CommitResult, error) { return r.Revert(ctx, name, message) })
+}
+
+func (o operator) Decide(ctx context.Context, req repo.ResolveRequest) (repo.Decision, error) {
+	if !o.t.db.IsOwn { // the daemon's key signs the order that discards a change
+		subject := strings.TrimSpace(req.Table + "/" + req.Key + " " + req.Field)
+		req.Message = fmt.Sprintf("%s, as %s has chosen", cmp.Or(req.Message, "Resolve "+subject), o.t.db.User)
+	}
+	return operateHere(ctx, o, func(r *repo.Repo) (repo.Decision, error) { return r.Decide(ctx, req) })
+}
+
+// Review leaves the rights to the repository that accepts the signed act.
+func (o operator) Review(ctx context.Context, req proposal.Request) (proposal.Proposal, error) {
+	if o.t.branch == "" {
+		return proposal.Proposal{}, o.t.MayWrite(ctx)
+	}
+	return operate(ctx, o, "", func(r *repo.Repo) (proposal.Proposal, error) { return onBranch(r, o.t.branch).Review(ctx, req) })
+}

@@ -1,0 +1,96 @@
+package postgres
+
+import (
+	"slices"
+
+	"aergo/sql/sqledit"
+)
+
+// This file runs a statement again when another connection has overtaken it. That is possible as long as the
+// client has seen nothing of the answer, so the answer waits in the session's buffer meanwhile.
+//
+// For example, two connections run UPDATE hits SET n = n + 1 RETURNING n outside a transaction, and both
+// compute 8. The second to commit finds the row changed. It runs its statement again while it holds the
+// branch's write lock, where nobody can overtake it, and the 9 replaces the 8 in the buffer.
+
+// heldAnswer is the answer to a statement that has not been sent yet.
+type heldAnswer struct {
+	portal   *portal
+	answer   func() error // runs the portal
+	from, to int          // in session.out
+	isFinal  bool         // the statement is running again, and must not wait for the client
+}
+
+// runPortal calls answer, which runs a portal to its end and sends what it returns. It may call it again,
+// now or at the end of the implicit transaction.
+func (s *session) runPortal(p *portal, answer func() error) error {
+	b := &s.block
+	isSole := !b.isExplicit && b.statements == 0
+	b.statements++
+	s.held = nil
+	if p.command != nil || !p.changes && !p.locksRows() {
+		if err := answer(); err != nil {
+			return err
+		}
+		return s.catchUp()
+	}
+
+	s.startCursors()
+	s.held = &heldAnswer{portal: p, answer: answer, from: len(s.out)}
+	var err error
+	if p.locksRows() {
+		err = s.runLocking(p, answer)
+	} else {
+		err = answer()
+	}
+	if s.held != nil {
+		s.held.to = len(s.out)
+	}
+	if err != nil || !isSole {
+		s.held = nil
+	}
+	if err != nil {
+		return err
+	}
+	return s.catchUp()
+}
+
+// rerun replaces the held answer by running its statement again.
+func (s *session) rerun() error {
+	h := s.held
+	later := slices.Clone(s.out[h.to:])
+	s.out = s.out[:h.from]
+	h.portal.isDone = false
+	err := h.answer()
+	if err != nil {
+		return err
+	}
+	h.to = len(s.out)
+	s.out = append(s.out, later...)
+	return nil
+}
+
+// redo returns the function that a commit calls if it finds the transaction overtaken, or nil if the
+// transaction cannot run again.
+func (s *session) redo() func() error {
+	if s.held == nil {
+		return nil
+	}
+	return func() error {
+		s.held.isFinal = true
+		s.block.lockAnswers.rewind()
+		return s.rerun()
+	}
+}
+
+// keepHeld reports whether the buffer may keep the held answer, which has outgrown it.
+func (s *session) keepHeld() (bool, error) {
+	if s.held == nil {
+		return false, nil
+	}
+	fits := int64(len(s.out)) <= s.db.WriteBytes && s.reserveKept(0) == nil
+	if !fits && s.held.isFinal {
+		return false, sqledit.ErrOvertaken
+	}
+	return fits, nil
+}
