@@ -171,7 +171,7 @@ func TestPostgresProceduresNeedTheRightsOfAPush(t *testing.T) {
 	bob.check(t, "CALL aergo_branch('bob+old', '@{1}')", "3D000")
 	bob.check(t, "CALL aergo_branch('bob+x'); CALL aergo_switch('bob+x'); SHOW transaction_read_only", "[off]")
 	bob.check(t, "CALL aergo_revert('master@{1}..HEAD')", "3D000")
-	bob.check(t, "UPDATE notes SET x = 'b'; CALL aergo_commit('B'); SELECT author, message FROM aergo_log", "[bob B]")
+	bob.check(t, "UPDATE notes SET x = 'b'; CALL aergo_commit('B'); SELECT author, message FROM aergo_history('notes', 1)", "[bob B]")
 	bob.check(t, "CALL aergo_propose('Say b')", "[1 bob+x]")
 	ada.check(t, "UPDATE notes SET x = 'c'", "UPDATE 1")
 	bob.check(t, "CALL aergo_merge('master'); SELECT ours, theirs, author FROM aergo_conflicts", "[b c ada]")

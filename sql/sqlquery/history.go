@@ -232,7 +232,7 @@ func (s *Session) logRows(arguments []string, yield func(...any) error) error {
 		if len(b.Batches) > 0 {
 			author, message = b.Batches[0].Author.Name, b.Batches[0].Message
 		}
-		if len(b.Orders) > 0 {
+		if len(b.Orders) > 0 && (b.Orders[0].Message != "" || len(b.Batches) != 1 || len(b.Parents) > 1) { // else it only admits the batch
 			author, message = b.Orders[0].Signer.Name, b.Orders[0].Message
 		}
 		return yield(b.ID.String(), b.Height, b.Time, author, message, b.Applied, len(b.Excluded), b.Producer.Name)
