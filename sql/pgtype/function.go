@@ -113,6 +113,21 @@ type library map[string][]*Function
 var builtins = sync.OnceValue(func() library {
 	l := library{}
 	l.addComparisons()
+	l.addIntegers()
+	l.addNumerics()
+	l.addFloats()
+	l.addStrings()
+	l.addBytes()
+	l.addPatterns()
+	l.addDateOperators()
+	l.addClock()
+	l.addDates()
+	l.addArrays()
+	l.addSetReturning()
+	l.addJSON(JSON)
+	l.addJSON(JSONB)
+	l.addJSONB()
+	l.addAggregates()
 	return l
 })
 

@@ -35,6 +35,7 @@ const (
 	MaxArrayElements = 1 << 20
 
 	codeUndefinedFunction = "42883"
+	codeNullNotAllowed    = "22004"
 )
 
 // Array is an array with one dimension.

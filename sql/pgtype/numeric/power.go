@@ -222,3 +222,39 @@ func logarithm(x *big.Float) *big.Float {
 	}
 	return sum.SetMantExp(sum, roots+1)
 }
+
+// The functions of package math may be off in the last digits, where those of Postgres' C library are nearly
+// always rounded correctly. So the three below take the results of package math only for the special cases.
+
+func isOrdinary(f float64) bool { return f != 0 && !math.IsInf(f, 0) && !math.IsNaN(f) }
+
+func widen(f float64) *big.Float { return big.NewFloat(f).SetPrec(128) }
+
+// ExpFloat returns e to the power of x, correctly rounded.
+func ExpFloat(x float64) float64 {
+	result := math.Exp(x)
+	if isOrdinary(result) {
+		result, _ = exponential(widen(x)).Float64()
+	}
+	return result
+}
+
+// LnFloat returns the natural logarithm of x, correctly rounded.
+func LnFloat(x float64) float64 {
+	result := math.Log(x)
+	if isOrdinary(result) {
+		result, _ = logarithm(widen(x)).Float64()
+	}
+	return result
+}
+
+// PowFloat returns x to the power of y, correctly rounded.
+func PowFloat(x, y float64) float64 {
+	rough := math.Pow(x, y)
+	if !isOrdinary(rough) || !isOrdinary(x) || !isOrdinary(y) || y == 2 || y == 0.5 {
+		return rough
+	}
+	exponent := logarithm(widen(math.Abs(x)))
+	result, _ := exponential(exponent.Mul(exponent, widen(y))).Float64()
+	return math.Copysign(result, rough)
+}
