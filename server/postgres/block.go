@@ -3,6 +3,7 @@ package postgres
 import (
 	"context"
 	"slices"
+	"time"
 
 	"aergo/repo/shape"
 	"aergo/server/postgres/command"
@@ -23,6 +24,7 @@ const (
 // its script or at Sync.
 type txBlock struct {
 	tx         *database.Transaction // nil until something is read
+	began      time.Time             // for now(); zero until a statement needs it
 	isExplicit bool
 	hasFailed  bool
 	isAllowed  bool // the user's right to read has been checked for the message at hand

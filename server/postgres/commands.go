@@ -7,11 +7,9 @@ import (
 	"slices"
 	"strings"
 
-	"aergo/server/postgres/catalog"
 	"aergo/server/postgres/command"
-	"aergo/server/postgres/wiretype"
 	"aergo/sql/lexer"
-	"aergo/table/value"
+	"aergo/sql/pgtype"
 )
 
 // describeCommand sets the keyword of a command, and its columns if it returns rows.
@@ -40,7 +38,7 @@ func (s *session) describeCommand(st *statement) error {
 			names = []string{"name", "setting", "description"}
 		}
 		for _, name := range names {
-			st.columns = append(st.columns, catalog.Column{Name: name, Type: wiretype.Text})
+			st.columns = append(st.columns, textColumns(name)...)
 		}
 	case command.Fetch:
 		cursor, err := s.portal(c.Name)
@@ -125,14 +123,12 @@ func (s *session) show(p *portal, name string) error {
 			return errorf(codeNoSetting, "SHOW ALL lists the settings; SELECT * FROM aergo_tables lists the tables",
 				"unknown setting %.40s", name)
 		}
-		return out.send([][]byte{value.AppendText(nil, setting)})
+		return out.send([]pgtype.Value{setting})
 	}
 
 	all := s.settings.all()
 	for _, name := range slices.Sorted(maps.Keys(all)) {
-		if err := out.send([][]byte{
-			value.AppendText(nil, canonicalName(name)), value.AppendText(nil, all[name]), value.AppendText(nil, ""),
-		}); err != nil {
+		if err := out.send([]pgtype.Value{canonicalName(name), all[name], ""}); err != nil {
 			return err
 		}
 	}
@@ -168,7 +164,7 @@ func (s *session) deallocateNamed(name string) (tag string, err error) {
 }
 
 // prepareQuery prepares the query inside a command, which may use only the command's parameters.
-func (s *session) prepareQuery(ctx context.Context, sql string, params []parameter) (*statement, error) {
+func (s *session) prepareQuery(ctx context.Context, sql string, params []pgtype.Type) (*statement, error) {
 	st, err := s.prepareInner(ctx, sql, params)
 	switch {
 	case err != nil:

@@ -7,17 +7,17 @@ import (
 	"fmt"
 	"io"
 	"slices"
-	"strings"
 
 	"github.com/jackc/pgx/v5/pgproto3"
 
 	"aergo/internal/hint"
 	"aergo/server/postgres/command"
 	"aergo/server/postgres/copyformat"
-	"aergo/server/postgres/wiretype"
-	"aergo/sql/lexer"
-	"aergo/sql/param"
-	"aergo/table/value"
+	"aergo/sql/pgparse"
+	"aergo/sql/pgschema"
+	"aergo/sql/pgtable"
+	"aergo/sql/pgtype"
+	"aergo/sql/sqledit"
 )
 
 // COPY FROM runs an INSERT whenever it has collected this many values or bytes.
@@ -70,7 +70,7 @@ func (s *session) copyTo(ctx context.Context, st *statement, format copyformat.F
 	}
 
 	out := s.newRowEncoder(p)
-	err := s.fetch(ctx, p, 0, func(values [][]byte) error {
+	err := s.fetch(ctx, p, 0, func(values []pgtype.Value) error {
 		cells, err := out.encode(values)
 		if err != nil {
 			return err
@@ -78,7 +78,7 @@ func (s *session) copyTo(ctx context.Context, st *statement, format copyformat.F
 		write(cells)
 		return s.flushIfFull()
 	})
-	if out.reportMisfits(); err != nil {
+	if err != nil {
 		return 0, err
 	}
 	if behind != nil {
@@ -103,7 +103,7 @@ func copyResponse(st *statement, format copyformat.Format) *pgproto3.CopyInRespo
 
 // copyFrom inserts the client's rows into a table. all asks for the columns that they have.
 func (s *session) copyFrom(ctx context.Context, tableName string, all *statement, format copyformat.Format) (uint64, error) {
-	if all.translated.Own {
+	if !all.isTracked {
 		return 0, errorf(codeNotPermitted, "", "the catalog is read-only")
 	}
 	if err := s.block.tx.MayWrite(ctx); err != nil {
@@ -137,7 +137,7 @@ func (s *session) copyFrom(ctx context.Context, tableName string, all *statement
 			return 0, &positionError{error: err, where: sanitize(fmt.Sprintf("COPY %s, line %d", tableName, in.Line))}
 		}
 
-		if len(b.values) >= batchValues || b.sizeBytes >= batchBytes {
+		if len(b.rows)*len(all.columns) >= batchValues || b.sizeBytes >= batchBytes {
 			if err := b.insert(ctx); err != nil {
 				return 0, err
 			}
@@ -152,59 +152,54 @@ type batch struct {
 	all      *statement
 	isBinary bool
 
-	values    []param.Param
+	rows      [][]pgtype.Value
 	sizeBytes int
 	count     uint64
-	last      *statement // that has inserted rows
 }
 
-func (b *batch) add(cells [][]byte) error {
-	if len(cells) != len(b.all.natural) {
-		return fmt.Errorf("%w: it has %d values for %d columns", copyformat.ErrRow, len(cells), len(b.all.natural))
+func (b *batch) add(cells [][]byte) (err error) {
+	if len(cells) != len(b.all.columns) {
+		return fmt.Errorf("%w: it has %d values for %d columns", copyformat.ErrRow, len(cells), len(b.all.columns))
 	}
-	for i, c := range b.all.natural {
-		v, err := parameter{oid: wiretype.Of(c.Type), takesAny: c.Type == value.TypeAny}.read(len(b.values), b.isBinary, cells[i])
-		if err != nil {
+	row, env := make([]pgtype.Value, len(cells)), b.session.wireEnv()
+	for i, c := range b.all.columns {
+		if row[i], err = readParameter(env, c.Type, b.isBinary, cells[i]); err != nil {
 			return fmt.Errorf("column %s: %w", c.Name, err)
 		}
-		b.values, b.sizeBytes = append(b.values, v), b.sizeBytes+len(v.Value)
 	}
+	b.rows = append(b.rows, row)
+	b.sizeBytes += valuesBytes(row)
 	return nil
 }
 
 // insert inserts the rows that wait.
-func (b *batch) insert(ctx context.Context) (err error) {
-	if len(b.values) == 0 {
+func (b *batch) insert(ctx context.Context) error {
+	s, rows, size := b.session, b.rows, b.sizeBytes
+	if len(rows) == 0 {
 		return nil
 	}
-	if b.last == nil || len(b.last.params) != len(b.values) {
-		if b.last, err = b.session.prepareInner(ctx, b.sql(), nil); err != nil {
-			return err
-		}
+	if s.settings.wantsReadOnly() {
+		return errReadOnlyTransaction()
+	}
+	names, err := pgparse.ParseName(b.table)
+	if err != nil {
+		return err
+	}
+	names = append([]string{""}, names...)
+	name := pgschema.StoredName(names[len(names)-2], names[len(names)-1])
+	var columns []string
+	for _, c := range b.all.columns {
+		columns = append(columns, c.Name)
 	}
 
-	_, err = b.session.runChange(ctx, &portal{statement: b.last, values: b.values}, nil)
-	b.count += uint64(len(b.values) / len(b.all.natural))
-	b.values, b.sizeBytes = b.values[:0], 0
-	return err
-}
-
-// sql returns an INSERT with a parameter for each value.
-func (b *batch) sql() string {
-	var names []string
-	for _, c := range b.all.natural {
-		names = append(names, lexer.Quote(c.Name))
-	}
-
-	sql := fmt.Appendf(nil, "INSERT INTO %s (%s) VALUES ($1", b.table, strings.Join(names, ", "))
-	for i := 1; i < len(b.values); i++ {
-		between := ", "
-		if i%len(names) == 0 {
-			between = "), ("
-		}
-		sql = fmt.Appendf(sql, "%s$%d", between, i+1)
-	}
-	return string(sql) + ")"
+	b.count += uint64(len(rows))
+	b.rows, b.sizeBytes = nil, 0
+	return s.block.tx.RunStep(ctx, sqledit.Step{Changes: true, SizeBytes: size, Run: func(ctx context.Context, w *sqledit.Workspace) error {
+		db := pgtable.Open(ctx, w, s.tableOptions(ctx, w))
+		defer db.Close()
+		_, err := db.Insert(name, columns, rows)
+		return err
+	}})
 }
 
 // copyData reads what a client sends during COPY FROM.

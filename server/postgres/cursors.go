@@ -6,6 +6,7 @@ import (
 
 	"aergo/server/postgres/command"
 	"aergo/server/postgres/database"
+	"aergo/sql/pgtype"
 )
 
 // cursor is the part of a portal that DECLARE has made.
@@ -46,7 +47,7 @@ func (s *session) startCursors() {
 // readAheadOf computes the first row of a cursor, and keeps it or its error for the first FETCH.
 func (s *session) readAheadOf(p *portal) {
 	if err := s.start(p); err != nil {
-		p.next = func() ([][]byte, error, bool) { return nil, err, true }
+		p.next = func() ([]pgtype.Value, error, bool) { return nil, err, true }
 		p.stop, p.cancel = func() {}, func(error) {}
 		return
 	}
@@ -56,7 +57,7 @@ func (s *session) readAheadOf(p *portal) {
 		cancel := p.cancel
 		defer context.AfterFunc(ctx, func() { cancel(context.Cause(ctx)) })()
 		row, err, more := next()
-		p.next = func() ([][]byte, error, bool) {
+		p.next = func() ([]pgtype.Value, error, bool) {
 			p.next = next
 			return row, err, more
 		}
@@ -116,10 +117,9 @@ func (s *session) fetchFrom(ctx context.Context, p *portal, c command.Fetch) (ta
 	}
 
 	out := s.newRowEncoder(p)
-	defer out.reportMisfits()
 	verb, take := "FETCH", out.send
 	if c.Moves {
-		verb, take = "MOVE", func([][]byte) error {
+		verb, take = "MOVE", func([]pgtype.Value) error {
 			out.count++
 			return nil
 		}

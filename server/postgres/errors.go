@@ -16,7 +16,6 @@ import (
 	"aergo/server/postgres/copyformat"
 	"aergo/server/postgres/database"
 	"aergo/server/postgres/locks"
-	"aergo/server/postgres/wiretype"
 	"aergo/sql/dialect"
 	"aergo/sql/pgparse"
 	"aergo/sql/sqledit"
@@ -97,7 +96,7 @@ func codeOf(ctx context.Context, err error) string {
 		{errStale, codeUnsupported}, {problem.ErrStopping, "57P01"}, {errGone, "08006"}, {errBug, codeInternal},
 		{repo.ErrNoRepository, "3D000"}, {repo.ErrNoRevision, "3D000"}, {ref.ErrNotFound, "3D000"}, {repo.ErrNoTable, "42P01"},
 		{table.ErrRowExists, "23505"}, {edit.ErrClosed, codeNotPermitted}, {edit.ErrContractRefuses, "P0001"},
-		{wiretype.ErrMisfit, "22P02"}, {copyformat.ErrRow, codeBadCopy}, {copyformat.ErrOption, codeUnsupported},
+		{copyformat.ErrRow, codeBadCopy}, {copyformat.ErrOption, codeUnsupported},
 	} {
 		if errors.Is(err, k.is) {
 			return k.code
@@ -173,8 +172,11 @@ type positionError struct {
 
 func (e *positionError) Unwrap() error { return e.error }
 
-// withPosition gives an error of aergo's SQL its position in a statement.
+// withPosition gives an error its position in a statement.
 func withPosition(err error, sql string) error {
+	if coded := new(pgparse.Error); errors.As(err, &coded) && coded.At > 0 && coded.At <= len(sql)+1 {
+		return &positionError{error: err, position: utf8.RuneCountInString(sql[:coded.At-1]) + 1}
+	}
 	var at *dialect.Error
 	if !errors.As(err, &at) {
 		return err
@@ -212,7 +214,7 @@ func (s *session) errorResponse(severity string, err error) *pgproto3.ErrorRespo
 		Severity: severity, SeverityUnlocalized: severity, Code: codeOf(s.ctx, err), Message: err.Error(), Hint: hintOf(s.ctx, err),
 	}
 	if at := new(dialect.Error); errors.As(err, &at) {
-		out.Message = at.Detail // its line and column may be those of a translation
+		out.Message = at.Detail // without its line and column
 	}
 	if at := new(positionError); errors.As(err, &at) {
 		out.Position, out.Where = int32(at.position), at.where

@@ -43,6 +43,7 @@ func (s *session) parse(msg *pgproto3.Parse) error {
 		return err
 	}
 
+	st.tree = nil
 	s.statements[msg.Name] = st
 	s.statementBytes += st.sizeBytes(msg.Name)
 	s.send(&pgproto3.ParseComplete{})
@@ -61,9 +62,6 @@ func (s *session) checkStatementFits(sizeBytes int) error {
 // sizeBytes is about what a statement takes under a name.
 func (st *statement) sizeBytes(name string) int {
 	n := len(name) + len(st.sql) + 8*len(st.params)
-	if st.translated != nil {
-		n += len(st.translated.SQL)
-	}
 	for _, c := range st.columns {
 		n += 64 + len(c.Name)
 	}
@@ -102,9 +100,9 @@ func (s *session) bind(msg *pgproto3.Bind) error {
 		return errorf(codeProtocol, "", "the number of formats does not match the %d parameters and %d columns", len(st.params), len(st.columns))
 	}
 
-	p := &portal{statement: st, formats: wanted}
+	p, env := &portal{statement: st, formats: wanted}, s.wireEnv()
 	for i, data := range msg.Parameters {
-		v, err := st.params[i].read(i, given.isBinary(i), data)
+		v, err := readParameter(env, st.params[i], given.isBinary(i), data)
 		if err != nil {
 			return fmt.Errorf("parameter $%d: %w", i+1, err)
 		}
@@ -134,7 +132,7 @@ func (s *session) describe(msg *pgproto3.Describe) error {
 	if msg.ObjectType != 'P' {
 		oids := make([]uint32, len(p.params))
 		for i, each := range p.params {
-			oids[i] = uint32(each.oid)
+			oids[i] = uint32(each)
 		}
 		s.send(&pgproto3.ParameterDescription{ParameterOIDs: oids})
 	}

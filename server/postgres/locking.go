@@ -248,7 +248,7 @@ func (s *session) unlockAdvisory(key string, isShared bool) (bool, error) {
 }
 
 // locksRows reports whether a statement is a query with FOR UPDATE.
-func (st *statement) locksRows() bool { return false }
+func (st *statement) locksRows() bool { return st.lock != nil }
 
 // waitsForRows reports whether a query with FOR UPDATE lacks NOWAIT.
-func (st *statement) waitsForRows() bool { return true }
+func (st *statement) waitsForRows() bool { return !st.lock.NoWait }

@@ -29,13 +29,12 @@ func TestLargeStatementsAreRefused(t *testing.T) {
 		"SELECT id FROM accounts WHERE id = ANY(" + array + ")",
 		"SELECT " + array + "::int[] FROM pg_class",
 		"SELECT string_to_array(" + array + ", ',') FROM pg_class",
-		"SELECT owner ~ " + pattern + " FROM accounts",
-		"SELECT regexp_replace(relname, " + pattern + ", '') FROM pg_class",
 		"SELECT " + strings.Repeat("(", 10) + "1" + strings.Repeat(chain+")", 10) + " FROM pg_class",
-		"SELECT [id] FROM accounts WHERE " + strings.Repeat("(", 300), // not in the syntax of Postgres
+		"SELECT id FROM accounts WHERE owner MATCH 'a' AND " + strings.Repeat("(", 300), // not in the syntax of Postgres
 	} {
 		c.check(sql, codeLimit, "ROLLBACK", "ROLLBACK")
 	}
+	c.check("SELECT owner ~ "+pattern+" FROM accounts", "2201B", "SELECT regexp_replace(relname, "+pattern+", '') FROM pg_class", "2201B")
 
 	values := [][]byte{[]byte(strings.Trim(array, "'"))}
 	result := c.PgConn().ExecParams(t.Context(), "SELECT id FROM accounts WHERE id = ANY($1)", values, nil, nil, nil)
@@ -44,16 +43,17 @@ func TestLargeStatementsAreRefused(t *testing.T) {
 	}
 }
 
-func TestLongInsertIsTranslatedInBatches(t *testing.T) {
+func TestLongInsertIsParsedInBatches(t *testing.T) {
 	c := newWorld(t).connect("shop")
 	var rows []string
 	for i := range 6000 {
-		rows = append(rows, fmt.Sprintf("(%d, 't', E'a\\tb'::text, (SELECT count(*) FROM t))", i%5000))
+		rows = append(rows, fmt.Sprintf("(%d, 't', E'a\\tb'::text, (SELECT count(*) FROM t))", i))
 	}
 	c.check(
 		"CREATE TABLE t (id INT PRIMARY KEY, ok BOOL, note TEXT, n INT)", "CREATE TABLE",
+		"INSERT INTO t VALUES (7, 't', '', 0), (5999, 't', '', 0)", "INSERT 0 2",
 		"INSERT INTO public.t VALUES "+strings.Join(rows, ",")+" ON CONFLICT (id) DO UPDATE SET n = t.n + 1", "INSERT 0 6000",
-		"SELECT count(*), sum(n), max(length(note)) FROM t WHERE ok", "5000|1000|3",
+		"SELECT count(*), sum(n), max(length(note)) FROM t WHERE ok", "6000|11998|3",
 	)
 }
 
@@ -105,7 +105,7 @@ func TestConnectionsShareMemoryForStatements(t *testing.T) {
 	kept := &w.server.limits.kept
 	must.Do(t, kept.acquire(t.Context(), allKeptBytes-2*freeKeptBytes, time.Minute))
 	prepare := func(c *client, name string) string {
-		_, err := c.PgConn().Prepare(t.Context(), name, "SELECT length('"+strings.Repeat("x", freeKeptBytes)+"')", nil)
+		_, err := c.PgConn().Prepare(t.Context(), name, "SELECT length('"+strings.Repeat("x", 2*freeKeptBytes)+"')", nil)
 		return code(err)
 	}
 

@@ -9,11 +9,7 @@ import (
 
 	"github.com/jackc/pgx/v5/pgproto3"
 
-	"aergo/repo"
-	"aergo/repo/shape"
-	"aergo/server/postgres/database"
-	"aergo/sql/param"
-	"aergo/sql/sqledit"
+	"aergo/sql/pgtype"
 )
 
 // maxSuspended bounds the answers of a connection that are under way at once. Each has the memory of a query.
@@ -25,7 +21,7 @@ const valueBytes = 64
 // portal is a statement with the values of its parameters. It lasts until its transaction ends.
 type portal struct {
 	*statement
-	values  []param.Param
+	values  []pgtype.Value
 	formats formats
 	cursor
 
@@ -33,7 +29,7 @@ type portal struct {
 	heldBytes int    // of its statement and values
 	isDone    bool
 	// While its answer is under way:
-	next   func() ([][]byte, error, bool)
+	next   func() ([]pgtype.Value, error, bool)
 	stop   func()
 	cancel context.CancelCauseFunc
 }
@@ -53,10 +49,7 @@ func (s *session) openPortal(name string, p *portal) error {
 		return errorf(codeTwoCursors, "", "cursor %.40q already exists", name)
 	}
 
-	p.heldBytes = p.sizeBytes(name)
-	for _, v := range p.values {
-		p.heldBytes += valueBytes + len(v.Value)
-	}
+	p.heldBytes = p.sizeBytes(name) + valuesBytes(p.values)
 	size := p.heldBytes
 	for _, other := range s.portals {
 		size += other.heldBytes
@@ -121,7 +114,8 @@ func (p *portal) description() *pgproto3.RowDescription {
 	fields := make([]pgproto3.FieldDescription, len(p.columns))
 	for i, c := range p.columns {
 		fields[i] = pgproto3.FieldDescription{
-			Name: []byte(sanitize(c.Name)), DataTypeOID: uint32(c.Type), DataTypeSize: c.Type.SizeBytes(), TypeModifier: -1,
+			Name: []byte(sanitize(c.Name)), DataTypeOID: uint32(c.Type), DataTypeSize: int16(c.Type.Info().Bytes),
+			TypeModifier: int32(c.Mod),
 		}
 		if p.formats.isBinary(i) {
 			fields[i].Format = pgproto3.BinaryFormat
@@ -148,7 +142,6 @@ func (s *session) run(p *portal, most uint64) (tag string, err error) {
 		}
 
 		out := s.newRowEncoder(p)
-		defer out.reportMisfits()
 		if p.verb != verbSelect {
 			p.isDone = true
 			tag, err = s.runChange(ctx, p, out.send)
@@ -163,67 +156,35 @@ func (s *session) run(p *portal, most uint64) (tag string, err error) {
 }
 
 // runChange runs a statement that is not a query, and calls fn with the rows that it answers with.
-func (s *session) runChange(ctx context.Context, p *portal, fn func(values [][]byte) error) (tag string, err error) {
-	tx, err := s.transaction()
-	if err != nil {
-		return "", err
-	}
-	if p.changes && s.settings.wantsReadOnly() {
-		return "", database.ReadOnlyError("use BEGIN READ WRITE", "the transaction is READ ONLY")
-	}
-
-	var effect sqledit.Effect
+func (s *session) runChange(ctx context.Context, p *portal, fn rowFunc) (tag string, err error) {
+	var count uint64
 	err = s.withTokens(ctx, p.tokens, func() (err error) {
-		effect, err = tx.Run(ctx, p.translated.SQL, p.values, s.resultCallback(ctx, p, fn))
+		count, err = s.runSQL(ctx, p, fn)
 		return err
 	})
-	for _, lost := range effect.Lost {
-		s.notice(levelNotice, errorf(codeDone, "", "%s", lost))
-	}
-	switch err = p.addPosition(err); {
-	case !p.changes:
-		return "EXPLAIN", err
-	case p.verb == "INSERT":
-		return fmt.Sprintf("INSERT 0 %d", effect.Affected()), err
-	case p.verb == "UPDATE", p.verb == "DELETE":
-		return fmt.Sprintf("%s %d", p.verb, effect.Affected()), err
+	switch p.verb {
+	case "INSERT":
+		return fmt.Sprintf("INSERT 0 %d", count), err
+	case "UPDATE", "DELETE":
+		return fmt.Sprintf("%s %d", p.verb, count), err
 	}
 	return p.verb, err
 }
 
-// resultCallback returns the callback for the answer to a portal in aergo's SQL. It passes the rows to fn.
-func (s *session) resultCallback(ctx context.Context, p *portal, fn func(values [][]byte) error) func(repo.QueryRow) error {
-	return func(row repo.QueryRow) error {
-		switch {
-		case row.LeftOut != nil || row.Stale != nil:
-			for _, stale := range row.Stale {
-				s.notice(levelNotice, errorf(codeDone, "", "%s", shape.StaleWords(stale)))
-			}
-			for _, e := range row.LeftOut {
-				s.notice(levelNotice, errorf(codeDone, "", "left out exceptions in column %s of %s: %s",
-					e.Column, e.Table, shape.ExceptionWords(e, namedExceptions)))
-			}
-			return nil
-		case row.Columns != nil:
-			return s.checkColumns(ctx, p.statement, row.Columns)
-		}
-		return fn(row.Values)
-	}
-}
-
 // fetch calls fn with the next rows of a query, up to most of them; 0 means all. The portal is done once it
 // has reached the end.
-func (s *session) fetch(ctx context.Context, p *portal, most uint64, fn func(values [][]byte) error) error {
+func (s *session) fetch(ctx context.Context, p *portal, most uint64, fn rowFunc) error {
 	if p.isDone {
 		return nil
 	}
 	return s.withTokens(ctx, p.tokens, func() error { return s.fetchRows(ctx, p, most, fn) })
 }
 
-func (s *session) fetchRows(ctx context.Context, p *portal, most uint64, fn func(values [][]byte) error) error {
+func (s *session) fetchRows(ctx context.Context, p *portal, most uint64, fn rowFunc) error {
 	if p.next == nil && most == 0 {
 		p.isDone = true
-		return s.answer(ctx, p, fn)
+		_, err := s.runSQL(ctx, p, fn)
+		return err
 	}
 	if p.next == nil {
 		if err := s.start(p); err != nil {
@@ -266,8 +227,8 @@ func (s *session) start(p *portal) error {
 
 	ctx, cancel := context.WithCancelCause(s.ctx)
 	p.cancel = cancel
-	p.next, p.stop = iter.Pull2(func(yield func([][]byte, error) bool) {
-		err := s.answer(ctx, p, func(values [][]byte) error {
+	p.next, p.stop = iter.Pull2(func(yield func([]pgtype.Value, error) bool) {
+		_, err := s.runSQL(ctx, p, func(values []pgtype.Value) error {
 			if !yield(values, nil) {
 				return errEnough
 			}
@@ -278,22 +239,4 @@ func (s *session) start(p *portal) error {
 		}
 	})
 	return nil
-}
-
-// answer calls fn with all rows of a query.
-func (s *session) answer(ctx context.Context, p *portal, fn func(values [][]byte) error) error {
-	tx, err := s.transaction()
-	if err != nil {
-		return err
-	}
-	if !p.translated.Own {
-		_, err := tx.Run(ctx, p.translated.SQL, p.values, s.resultCallback(ctx, p, fn))
-		return p.addPosition(err)
-	}
-
-	values := make([][]byte, len(p.values))
-	for i, v := range p.values {
-		values[i] = v.Value
-	}
-	return s.catalog.Run(ctx, p.translated, values, fn)
 }

@@ -5,24 +5,24 @@ import (
 	"errors"
 	"strconv"
 
-	"aergo/server/postgres/catalog"
 	"aergo/server/postgres/database"
-	"aergo/server/postgres/wiretype"
+	"aergo/sql/pgquery"
+	"aergo/sql/pgtable"
+	"aergo/sql/pgtype"
 	"aergo/sql/procedure"
-	"aergo/table/value"
 )
 
 // describeCall sets the columns and parameters of a call of a procedure.
 func describeCall(st *statement, c *procedure.Call) error {
 	for _, column := range c.Columns {
-		st.columns = append(st.columns, catalog.Column{Name: column.Name, Type: wiretype.Of(column.Type)})
+		st.columns = append(st.columns, pgquery.Column{Name: column.Name, Type: pgtype.Of(column.Type), Mod: pgtype.NoMod})
 	}
 	for _, name := range c.Parameters {
 		n, err := strconv.Atoi(name)
 		if err != nil || n < 1 || n > maxParameters {
 			return errorf(codeNoParameter, "write $1, $2 and so on", "there is no parameter $%.40s", name)
 		}
-		st.param(n - 1)
+		st.needParams(n)
 	}
 	return nil
 }
@@ -36,7 +36,7 @@ func (s *session) call(ctx context.Context, p *portal, c *procedure.Call) (tag s
 	isCommit := c.Name() == procedure.CommitName
 	switch {
 	case s.settings.wantsReadOnly() && c.Name() != procedure.SwitchName:
-		return "", database.ReadOnlyError("use BEGIN READ WRITE", "the transaction is READ ONLY")
+		return "", errReadOnlyTransaction()
 	case len(b.savepoints) > 0:
 		return "", errorf(codeInTransaction, "release them first", "%s cannot run in a transaction with savepoints", c.Name())
 	case b.isExplicit && !isCommit && b.tx != nil && b.tx.HasChanges():
@@ -44,9 +44,9 @@ func (s *session) call(ctx context.Context, p *portal, c *procedure.Call) (tag s
 	}
 
 	params := map[string]string{}
-	for _, v := range p.values {
-		if value.KindOf(v.Value) != value.KindNull {
-			params[v.Name] = string(value.AppendPlain(nil, v.Value))
+	for i, v := range p.values {
+		if v != nil {
+			params[strconv.Itoa(i+1)] = pgtype.Show(s.wireEnv(), p.params[i], v)
 		}
 	}
 	message, _ := s.settings.get(messageSetting)
@@ -67,7 +67,11 @@ func (s *session) call(ctx context.Context, p *portal, c *procedure.Call) (tag s
 	if err != nil {
 		return "", err
 	}
-	return verbSelect + " 1", s.newRowEncoder(p).send(row)
+	values, err := pgtable.ValuesOf(p.columns, row)
+	if err != nil {
+		return "", err
+	}
+	return verbSelect + " 1", s.newRowEncoder(p).send(values)
 }
 
 // noteWhetherReadOnly finds out whether the session's database can be changed, and returns the reason if not.

@@ -85,7 +85,7 @@ func TestTypesTravelBothWays(t *testing.T) {
 		must.Do(t, err)
 	}
 	const row = `-123456789012345678901234.0560|it's 10115|t|1999-12-31|00:00:01.5|1999-12-31 23:59:58.123456|1999-12-31 23:59:58.123456+00|[1,"a"]`
-	c.check("SELECT DISTINCT n, x, b, d, c, ts, tz, l FROM t", row, "SELECT raw FROM t", `\x00ff; \x00ff; NULL`)
+	c.check("SELECT DISTINCT n, x, b, d, c, ts, tz, l::text FROM t", row, "SELECT raw FROM t", `\x00ff; \x00ff; NULL`)
 
 	rows, err := c.Query(t.Context(), "SELECT * FROM t WHERE id = $1 AND tz = $2", 0, at)
 	must.Do(t, err)
@@ -105,13 +105,13 @@ func TestDescribeRunsNothing(t *testing.T) {
 	w := newWorld(t)
 	c := w.connect("shop")
 	for sql, want := range map[string]string{
-		endless + "SELECT count(*) FROM n WHERE i > $1":                                  "[20] [20]",
+		endless + "SELECT count(*) FROM n WHERE i > $1":                                  "[23] [20]",
 		"SELECT id, balance * $2, $3 FROM accounts WHERE owner LIKE $1 LIMIT $4":         "[25 1700 25 20] [20 1700 25]",
 		"UPDATE accounts SET owner = $1, balance = balance + $2 WHERE id IN ($3, $4)":    "[25 1700 20 20] []",
 		"INSERT INTO accounts (balance, id) VALUES ($1, $2) ON CONFLICT (id) DO NOTHING": "[1700 20] []",
 		"DELETE FROM accounts WHERE $2":                                                  "[25 16] []",
 		"SELECT $1::int4, $2::date":                                                      "[23 1082] [23 1082]",
-		"SELECT sqrt($1)":                                                                "[1700] [1700]",
+		"SELECT sqrt($1)":                                                                "[701] [701]",
 		"DROP TABLE accounts":                                                            "[] []",
 		"SHOW TimeZone":                                                                  "[] [25]",
 	} {
@@ -244,8 +244,8 @@ func TestErrorsHaveTheirCodes(t *testing.T) {
 	)
 
 	var e *pgconn.PgError
-	_, err := c.PgConn().Exec(t.Context(), "SELECT 'ä';\nSELECT ownr FROM `accounts`").ReadAll()
-	if !errors.As(err, &e) || e.Message != "no such column: ownr" || e.Position != 20 ||
+	_, err := c.PgConn().Exec(t.Context(), "SELECT 'ä';\nSELECT ownr FROM accounts").ReadAll()
+	if !errors.As(err, &e) || e.Message != `column "ownr" does not exist` || e.Position != 20 ||
 		e.Hint != "the columns of accounts are id, owner, balance" {
 		t.Errorf("%#v", err)
 	}
@@ -256,13 +256,17 @@ func TestExceptionsAreNull(t *testing.T) {
 	_, err := w.repo.Import(t.Context(), strings.NewReader("id,price\n1,2.50\n2,1.25\n"),
 		repo.ImportRequest{Table: "t", Format: "csv", Key: []string{"id"}})
 	must.Do(t, err)
-	c := w.connect("shop")
-	_, err = c.Exec(t.Context(), "UPDATE t SET price = $1 WHERE id = 2", pgx.QueryExecModeExec, "n/a")
+	_, err = w.repo.Execute(t.Context(), repo.ExecuteRequest{SQL: "UPDATE t SET price = 'n/a' WHERE id = 2"}, nil)
 	must.Do(t, err)
-	c.wantNotice("with these exceptions")
+	c := w.connect("shop")
 	c.check("SELECT price, CAST(price AS TEXT) FROM t; SELECT sum(price) FROM t", "2.50|2.50; NULL|n/a; 2.50")
-	c.wantNotice(`returns NULL for 1 exception, such as "n/a"`)
 	c.wantNotice("left out exceptions in column price of t")
+	c.check(
+		"UPDATE t SET price = 'none'", "22P02",
+		"UPDATE t SET id = id + 0.5", "22P02",
+		"UPDATE t SET price = price * 2; SELECT price::text FROM t", "UPDATE 2; 5.00; n/a",
+		"UPDATE t SET price = NULL WHERE id = 2; SELECT price::text FROM t", "UPDATE 1; 5.00; NULL",
+	)
 }
 
 func TestCopy(t *testing.T) {
@@ -318,7 +322,7 @@ func TestCopyBinary(t *testing.T) {
 func TestStoppingTellsWhatHasFailed(t *testing.T) {
 	w := newWorld(t)
 	c := w.connect("shop")
-	rows := c.PgConn().Exec(t.Context(), "DELETE FROM accounts; SELECT printf('%100000d', 1); "+endless+"SELECT count(*) FROM n")
+	rows := c.PgConn().Exec(t.Context(), "DELETE FROM accounts; SELECT repeat('x', 100000); "+endless+"SELECT count(*) FROM n")
 	for range 2 {
 		rows.NextResult()
 		rows.ResultReader().NextRow()

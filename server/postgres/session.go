@@ -12,12 +12,10 @@ import (
 
 	"github.com/jackc/pgx/v5/pgproto3"
 
-	"aergo/repo"
 	"aergo/server/postgres/catalog"
 	"aergo/server/postgres/command"
 	"aergo/server/postgres/database"
 	"aergo/server/postgres/locks"
-	"aergo/table"
 )
 
 // session is a connection. All but interrupt runs on its own goroutine.
@@ -62,34 +60,23 @@ func newSession(ctx context.Context, v *Server, conn net.Conn) *session {
 	return &session{ctx: ctx, workCtx: ctx, server: v, conn: conn, statements: map[string]*statement{}, portals: map[string]*portal{}}
 }
 
-// newCatalog returns one that sees what the session's transaction does.
+// newCatalog returns the session's pg_catalog and information_schema.
 func (s *session) newCatalog() *catalog.Catalog {
 	return catalog.New(catalog.Session{
-		User: s.db.User, Database: s.name, PID: s.id, ReadOnly: s.settings.onlyReads, Databases: s.db.Others, MemoryBytes: s.db.MemoryBytes,
+		User: s.db.User, Database: s.name, PID: s.id, ReadOnly: s.settings.onlyReads, Databases: s.db.Others,
 		Setting: s.settings.get, Settings: s.settings.all,
 		SetSetting: func(name, value string, local bool) error {
 			return s.set(command.Set{Name: strings.ToLower(name), Value: value, IsLocal: local})
 		},
-		Tables: func(ctx context.Context) ([]repo.Table, error) {
-			tx, err := s.transaction()
-			if err != nil {
-				return nil, err
-			}
-			return tx.Tables(ctx)
-		},
-		Schema: func(ctx context.Context, name string) (*table.Schema, error) {
-			tx, err := s.transaction()
-			if err != nil {
-				return nil, err
-			}
-			return tx.Schema(ctx, name)
-		},
-		Query: func(ctx context.Context, sql string, fn func(repo.QueryRow) error) error {
+		MayWrite: func(ctx context.Context) error {
 			tx, err := s.transaction()
 			if err != nil {
 				return err
 			}
-			return tx.QueryUntracked(ctx, sql, fn)
+			if s.settings.wantsReadOnly() {
+				return errReadOnlyTransaction()
+			}
+			return tx.MayWrite(ctx)
 		},
 	})
 }

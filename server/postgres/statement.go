@@ -1,55 +1,50 @@
 package postgres
 
 import (
-	"cmp"
 	"context"
 	"errors"
+	"iter"
 	"slices"
-	"strconv"
+	"strings"
 
 	"aergo/internal/hint"
-	"aergo/repo"
-	"aergo/server/postgres/catalog"
 	"aergo/server/postgres/command"
-	"aergo/server/postgres/wiretype"
 	"aergo/sql/lexer"
-	"aergo/sql/param"
+	"aergo/sql/pgparse"
+	"aergo/sql/pgquery"
+	"aergo/sql/pgtable"
+	"aergo/sql/pgtype"
 	"aergo/sql/sqledit"
-	"aergo/table/value"
 )
 
 const (
 	verbPrepare = "PREPARE"
 	verbSelect  = "SELECT"
-
-	// maxParameters is as many as the protocol can bind.
-	maxParameters = 1<<16 - 1
+	verbExplain = "EXPLAIN"
 )
 
 // errStale says that a table has changed since a statement was prepared. Drivers know these words.
 var errStale = hint.With(errors.New("cached plan must not change result type"),
 	"prepare the statement again, since the table's columns have changed")
 
-// statement is a prepared statement: empty, a command, a query about the catalog, or aergo's SQL.
+// statement is a prepared statement: empty, a command, a query or a change.
 type statement struct {
 	sql     string // as the client has written it
 	verb    string
-	columns []catalog.Column // nil if it answers with no rows
-	params  []parameter
+	columns []pgquery.Column // nil if it answers with no rows
+	params  []pgtype.Type    // 0 for a type that is not known yet
 
-	command    command.Command
-	translated *catalog.Statement
-	tokens     int // that are parsed at a time when it runs
-	changes    bool
-	isInner    bool               // it is a part of a command
-	natural    []repo.QueryColumn // as aergo's SQL has described them
-}
+	command command.Command
+	tokens  int          // that are parsed at a time when it runs
+	batches []lexer.Span // of a long INSERT: see lexer.Outline
+	// tree is kept only until the statement runs, since it takes fifty times as much as the text.
+	tree *pgparse.Statement
 
-// parameter is what is known of one before it has a value.
-type parameter struct {
-	oid      wiretype.OID
-	isStated bool // by the client or by a cast; else its place has suggested the type
-	takesAny bool // its place is one for values of any type
+	changes   bool
+	lock      *pgparse.Lock // FOR UPDATE or FOR SHARE
+	isTracked bool          // it reads the repository, so the transaction depends on its answer
+	isNative  bool          // it is in aergo's own SQL
+	isInner   bool          // it is a part of a command
 }
 
 // prepare parses a statement and works out its columns and parameters. stated are the client's types for
@@ -57,7 +52,7 @@ type parameter struct {
 func (s *session) prepare(sql string, stated []uint32) (*statement, error) {
 	st := &statement{sql: sql}
 	for _, oid := range stated {
-		st.params = append(st.params, parameterOf(wiretype.OID(oid)))
+		st.params = append(st.params, pgtype.Type(oid))
 	}
 	if sql == "" {
 		return st, nil
@@ -79,148 +74,125 @@ func (s *session) prepare(sql string, stated []uint32) (*statement, error) {
 		}
 		return s.describeSQL(ctx, st)
 	})
+	for i, t := range st.params {
+		if t == 0 || t == pgtype.Unknown {
+			st.params[i] = pgtype.Text
+		}
+	}
 	return st, err
 }
 
+// needParams makes the statement have at least n parameters.
+func (st *statement) needParams(n int) {
+	for len(st.params) < n {
+		st.params = append(st.params, 0)
+	}
+}
+
 // prepareInner prepares the query in a command.
-func (s *session) prepareInner(ctx context.Context, sql string, params []parameter) (*statement, error) {
+func (s *session) prepareInner(ctx context.Context, sql string, params []pgtype.Type) (*statement, error) {
 	st := &statement{sql: sql, params: slices.Clone(params), isInner: true}
-	return st, s.describeSQL(ctx, st)
+	err := s.describeSQL(ctx, st)
+	st.tree = nil
+	return st, err
 }
 
-func parameterOf(oid wiretype.OID) parameter {
-	if oid == 0 || oid == wiretype.Unknown {
-		return parameter{oid: wiretype.Text}
-	}
-	return parameter{oid: oid, isStated: true}
-}
-
-// param returns a parameter by its index, and makes those up to it that are missing.
-func (st *statement) param(i int) *parameter {
-	for len(st.params) <= i {
-		st.params = append(st.params, parameterOf(0))
-	}
-	return &st.params[i]
-}
-
-// describeSQL describes a statement that is not a command.
-func (s *session) describeSQL(ctx context.Context, st *statement) (err error) {
+// describeSQL describes a statement that is not a command. The first batch of a long INSERT stands for all.
+func (s *session) describeSQL(ctx context.Context, st *statement) error {
 	tx, err := s.transaction()
 	if err != nil {
 		return err
 	}
-	// Each byte counts as a token here, since an array in a string becomes a list.
-	err = s.withTokens(ctx, len(st.sql), func() (err error) {
-		st.translated, err = s.catalog.Prepare(ctx, st.sql)
-		return err
-	})
-	if err != nil {
-		return err
-	}
-	st.tokens = lexer.SQLite.Outline(st.translated.SQL, 0).Tokens
-	if st.translated.Own {
-		st.tokens = lexer.Postgres.Outline(st.sql, 0).Tokens
-	}
-	for i, oid := range st.translated.Params {
-		if p := st.param(i); !p.isStated {
-			*p = parameterOf(oid)
-		}
-	}
-	if st.translated.Own {
-		st.verb, st.columns = verbSelect, append([]catalog.Column{}, st.translated.Columns...)
-		return nil
-	}
+	outline := lexer.Postgres.Outline(st.sql, 0)
+	st.tokens, st.batches = outline.Tokens, outline.Batches
 
-	var d sqledit.Description
-	err = s.withTokens(ctx, st.tokens, func() (err error) {
-		d, err = tx.Describe(ctx, st.translated.SQL, st.samples())
+	return st.addPosition(s.withTokens(ctx, st.tokens, func() error {
+		err := tx.Inspect(ctx, func(ctx context.Context, w *sqledit.Workspace) error { return s.describeTree(ctx, w, st) })
+		if errors.As(err, new(*pgparse.Error)) && isNative(st.sql) {
+			return s.describeNative(ctx, st)
+		}
 		return err
-	})
-	if err != nil {
-		return st.addPosition(err)
-	}
-	st.verb, st.changes, st.natural = d.Verb, d.Changes, d.Columns
-	for i, c := range d.Columns {
-		column := catalog.Column{Name: c.Name, Type: wiretype.Of(c.Type)}
-		if stated := st.translated.Columns; len(stated) == len(d.Columns) {
-			column = catalog.Column{Name: cmp.Or(stated[i].Name, column.Name), Type: cmp.Or(stated[i].Type, column.Type)}
+	}))
+}
+
+func (s *session) describeTree(ctx context.Context, w *sqledit.Workspace, st *statement) error {
+	db := pgtable.Open(ctx, w, s.tableOptions(ctx, w))
+	defer db.Close()
+	for tree, err := range st.trees() {
+		if err != nil {
+			return err
 		}
-		st.columns = append(st.columns, column)
-	}
-	for _, found := range d.Params {
-		n, err := strconv.Atoi(found.Name)
-		if err != nil || n < 1 || n > maxParameters {
-			return errorf(codeNoParameter, "write $1, $2 and so on", "there is no parameter %.40s", found.Name)
+		plan, err := db.Compile(tree, st.params)
+		if err != nil {
+			return err
 		}
-		if p := st.param(n - 1); !p.isStated {
-			p.oid, p.takesAny = wiretype.Of(found.Type), found.Type == value.TypeAny
-		}
+		st.describe(tree, plan)
+		st.isTracked = db.IsUsed()
+		break
 	}
 	return nil
 }
 
-// addPosition gives an error its position, if the statement has run as it was written.
+func (st *statement) describe(tree *pgparse.Statement, plan *pgtable.Plan) {
+	st.verb, st.columns, st.params = verbSelect, plan.Columns, plan.Params
+	st.changes, st.lock = tree.Writes, tree.Lock
+	if tree.Change != nil {
+		st.verb = strings.ToUpper(tree.Change.Verb)
+	}
+	if tree.Explains {
+		st.verb, st.columns = verbExplain, explainColumns(tree)
+		st.changes, st.lock = false, nil
+	}
+	if st.batches == nil {
+		st.tree = tree
+	}
+}
+
+// trees parses the statement. A long INSERT becomes an INSERT for each batch of its rows, so that the tree of
+// all rows never exists.
+func (st *statement) trees() iter.Seq2[*pgparse.Statement, error] {
+	return func(yield func(*pgparse.Statement, error) bool) {
+		if tree := st.tree; tree != nil {
+			st.tree = nil
+			yield(tree, nil)
+			return
+		}
+		if st.batches == nil {
+			yield(pgparse.Parse(st.sql))
+			return
+		}
+		head, tail := st.sql[:st.batches[0].From], st.sql[st.batches[len(st.batches)-1].To:]
+		for _, batch := range st.batches {
+			if !yield(pgparse.Parse(head + st.sql[batch.From:batch.To] + tail)) {
+				return
+			}
+		}
+	}
+}
+
+// addPosition gives an error its position, if the statement was parsed as the client has written it.
 func (st *statement) addPosition(err error) error {
-	if st.isInner || st.translated.SQL != st.sql {
+	if st.isInner || st.batches != nil {
 		return err
 	}
 	return withPosition(err, st.sql)
 }
 
-// samples returns a value of its type for each parameter that has a stated one.
-func (st *statement) samples() []param.Param {
-	var all []param.Param
-	for i, p := range st.params {
-		if !p.isStated {
-			continue
-		}
-		var text string
-		typ := p.oid.Type()
-		switch typ {
-		case value.TypeInteger:
-			text = "0"
-		case value.TypeDecimal:
-			text = "0.0"
-		case value.TypeBool:
-			text = "false"
-		case value.TypeList:
-			text = "[]"
-		case value.TypeBytes:
-		default:
-			typ = value.TypeText
-		}
-		enc, _ := value.ParsePlain(nil, typ, []byte(text)) // each is a value
-		all = append(all, param.Param{Name: strconv.Itoa(i + 1), Value: enc})
-	}
-	return all
-}
-
-// read returns the value that a client has sent for the parameter of an index; data is nil for NULL.
-func (p parameter) read(i int, isBinary bool, data []byte) (param.Param, error) {
-	out := param.Param{Name: strconv.Itoa(i + 1), Value: value.AppendNull(nil)}
-	if data == nil {
-		return out, nil
-	}
-
-	var err error
-	if out.Value, err = wiretype.Parse(p.oid, isBinary, data); err != nil && !p.isStated && !isBinary {
-		// It counts as the same text would in the statement, where n/a finds an exception among numbers.
-		out.Value, err = wiretype.Parse(wiretype.Text, false, data)
-	}
-	out.Untyped = p.takesAny && string(data) != "null"
-	return out, err
-}
-
 // checkColumns fails unless the columns that a statement answers with are those that it was described with.
-func (s *session) checkColumns(ctx context.Context, st *statement, now []repo.QueryColumn) error {
-	if slices.Equal(now, st.natural) {
-		return nil
-	}
-
-	// The types may differ for no other reason than the values of the parameters.
-	d, err := s.block.tx.Describe(ctx, st.translated.SQL, st.samples())
-	if err == nil && (len(now) != len(st.natural) || !slices.Equal(d.Columns, st.natural)) {
+func (st *statement) checkColumns(now []pgquery.Column) error {
+	if !slices.EqualFunc(now, st.columns, func(a, b pgquery.Column) bool { return a.Name == b.Name && a.Type == b.Type }) {
 		return errStale
 	}
-	return err
+	return nil
+}
+
+// readParameter returns the value that a client has sent for a parameter; data is nil for NULL.
+func readParameter(env *pgtype.Env, t pgtype.Type, isBinary bool, data []byte) (pgtype.Value, error) {
+	switch {
+	case data == nil:
+		return nil, nil
+	case isBinary:
+		return pgtype.ParseBinary(env, t, data)
+	}
+	return pgtype.Parse(env, t, string(data))
 }

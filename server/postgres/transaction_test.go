@@ -55,7 +55,7 @@ func TestTransactionsThatMeet(t *testing.T) {
 			"SET TRANSACTION ISOLATION LEVEL SERIALIZABLE; SELECT balance FROM accounts; UPDATE accounts SET balance = 2 WHERE id = 2",
 			"9", "40001", "9",
 		},
-		{"UPDATE accounts SET balance = 1 WHERE id = 1; SAVEPOINT s; SELECT 1; ROLLBACK TO s", "9", "40001", "9"},
+		{"UPDATE accounts SET balance = 1 WHERE id = 1; SAVEPOINT s; TABLE accounts; ROLLBACK TO s", "9", "40001", "9"},
 	} {
 		b.check("UPDATE accounts SET balance = 10 WHERE id = 1", "UPDATE 1")
 		a.ask("BEGIN; " + c.first)

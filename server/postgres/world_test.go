@@ -12,6 +12,7 @@ import (
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgconn"
 
+	"aergo/internal/test/faultfs"
 	"aergo/internal/test/must"
 	"aergo/internal/test/repotest"
 	"aergo/repo"
@@ -31,7 +32,9 @@ const accounts = `CREATE TABLE accounts (id INT PRIMARY KEY, owner TEXT UNIQUE, 
 
 func newWorld(t testing.TB, tune ...func(*Options)) *world {
 	t.Helper()
-	w := &world{t: t, repo: repotest.New(t)}
+	opts := repotest.Options(t)
+	opts.DerivedPath = t.TempDir()
+	w := &world{t: t, repo: repotest.Init(t, faultfs.New(), opts)}
 	_, err := w.repo.Execute(t.Context(), repo.ExecuteRequest{SQL: accounts}, nil)
 	must.Do(t, err)
 	w.commit()

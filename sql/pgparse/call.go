@@ -23,7 +23,13 @@ func (p *parser) call(name string) *Expr {
 	}
 	p.expect(")")
 
-	p.refuse("within", "group")
+	if p.Accept("within", "group", "(") {
+		e.Call.Within = p.ordering()
+		if e.Call.Within == nil {
+			p.fail("ORDER BY")
+		}
+		p.expect(")")
+	}
 	if p.Accept("filter", "(", "where") {
 		e.Call.Filter = p.value()
 		p.expect(")")
@@ -32,7 +38,7 @@ func (p *parser) call(name string) *Expr {
 		if p.Is("(") {
 			e.Call.Over = p.window()
 		} else {
-			e.Call.Over = &Window{Base: p.name()}
+			e.Call.Over = &Window{Base: p.name(), IsReference: true}
 		}
 	}
 	return e
@@ -44,9 +50,26 @@ func (p *parser) arguments(e *Expr) {
 	if e.Call.Distinct = p.Accept("distinct"); !e.Call.Distinct {
 		p.Accept("all")
 	}
-	e.Args = p.expressions()
+	for more := true; more; more = p.Accept(",") {
+		if p.isName() && (p.Peek(1).Word == "=>" || p.Peek(1).Word == ":" && p.Peek(2).Word == "=") {
+			e.Call.Names = append(e.Call.Names, make([]string, len(e.Args)-len(e.Call.Names))...)
+			e.Call.Names = append(e.Call.Names, p.name())
+			_ = p.Accept("=>") || p.Accept(":", "=")
+		} else if e.Call.Names != nil {
+			panic(p.errorHere("positional argument cannot follow named argument"))
+		}
+		e.Args = append(e.Args, p.value())
+	}
 	e.Call.Order = p.ordering()
 
+	if e.Text == "overlay" && p.Accept("placing") {
+		e.Args = append(e.Args, p.value())
+		p.expect("from")
+		e.Args = append(e.Args, p.value())
+		if p.Accept("for") {
+			e.Args = append(e.Args, p.value())
+		}
+	}
 	if e.Text != "substring" || len(e.Args) > 1 || !p.Is("from", "for") {
 		return
 	}

@@ -27,6 +27,7 @@ type Error struct {
 	Code    string // SQLSTATE
 	Message string
 	Help    string // what to try; may be empty
+	At      int    // the byte of the statement that it is about, from 1; 0 if that is not known
 }
 
 // Errorf returns an error with an SQLSTATE.

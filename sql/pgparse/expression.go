@@ -3,6 +3,7 @@ package pgparse
 import (
 	"slices"
 	"strconv"
+	"strings"
 
 	"aergo/sql/lexer"
 )
@@ -107,8 +108,14 @@ func (p *parser) unary() *Expr {
 	switch {
 	case p.Accept("not"):
 		return operation("not", p.expression(levelNot))
-	case p.Is("-", "+", "~"):
-		return operation(p.text(), p.expression(levelPrefix))
+	case p.Is("-", "+"):
+		e := operation(p.text(), p.expression(levelPrefix))
+		if n := e.Args[0]; e.Text == "-" && n.Op == Number && n.Text[0] != '-' { // -2147483648 is an integer
+			return &Expr{Op: Number, Text: "-" + n.Text}
+		}
+		return e
+	case p.Is("~", "@", "|/", "||/"):
+		return operation(p.text(), p.expression(levelOther))
 	}
 
 	e := p.primary()
@@ -118,13 +125,9 @@ func (p *parser) unary() *Expr {
 		case p.Accept("::"):
 			e = &Expr{Op: Cast, Args: []*Expr{e}, Type: p.typeName()}
 		case p.Accept("["):
-			e = &Expr{Op: Index, Args: []*Expr{e, p.value()}}
-			if p.Is(":") {
-				panic(Unsupported("slices of arrays"))
-			}
-			p.expect("]")
+			e = p.subscript(e)
 		case p.Accept(".", "*"):
-			panic(Unsupported(".* after brackets"))
+			e = &Expr{Op: Field, Args: []*Expr{e}}
 		case p.Accept("."):
 			e = &Expr{Op: Field, Args: []*Expr{e}, Text: p.label()}
 		default:
@@ -133,24 +136,57 @@ func (p *parser) unary() *Expr {
 	}
 }
 
+// subscript reads what follows an opening square bracket.
+func (p *parser) subscript(array *Expr) *Expr {
+	e := &Expr{Op: Index, Args: []*Expr{array, nil}}
+	if !p.Is(":") {
+		e.Args[1] = p.value()
+	}
+	if p.Accept(":") {
+		e.Op, e.Args = Slice, append(e.Args, nil)
+		if !p.Is("]") {
+			e.Args[2] = p.value()
+		}
+	}
+	p.expect("]")
+	return e
+}
+
+func callOf(name string, args ...*Expr) *Expr {
+	return &Expr{Op: Call, Text: name, Args: args, Call: &Clauses{}}
+}
+
 // infix reads an operator and what follows it.
 func (p *parser) infix(left *Expr) *Expr {
 	level := p.level()
 	not := p.Accept("not")
-	p.refuse("similar", "to")
-	p.refuse("overlaps")
 
 	operator := p.text()
 	switch operator {
-	case "isnull", "notnull":
-		return negateIf(operator == "notnull", &Expr{Op: Is, Text: "null", Args: []*Expr{left}})
+	case "isnull":
+		return &Expr{Op: Is, Text: "null", Args: []*Expr{left}}
+	case "notnull":
+		return &Expr{Op: Is, Text: "not null", Args: []*Expr{left}}
 	case "is":
+		if p.Accept("not", "null") { // which for a row is not the opposite of IS NULL
+			return &Expr{Op: Is, Text: "not null", Args: []*Expr{left}}
+		}
 		return negateIf(p.Accept("not"), p.isTest(left))
 	case "between":
-		p.refuse("symmetric")
-		low := p.expression(levelLike)
-		p.expect("and")
-		return negateIf(not, &Expr{Op: Between, Args: []*Expr{left, low, p.expression(levelLike)}})
+		return negateIf(not, p.between(left))
+	case "similar":
+		p.expect("to")
+		pattern := callOf("similar_to_escape", p.expression(level))
+		if p.Accept("escape") {
+			pattern.Args = append(pattern.Args, p.expression(level))
+		}
+		return operation(canonicalOperator("~", not), left, pattern)
+	case "overlaps":
+		right := p.expression(level)
+		if left.Op != Row || right.Op != Row || len(left.Args) != 2 || len(right.Args) != 2 {
+			panic(Errorf(CodeSyntax, "OVERLAPS needs two pairs of values"))
+		}
+		return callOf("overlaps", slices.Concat(left.Args, right.Args)...)
 	case "in":
 		list, q := p.bracketed()
 		return negateIf(not, &Expr{Op: In, Args: append([]*Expr{left}, list...), Query: q})
@@ -162,7 +198,7 @@ func (p *parser) infix(left *Expr) *Expr {
 		return e
 	case "at":
 		p.expect("time", "zone")
-		return &Expr{Op: Call, Text: "timezone", Args: []*Expr{p.expression(level), left}, Call: &Clauses{}}
+		return callOf("timezone", p.expression(level), left)
 	case "operator":
 		p.expect("(")
 		p.Accept("pg_catalog", ".")
@@ -173,6 +209,20 @@ func (p *parser) infix(left *Expr) *Expr {
 		p.expect(")")
 	}
 	return p.binary(left, canonicalOperator(operator, not), level)
+}
+
+// between reads what follows BETWEEN.
+func (p *parser) between(left *Expr) *Expr {
+	isSymmetric := !p.Accept("asymmetric") && p.Accept("symmetric")
+	low := p.expression(levelLike)
+	p.expect("and")
+	high := p.expression(levelLike)
+
+	e := &Expr{Op: Between, Args: []*Expr{left, low, high}}
+	if isSymmetric {
+		return operation("or", e, &Expr{Op: Between, Args: []*Expr{left, high, low}})
+	}
+	return e
 }
 
 // canonicalOperator returns the one way in which trees have an operator.
@@ -208,9 +258,11 @@ func (p *parser) binary(left *Expr, operator string, level int) *Expr {
 		return e
 	}
 
-	if e.Args = append(e.Args, p.expression(level)); level == levelLike && p.Accept("escape") {
-		e.Args = append(e.Args, p.expression(level))
+	right := p.expression(level)
+	if level == levelLike && p.Accept("escape") {
+		right = callOf("like_escape", right, p.expression(level))
 	}
+	e.Args = append(e.Args, right)
 	return e
 }
 
@@ -220,9 +272,11 @@ func (p *parser) isTest(left *Expr) *Expr {
 	switch {
 	case p.Accept("distinct", "from"):
 		e.Text, e.Args = "distinct", append(e.Args, p.expression(levelIs))
-	case p.Is("null", "true", "false"):
+	case p.Is("null", "true", "false", "unknown"):
 		e.Text = p.text()
-	case !p.Accept("unknown"):
+	default:
+		p.refuse("normalized")
+		p.refuse("document")
 		p.fail("NULL, TRUE, FALSE or DISTINCT FROM")
 	}
 	return e
@@ -246,7 +300,7 @@ func (p *parser) primary() *Expr {
 	case t.Kind == lexer.Number:
 		return &Expr{Op: Number, Text: p.text()}
 	case t.Kind == lexer.String:
-		return &Expr{Op: String, Text: p.text()}
+		return &Expr{Op: String, Text: p.quoted()}
 	case t.Kind == lexer.Bytes:
 		return &Expr{Op: Bits, Text: p.text()}
 	case t.Kind == lexer.Parameter:
@@ -275,6 +329,16 @@ func (p *parser) primary() *Expr {
 	return p.reference()
 }
 
+// quoted reads a string. One that begins on a later line continues it.
+func (p *parser) quoted() string {
+	var text strings.Builder
+	text.WriteString(p.text())
+	for p.Next().Kind == lexer.String && strings.Contains(p.Source[p.Peek(-1).After():p.Next().At], "\n") {
+		text.WriteString(p.text())
+	}
+	return text.String()
+}
+
 // keyword reads an expression that begins with a keyword, and returns nil if none does.
 func (p *parser) keyword() *Expr {
 	switch word := p.Next().Word; {
@@ -299,6 +363,9 @@ func (p *parser) keyword() *Expr {
 	case p.Accept("array", "[", "]"):
 		return &Expr{Op: Array}
 	case p.Accept("array", "["):
+		if p.Is("[") {
+			panic(Unsupported("arrays with several dimensions"))
+		}
 		e := &Expr{Op: Array, Args: p.expressions()}
 		p.expect("]")
 		return e
@@ -309,9 +376,23 @@ func (p *parser) keyword() *Expr {
 	case p.Is("left", "right", "current_schema") && p.Peek(1).Word == "(":
 		return p.call(p.text())
 	case isNiladic(word):
-		return &Expr{Op: Call, Text: p.text(), Call: &Clauses{}}
+		return p.niladic()
+	case p.Has("b") && p.Peek(1).Kind == lexer.String && p.Peek(1).At == p.Next().After():
+		panic(Unsupported("bit strings"))
 	}
 	return nil
+}
+
+// niladic reads a call that needs no brackets. Those that return a time may state its digits.
+func (p *parser) niladic() *Expr {
+	e := callOf(p.text())
+	types := map[string]string{"current_timestamp": "timestamptz", "localtimestamp": "timestamp", "localtime": "time"}
+	if types[e.Text] == "" || !p.Accept("(") {
+		return e
+	}
+	e = &Expr{Op: Cast, Args: []*Expr{e}, Type: &Type{Name: types[e.Text], Modifiers: []int{p.integer()}}}
+	p.expect(")")
+	return e
 }
 
 // isNiladic reports whether a word is a call without brackets.
@@ -325,8 +406,7 @@ func isNiladic(word string) bool {
 // typedLiteral reads a type with a string after it, as in DATE '2026-01-31', and returns nil if there is
 // none.
 func (p *parser) typedLiteral() *Expr {
-	isLong := p.Is("time", "timestamp") && p.Peek(2).Word == "time" && p.Peek(3).Word == "zone"
-	if !isLong && (!p.isName() || p.Peek(1).Kind != lexer.String) {
+	if !p.isName() || !p.isTypedLiteral() {
 		return nil
 	}
 
@@ -334,11 +414,29 @@ func (p *parser) typedLiteral() *Expr {
 	if p.Next().Kind != lexer.String {
 		p.fail("a string")
 	}
-	text := p.text()
-	if t.Name == "interval" && p.Is("year", "month", "day", "hour", "minute", "second") {
-		text += " " + p.text()
+	e := &Expr{Op: Cast, Args: []*Expr{{Op: String, Text: p.quoted()}}, Type: t}
+	if t.Name == "interval" {
+		p.intervalFields(t)
 	}
-	return &Expr{Op: Cast, Args: []*Expr{{Op: String, Text: text}}, Type: t}
+	if t.Name == "bpchar" && slices.Equal(t.Modifiers, []int{1}) { // CHAR 'ab' has any length
+		t.Modifiers = nil
+	}
+	return e
+}
+
+// isTypedLiteral reports whether the name that comes next begins a type with a string after it.
+func (p *parser) isTypedLiteral() bool {
+	n := 1
+	if p.Has("double", "precision") || p.Has("character", "varying") {
+		n++
+	}
+	if p.Peek(n).Word == "(" && p.Peek(n+1).Kind == lexer.Number && p.Peek(n+2).Word == ")" {
+		n += 3
+	}
+	if p.Is("time", "timestamp") && p.Peek(n+1).Word == "time" && p.Peek(n+2).Word == "zone" {
+		n += 3
+	}
+	return p.Peek(n).Kind == lexer.String
 }
 
 // reference reads a column, a star after a name, or a call.
@@ -346,6 +444,7 @@ func (p *parser) reference() *Expr {
 	if !p.isName() {
 		p.fail("an expression")
 	}
+	at := p.Next().At + 1
 	names := []string{p.name()}
 	for p.Accept(".") {
 		if p.Accept("*") {
@@ -355,7 +454,7 @@ func (p *parser) reference() *Expr {
 	}
 
 	if !p.Is("(") {
-		return &Expr{Op: Column, Names: names}
+		return &Expr{Op: Column, Names: names, At: at}
 	}
 	if len(names) > 1 && slices.Contains([]string{"pg_catalog", "information_schema", "public"}, names[0]) {
 		names = names[1:]

@@ -67,6 +67,7 @@ func (p *parser) typeName() *Type {
 	for t.Name = p.name(); p.Accept("."); {
 		t.Name = p.label()
 	}
+	written := t.Name
 	if !isQuoted {
 		t.Name = p.standardType(t.Name)
 	}
@@ -75,16 +76,51 @@ func (p *parser) typeName() *Type {
 		t.Modifiers = lexer.List(&p.Cursor, p.integer)
 		p.expect(")")
 	}
+	switch {
+	case t.Name == "bpchar" && written != "bpchar" && t.Modifiers == nil:
+		t.Modifiers = []int{1}
+	case written == "float" && len(t.Modifiers) == 1: // the number of binary digits
+		if t.Modifiers[0] <= 24 {
+			t.Name = "float4"
+		}
+		t.Modifiers = nil
+	case t.Name == "interval" && t.Modifiers == nil:
+		p.intervalFields(t)
+	}
 	if t.Name == "time" || t.Name == "timestamp" {
 		if p.Accept("with", "time", "zone") {
 			t.Name += "tz"
 		}
 		p.Accept("without", "time", "zone")
 	}
-	for p.Accept("[", "]") {
+	t.IsArray = p.Accept("array")
+	for p.Accept("[") {
+		if !p.Is("]") {
+			p.integer() // Postgres ignores the length
+		}
+		p.expect("]")
 		t.IsArray = true
 	}
 	return t
+}
+
+// intervalFields reads the fields that may follow INTERVAL, as in DAY TO SECOND(3), into the name of a type.
+func (p *parser) intervalFields(t *Type) {
+	isField := func() bool { return p.Is("year", "month", "day", "hour", "minute", "second") }
+	if !isField() {
+		return
+	}
+	t.Name += " " + p.text()
+	if p.Accept("to") {
+		if !isField() {
+			p.fail("a field such as SECOND")
+		}
+		t.Name += " to " + p.text()
+	}
+	if strings.HasSuffix(t.Name, "second") && p.Accept("(") {
+		t.Modifiers = []int{p.integer()}
+		p.expect(")")
+	}
 }
 
 // standardType returns what Postgres calls a type of standard SQL that begins with a word, and reads its

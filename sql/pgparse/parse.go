@@ -1,7 +1,6 @@
 package pgparse
 
 import (
-	"slices"
 	"strconv"
 	"strings"
 
@@ -32,23 +31,23 @@ func Parse(source string) (st *Statement, err error) {
 	return p.found, nil
 }
 
-// LooksLikePostgres reports whether a text contains something that only Postgres has: :: or the name of its
-// catalog. If such a text cannot be parsed, another parser's error would mislead.
-func LooksLikePostgres(source string) bool {
-	var ignored error // what cannot be cut into tokens may be anybody's
-	defer Catch(&ignored)
-	return slices.ContainsFunc(lex(source).Tokens, func(t lexer.Token) bool {
-		return t.Word == "::" || t.Word == "pg_catalog" || t.Word == "information_schema"
-	})
+// ParseExpr reads one expression.
+func ParseExpr(source string) (e *Expr, err error) {
+	defer Catch(&err)
+
+	p := newParser(source)
+	e = p.value()
+	p.finish()
+	return e, nil
 }
 
 // parser reads tokens. At the first error it panics, for Catch.
 type parser struct {
 	lexer.Cursor
 	depth    int
-	common   []string // names that WITH has given, and that hold here
+	common   []*CommonTable // names that WITH has given, and that hold here
 	found    *Statement
-	copiedTo int // the end of the last token that has become a piece
+	defining []*CommonTable // those whose queries are being read
 
 	// height is at least that of the tallest tree made at this depth. A chain is read in a loop, but makes a
 	// tree as tall as it is long, which other packages walk by recursion.
@@ -80,9 +79,16 @@ func (p *parser) expect(words ...string) {
 // fail fails because something is missing before the next token.
 func (p *parser) fail(missing string) {
 	if t := p.Next(); t.Kind != lexer.End {
-		panic(Errorf(CodeSyntax, "%s is missing before %.40s", missing, t.Text))
+		panic(p.errorHere("%s is missing before %.40s", missing, t.Text))
 	}
-	panic(Errorf(CodeSyntax, "%s is missing at the end", missing))
+	panic(p.errorHere("%s is missing at the end", missing))
+}
+
+// errorHere returns a syntax error at the next token.
+func (p *parser) errorHere(format string, args ...any) *Error {
+	err := Errorf(CodeSyntax, format, args...)
+	err.At = p.Next().At + 1
+	return err
 }
 
 // refuse fails if the words come next, since they begin something that aergo cannot run.
@@ -94,7 +100,7 @@ func (p *parser) refuse(words ...string) {
 
 func (p *parser) finish() {
 	if t := p.Next(); t.Kind != lexer.End {
-		panic(Errorf(CodeSyntax, "%.40s is not expected here", t.Text))
+		panic(p.errorHere("%.40s is not expected here", t.Text))
 	}
 }
 
@@ -170,57 +176,18 @@ func (p *parser) integer() int {
 // statement reads a statement up to its end.
 func (p *parser) statement() {
 	st := p.found
-	st.With = p.with()
-	if p.isQuery() || p.Is("(", "table") {
-		st.Query, st.With = p.queryWith(st.With), nil
-		return
+	if p.Accept("explain") {
+		st.Explains = true
+		if p.Is("analyze", "analyse", "verbose") || p.Is("(") && p.Peek(1).Word != "select" {
+			panic(Unsupported("options of EXPLAIN"))
+		}
 	}
+	p.refuse("merge", "into")
 
-	st.Verb = p.Next().Word
-	for p.Next().Kind != lexer.End && !p.Is(";") {
-		p.piece()
-	}
-}
-
-// piece reads the next piece of a statement that is not a query, and what that piece announces.
-func (p *parser) piece() {
-	st := p.found
-	add := func(piece Piece) { st.Pieces = append(st.Pieces, piece) }
-	previous := p.Peek(-1).Word
-	changes := st.Verb == "insert" || st.Verb == "update" || st.Verb == "delete"
-
-	switch {
-	case p.isQuery() && (changes && previous != "default" || previous == "as" || previous == "explain"):
-		add(Piece{Query: p.query()})
-		return
-	case previous != "." && tokenValue(p.Next()) == "public" && p.Next().Kind != lexer.String && p.Peek(1).Word == ".":
-		p.Pos += 2 // all tables are in this schema
-		return
-	case p.Is("::") && p.Peek(-1).Kind == lexer.String: // DEFAULT 'new'::text
-		p.Pos++
-		p.typeName()
-		p.copiedTo = p.Peek(-1).After()
-		return
-	}
-
-	t := p.take()
-	copied := Piece{Word: t.Word, Text: t.Text, Glued: t.At == p.copiedTo}
-	if p.copiedTo = t.After(); t.Kind == lexer.String {
-		copied.Text = lexer.Literal(t.Unquoted())
-	}
-	add(copied)
-
-	switch word := t.Word; {
-	case word == "explain" && p.Is("insert", "update", "delete"):
-		st.Verb = p.Next().Word
-	case !changes:
-	case word == "=", word == "where":
-		add(Piece{Expr: p.value()})
-	case word == "returning":
-		add(Piece{Items: p.items()})
-	case word == "from" && st.Verb == "update":
-		add(Piece{From: p.sources()})
-	case word == "using" && st.Verb == "delete":
-		panic(Unsupported("DELETE with USING"))
+	common := p.with()
+	if p.isChange() {
+		st.Change = p.change(common)
+	} else {
+		st.Query = p.queryWith(common)
 	}
 }

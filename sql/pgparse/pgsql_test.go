@@ -30,10 +30,10 @@ func TestOperatorsBindAsInPostgres(t *testing.T) {
 	for text, want := range map[string]string{
 		"a OR NOT b = c AND d":                     "(or a (and (not (= b c)) d))",
 		"a || b + c * d ^ 2":                       "(|| a (+ b (* c (^ d 2))))",
-		"a = b IS NOT NULL":                        "(not (null (= a b)))",
-		"a NOT ILIKE b || c ESCAPE d = e":          "(= (!~~* a (|| b c) d) e)",
+		"a = b IS NOT NULL":                        "(not null (= a b))",
+		"a NOT ILIKE b || c ESCAPE d = e":          "(= (!~~* a (like_escape (|| b c) d)) e)",
 		"-a::int[] - b":                            "(- (- (::{int4 [] true} a)) b)",
-		"a<-1":                                     "(< a (- 1))",
+		"a<-1":                                     "(< a -1)",
 		`T."B" OPERATOR(pg_catalog.~) c`:           "(~ t.B c)",
 		"a::timestamp(3) with time zone":           "(::{timestamptz [3] false} a)",
 		`a::"char"::char(2)`:                       "(::{bpchar [2] false} (::{char [] false} a))",
@@ -48,14 +48,12 @@ func TestOperatorsBindAsInPostgres(t *testing.T) {
 	}
 }
 
-func TestTablesAreThoseThatWithHasNotNamed(t *testing.T) {
-	st, err := Parse("SELECT $3 FROM (WITH a AS (SELECT * FROM a), b AS (TABLE a) SELECT * FROM b, s.b) x, b, f(1)")
+func TestNamesOfWithHoldOnlyInside(t *testing.T) {
+	st, err := Parse("SELECT $3 FROM (WITH a AS (SELECT * FROM a), b AS (TABLE a) SELECT * FROM b, b c, s.b) x, b")
 	must.Do(t, err)
-	var names []string
-	for _, s := range st.Tables {
-		names = append(names, s.Schema+"."+s.Name)
-	}
-	if got := fmt.Sprint(names, st.Params); got != "[.a s.b .b] 3" {
+	from := st.Query.Select.From
+	a, b := from[0].Query.With[0], from[0].Query.With[1]
+	if got := fmt.Sprint(a.Uses, a.OwnUses, b.Uses, from[1].Common, st.Params); got != "1 0 2 <nil> 3" {
 		t.Error(got)
 	}
 }
@@ -65,7 +63,7 @@ func TestErrorsHaveCodes(t *testing.T) {
 		"SELECT 'a": CodeSyntax, "SELECT /* /* */": CodeSyntax, "SELECT 1x": CodeSyntax,
 		"SELECT $a$": CodeSyntax, "SELECT 1; SELECT 2": CodeSyntax,
 		`SELECT E'\xff'`: CodeInvalidText, `SELECT E'\0'`: CodeInvalidText, "SELECT $0": CodeNoParameter, "SELECT $65536": CodeNoParameter,
-		"SELECT a[1:2]": CodeUnsupported, "SELECT 1" + strings.Repeat(", 1", maxColumns): CodeLimit,
+		"SELECT ARRAY[[1]]": CodeUnsupported, "SELECT 1" + strings.Repeat(", 1", maxColumns): CodeLimit,
 		"SELECT 1" + strings.Repeat(" UNION SELECT 1", maxChain+2): CodeLimit,
 	} {
 		_, err := Parse(text)

@@ -8,12 +8,12 @@ import (
 
 // isQuery reports whether a query begins at the next token.
 func (p *parser) isQuery() bool {
-	return p.Is("select", "with") || p.Is("values") && p.Peek(1).Word == "("
+	return p.Is("select", "with", "table") || p.Is("values") && p.Peek(1).Word == "("
 }
 
 // continuesQuery reports whether the next token goes on with a query that has stood in brackets.
 func (p *parser) continuesQuery() bool {
-	return p.Is("union", "intersect", "except", "order", "limit", "offset", "fetch")
+	return p.Is("union", "intersect", "except", "order", "limit", "offset", "fetch", "for")
 }
 
 func (p *parser) query() *Query {
@@ -61,16 +61,39 @@ func (p *parser) queryFrom(first *Query) *Query {
 		q.Right = p.intersections(p.operand())
 	}
 
-	if p.continuesQuery() && (q.Order != nil || q.Limit != nil || q.Offset != nil) {
+	if p.continuesQuery() && (q.Limit != nil || q.Offset != nil || q.Order != nil && p.Is("order")) {
 		q = wrapInSelect(q)
 	}
 	if order := p.ordering(); order != nil {
 		q.Order = order
 	}
 	p.limits(q)
-	p.refuse("for", "update")
-	p.refuse("for", "share")
+	for p.Is("for") {
+		p.lock(q)
+	}
+	p.limits(q)
 	return q
+}
+
+// lock reads FOR UPDATE or one of its variants.
+func (p *parser) lock(q *Query) {
+	p.expect("for")
+	if p.Accept("read", "only") {
+		return
+	}
+	lock := &Lock{IsShared: p.Accept("key", "share") || p.Accept("share")}
+	if !lock.IsShared && !p.Accept("no", "key", "update") {
+		p.expect("update")
+	}
+	if q.Lock != nil {
+		panic(Unsupported("several locking clauses in a query"))
+	}
+	if p.Accept("of") {
+		lock.Tables = lexer.List(&p.Cursor, p.name)
+	}
+	lock.NoWait = p.Accept("nowait")
+	lock.SkipsLocked = !lock.NoWait && p.Accept("skip", "locked")
+	q.Lock, p.found.Lock = lock, lock
 }
 
 func (p *parser) intersections(q *Query) *Query {
@@ -107,8 +130,10 @@ func (p *parser) limits(q *Query) {
 				q.Limit = p.value()
 				rows()
 			}
-			p.refuse("with", "ties")
-			p.expect("only")
+			q.WithTies = p.Accept("with", "ties")
+			if !q.WithTies {
+				p.expect("only")
+			}
 		default:
 			return
 		}
@@ -125,19 +150,28 @@ func (p *parser) with() []*CommonTable {
 	var all []*CommonTable
 	for more := true; more; more = p.Accept(",") {
 		p.checkChain(len(p.common))
-		c := &CommonTable{Name: p.name(), Columns: p.names(), Recursive: recursive}
+		c := &CommonTable{Name: p.name(), Columns: p.names()}
+		if slices.ContainsFunc(all, func(other *CommonTable) bool { return other.Name == c.Name }) {
+			panic(Errorf("42712", "WITH query name %q specified more than once", c.Name))
+		}
 		p.expect("as")
-		_ = p.Accept("materialized") || p.Accept("not", "materialized")
+		c.IsMaterialized = p.Accept("materialized")
+		p.Accept("not", "materialized")
 		p.expect("(")
-		if p.Is("insert", "update", "delete") {
-			panic(Unsupported("changes inside WITH"))
-		}
 		if recursive {
-			p.common = append(p.common, c.Name)
+			p.common = append(p.common, c)
 		}
-		c.Query = p.query()
+		p.defining = append(p.defining, c)
+		if p.isChange() {
+			c.Change = p.change(nil)
+		} else {
+			c.Query = p.query()
+		}
+		p.defining = p.defining[:len(p.defining)-1]
 		p.expect(")")
-		p.common, all = append(p.common, c.Name), append(all, c)
+		p.refuse("search")
+		p.refuse("cycle")
+		p.common, all = append(p.common, c), append(all, c)
 	}
 	return all
 }
@@ -171,7 +205,9 @@ func (p *parser) selection() *Select {
 	} else if s.Distinct = p.Accept("distinct"); !s.Distinct {
 		p.Accept("all")
 	}
-	s.Items = p.items()
+	if !p.Is("from", "where", ")", ";", "union") && p.Next().Kind != lexer.End {
+		s.Items = p.items()
+	}
 	if p.Is("into") {
 		panic(Unsupported("SELECT INTO"))
 	}
@@ -181,12 +217,7 @@ func (p *parser) selection() *Select {
 	}
 	s.Where = p.clause("where")
 	if p.Accept("group", "by") {
-		for more := true; more; more = p.Accept(",") {
-			p.refuse("grouping", "sets")
-			p.refuse("rollup", "(")
-			p.refuse("cube", "(")
-			s.Group = append(s.Group, p.value())
-		}
+		s.Group = p.groupBy()
 	}
 	s.Having = p.clause("having")
 	for more := p.Accept("window"); more; more = p.Accept(",") {
@@ -223,6 +254,9 @@ func (p *parser) ordering() []Term {
 		if t.Descending = p.Accept("desc"); !t.Descending {
 			p.Accept("asc")
 		}
+		if p.Is("using") {
+			panic(Unsupported("ORDER BY with USING"))
+		}
 		t.NullsFirst = p.Accept("nulls", "first") || !p.Accept("nulls", "last") && t.Descending
 		all = append(all, t)
 	}
@@ -240,16 +274,50 @@ func (p *parser) window() *Window {
 		w.Partition = p.expressions()
 	}
 	w.Order = p.ordering()
-
-	for n := 0; !p.Accept(")"); n++ {
-		p.checkChain(n)
-		t := p.take()
-		if t.Kind != lexer.Word && t.Kind != lexer.Number {
-			panic(Unsupported("window frames with offsets other than plain numbers"))
-		}
-		w.Frame += " " + tokenValue(t)
+	if p.Is("rows", "range", "groups") {
+		w.Frame = p.frame()
 	}
+	p.expect(")")
 	return w
+}
+
+func (p *parser) frame() *Frame {
+	f := &Frame{Unit: p.text(), End: Bound{Kind: CurrentRow}}
+	hasEnd := p.Accept("between")
+	f.Start = p.bound()
+	if hasEnd {
+		p.expect("and")
+		f.End = p.bound()
+	}
+
+	switch {
+	case p.Accept("exclude", "current", "row"):
+		f.Exclusion = "current"
+	case p.Accept("exclude", "group"):
+		f.Exclusion = "group"
+	case p.Accept("exclude", "ties"):
+		f.Exclusion = "ties"
+	default:
+		p.Accept("exclude", "no", "others")
+	}
+	return f
+}
+
+func (p *parser) bound() Bound {
+	switch {
+	case p.Accept("unbounded", "preceding"):
+		return Bound{Kind: UnboundedPreceding}
+	case p.Accept("unbounded", "following"):
+		return Bound{Kind: UnboundedFollowing}
+	case p.Accept("current", "row"):
+		return Bound{Kind: CurrentRow}
+	}
+	b := Bound{Kind: Preceding, Offset: p.value()}
+	if !p.Accept("preceding") {
+		p.expect("following")
+		b.Kind = Following
+	}
+	return b
 }
 
 // sources reads what follows FROM.
@@ -298,6 +366,7 @@ func (p *parser) fromItem() *Source {
 	s := &Source{Lateral: p.Accept("lateral")}
 	p.refuse("rows", "from")
 	p.Accept("only")
+	s.At = p.Next().At + 1
 
 	if p.Accept("(") {
 		if p.isQuery() {
@@ -314,7 +383,11 @@ func (p *parser) fromItem() *Source {
 
 	p.asOf(s)
 	if p.Accept("as") || p.isName() {
-		s.Alias, s.Columns = p.name(), p.names()
+		s.Alias = p.name()
+		if s.Call != nil && p.Is("(") && p.Peek(2).Word != "," && p.Peek(2).Word != ")" {
+			panic(Unsupported("column definitions after a function"))
+		}
+		s.Columns = p.names()
 	}
 	p.asOf(s)
 	p.refuse("tablesample")
@@ -325,6 +398,7 @@ func (p *parser) fromItem() *Source {
 func (p *parser) tableOrCall(s *Source) {
 	if isNiladic(p.Next().Word) {
 		s.Call = p.primary()
+		s.Name = s.Call.Text
 		return
 	}
 	for s.Name = p.name(); p.Accept("."); { // a database before the schema can only be this one
@@ -334,8 +408,19 @@ func (p *parser) tableOrCall(s *Source) {
 	if p.Is("(") {
 		s.Call = p.call(s.Name)
 		s.Ordinality = p.Accept("with", "ordinality")
-	} else if s.IsCommon = s.Schema == "" && slices.Contains(p.common, s.Name); !s.IsCommon {
-		p.found.Tables = append(p.found.Tables, s)
+		return
+	}
+	for _, c := range slices.Backward(p.common) {
+		if c.Name != s.Name || s.Schema != "" {
+			continue
+		}
+		s.Common = c
+		if slices.Contains(p.defining, c) {
+			c.OwnUses++
+		} else {
+			c.Uses++
+		}
+		return
 	}
 }
 

@@ -1,33 +1,64 @@
-// Package pgparse parses statements in the dialect of Postgres. A query becomes a tree; any other statement
-// becomes its tokens, with trees for the queries and expressions among them. It also accepts aergo's AS OF.
+// Package pgparse parses statements in the dialect of Postgres into trees. It also accepts aergo's AS OF.
 //
 // The grammar is separate from that of aergo's SQL, since the two differ in precedence, joins, casts and
 // reserved words. The package knows no tables, types or functions. Features of Postgres that aergo cannot run
 // are refused by name, with SQLSTATE 0A000.
 package pgparse
 
-// Statement is a query, or the pieces of another statement.
+import (
+	"reflect"
+	"slices"
+	"strings"
+)
+
+// Statement is a query or a change of rows.
 type Statement struct {
-	Query *Query
+	Query  *Query
+	Change *Change
 
-	Verb   string         // the first word of what is not a query
-	With   []*CommonTable // before INSERT, UPDATE or DELETE
-	Pieces []Piece
-
-	Tables []*Source // all that FROM names anywhere, without the queries of WITH
-	Params int       // the highest n of $n
+	Explains bool  // EXPLAIN comes first
+	Writes   bool  // it has a change, perhaps inside WITH
+	Lock     *Lock // its last FOR UPDATE or FOR SHARE, if it has any
+	Params   int   // the highest n of $n
 }
 
-// Piece is a part of a statement other than a query. It has either Word and Text, or one of the other
-// fields.
-type Piece struct {
-	Word  string // a keyword, a sign or a plain name, in lower case
-	Text  string // a token as standard SQL writes it
-	Glued bool   // no space stands between this token and the one of the piece before
-	Expr  *Expr
-	Query *Query
-	Items []Item
-	From  []*Source
+// Change is an INSERT, an UPDATE or a DELETE.
+type Change struct {
+	With  []*CommonTable
+	Verb  string // insert, update or delete
+	Table *Source
+
+	// Of an INSERT:
+	Columns    []string
+	Overriding string // system, user or empty
+	Query      *Query // nil for DEFAULT VALUES
+	Conflict   *Conflict
+
+	Set       []Assignment // also those of ON CONFLICT DO UPDATE
+	From      []*Source    // or USING
+	Where     *Expr        // likewise
+	Returning []Item
+}
+
+// Conflict is the target of ON CONFLICT: columns, a constraint, or neither.
+type Conflict struct {
+	Columns    []string
+	Constraint string
+}
+
+// Assignment is a part of SET.
+type Assignment struct {
+	Columns []string
+	IsList  bool // the columns are in brackets, and Value is a row
+	Value   *Expr
+}
+
+// Lock is FOR UPDATE, FOR SHARE or one of their variants.
+type Lock struct {
+	Tables      []string // after OF
+	IsShared    bool     // FOR SHARE or FOR KEY SHARE
+	NoWait      bool
+	SkipsLocked bool
 }
 
 // Query is a SELECT, VALUES, or a set operation on two queries.
@@ -42,14 +73,20 @@ type Query struct {
 
 	Order         []Term
 	Limit, Offset *Expr
+	WithTies      bool
+	Lock          *Lock
 }
 
 // CommonTable is a query that WITH names.
 type CommonTable struct {
-	Name      string
-	Columns   []string
-	Recursive bool
-	Query     *Query
+	Name           string
+	Columns        []string
+	IsMaterialized bool
+	Query          *Query
+	Change         *Change // instead of a query
+
+	Uses    int // places that read it, outside its own query
+	OwnUses int // inside its own query, which makes it recursive
 }
 
 // Select is a SELECT without ORDER BY and LIMIT.
@@ -59,7 +96,7 @@ type Select struct {
 	Items      []Item
 	From       []*Source
 	Where      *Expr
-	Group      []*Expr
+	Group      [][]*Expr // the grouping sets; a plain GROUP BY has one
 	Having     *Expr
 	Windows    []*Window
 }
@@ -80,8 +117,9 @@ type Term struct {
 // Source is what FROM names: a table, a call, a query or a join.
 type Source struct {
 	Schema, Name string
-	IsCommon     bool  // WITH has given the name
-	Revision     *Expr // AS OF
+	At           int          // as in an Error
+	Common       *CommonTable // if WITH has given the name
+	Revision     *Expr        // AS OF
 	Call         *Expr
 	Ordinality   bool
 	Query        *Query
@@ -110,13 +148,14 @@ const (
 	Default     // in VALUES and after SET
 	Column      // Names
 	Star        // Names are those before the star
-	Field       // Text of Args[0]
+	Field       // Text of Args[0]; all fields if Text is empty
 	Index       // Args[0][Args[1]]
+	Slice       // Args[0][Args[1]:Args[2]], where a bound may be nil
 	Call        // Text, Args and Call
 	Cast        // Args[0] and Type
 	Collate     // Args[0] and Text
-	Operator    // Text and one or two Args; LIKE is ~~ and ILIKE ~~*, with what ESCAPE says as a third
-	Is          // Args[0] is Text: null, true, false, or distinct from Args[1]
+	Operator    // Text and one or two Args; LIKE is ~~ and ILIKE ~~*
+	Is          // Args[0] is Text: null, not null, true, false, unknown, or distinct from Args[1]
 	Between     // three Args
 	In          // Args[0] is among the other Args, or in Query
 	Any         // Args[0] Text ANY of Args[1] or Query
@@ -133,6 +172,7 @@ type Expr struct {
 	Op    Op
 	Text  string
 	N     int
+	At    int // of a column, as in an Error
 	Names []string
 	Args  []*Expr
 	Query *Query
@@ -144,7 +184,9 @@ type Expr struct {
 type Clauses struct {
 	Star     bool
 	Distinct bool
+	Names    []string // of the arguments, if any has one
 	Order    []Term
+	Within   []Term // WITHIN GROUP
 	Filter   *Expr
 	Over     *Window
 }
@@ -155,7 +197,52 @@ type Window struct {
 	Base      string // of the window that it begins with
 	Partition []*Expr
 	Order     []Term
-	Frame     string // ROWS BETWEEN ..., as it is written
+	Frame     *Frame
+
+	IsReference bool // it is only the name of another window, without brackets
+}
+
+// Frame is ROWS BETWEEN ... and the like.
+type Frame struct {
+	Unit       string // rows, range or groups
+	Start, End Bound
+	Exclusion  string // current, group, ties or empty
+}
+
+// Bound is an end of a Frame.
+type Bound struct {
+	Kind   BoundKind
+	Offset *Expr // for Preceding and Following
+}
+
+// BoundKind says where a Bound lies.
+type BoundKind uint8
+
+// The kinds of bounds, in the order of the rows.
+const (
+	UnboundedPreceding BoundKind = iota
+	Preceding
+	CurrentRow
+	Following
+	UnboundedFollowing
+)
+
+// IsLike reports whether two nodes do the same. same decides that for the expressions inside them. Queries
+// and windows are alike only if they are the same node.
+func (e *Expr) IsLike(other *Expr, same func(a, b *Expr) bool) bool {
+	if e.Op != other.Op || e.Text != other.Text || e.N != other.N || e.Query != other.Query || !slices.Equal(e.Names, other.Names) ||
+		!reflect.DeepEqual(e.Type, other.Type) || !slices.EqualFunc(e.Args, other.Args, same) {
+		return false
+	}
+	a, b := e.Call, other.Call
+	if a == nil || b == nil {
+		return a == b
+	}
+	sameTerm := func(a, b Term) bool {
+		return a.Descending == b.Descending && a.NullsFirst == b.NullsFirst && same(a.Value, b.Value)
+	}
+	return a.Star == b.Star && a.Distinct == b.Distinct && a.Over == b.Over && slices.Equal(a.Names, b.Names) && same(a.Filter, b.Filter) &&
+		slices.EqualFunc(a.Order, b.Order, sameTerm) && slices.EqualFunc(a.Within, b.Within, sameTerm)
 }
 
 // Type is a type as a statement names it.
@@ -182,15 +269,20 @@ func (e *Expr) name() (name string, firm bool) {
 	switch e.Op {
 	case Column:
 		return e.Names[len(e.Names)-1], true
+	case Star:
+		if len(e.Names) > 0 {
+			return e.Names[len(e.Names)-1], true
+		}
 	case Field, Call:
 		return e.Text, true
-	case Index, Collate:
+	case Index, Slice, Collate:
 		return e.Args[0].name()
 	case Cast:
 		if name, firm := e.Args[0].name(); firm {
 			return name, true
 		}
-		return e.Type.Name, false
+		name, _, _ = strings.Cut(e.Type.Name, " ")
+		return name, false
 	case Case:
 		if otherwise := e.Args[len(e.Args)-1]; otherwise != nil {
 			if name, firm := otherwise.name(); firm {
@@ -205,8 +297,15 @@ func (e *Expr) name() (name string, firm bool) {
 	case Exists:
 		return "exists", true
 	case Subquery:
-		if s := e.Query.Select; s != nil && len(s.Items) == 1 {
-			return s.Items[0].Name(), true
+		q := e.Query
+		for q.Left != nil {
+			q = q.Left
+		}
+		if q.Select == nil {
+			return "column1", true
+		}
+		if len(q.Select.Items) == 1 {
+			return q.Select.Items[0].Name(), true
 		}
 	}
 	return unnamed, false

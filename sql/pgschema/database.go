@@ -99,7 +99,7 @@ func (d *Database) Table(name string) (*Table, error) {
 		t = &Table{Name: name, Schema: stored.Schema}
 	}
 	_, rows := stored.State()
-	if _, t.ID, _, err = rowkey.Split(rows.From); err != nil {
+	if _, t.ID, _, err = rowkey.Split(rowkey.Append(slices.Clip(rows.From), rowkey.Int(0))); err != nil {
 		return nil, err
 	}
 	d.tables[name] = t

@@ -1,99 +1,72 @@
 package catalog
 
 import (
-	"cmp"
-	"context"
 	"hash/fnv"
 	"math"
 	"slices"
 	"strconv"
-	"strings"
 
-	"aergo/contract/lang"
-	"aergo/contract/rule"
 	"aergo/format"
-	"aergo/format/keyless"
-	"aergo/ops/index"
-	"aergo/server/postgres/catalogexec"
-	"aergo/server/postgres/wiretype"
-	"aergo/sql/lexer"
-	"aergo/table"
-	"aergo/table/value"
+	"aergo/sql/pgparse"
+	"aergo/sql/pgschema"
+	"aergo/sql/pgtype"
 )
 
-// relation is a table, a view or an index.
+// The kinds of relations, as relkind has them.
+const (
+	tableKind    = "r"
+	viewKind     = "v"
+	indexKind    = "i"
+	sequenceKind = "S"
+)
+
+// relation is a table, a view, an index or a sequence.
 type relation struct {
 	oid     int64
 	schema  namespace
 	name    string
-	kind    string // as relkind has it: r, v or i
+	stored  string // its name in the repository
+	kind    string
 	columns []column
 	rows    int64
+	comment string
 
-	definition string // of a view
+	query string // of a view
 
-	constraints []*constraint // of a table
+	definition  *pgschema.Table // of a table
+	constraints []*constraint
 	indexes     []*relation
 	isLinked    bool // it refers to a table, or one refers to it
 
-	table               *relation // of an index
-	keys                []int64   // the numbers of its columns there, from 1
-	isUnique, isPrimary bool
+	table     *relation // of an index, or of a sequence that a column owns
+	keys      []int64   // the numbers of their columns there, from 1; 0 for an expression
+	index     pgschema.IndexRecord
+	isPrimary bool
+
+	sequence *pgschema.Sequence
 }
 
 type column struct {
-	name          string
-	typ           catalogexec.Type
-	digits, scale int // of a decimal, if it states them
-	required      bool
-	initial       string // its default in SQL; may be empty
+	name     string
+	typ      pgtype.Type
+	mod      pgtype.Mod
+	required bool
+	initial  string // its default or, if it is generated, its expression; may be empty
+	comment  string
+
+	isGenerated bool
+	identity    pgschema.Identity
+	sequence    *relation // that it owns
 }
 
-// constraint is the key or a rule of a table.
+// constraint is a constraint of a table.
 type constraint struct {
-	oid    int64
-	name   string
-	kind   string // as contype has it: p, u, f or c
-	table  *relation
-	keys   []int64
-	index  *relation // that serves it; of a reference, the key of the other table
-	check  string
-	refers string // name of a table
-}
-
-// database is what one statement sees. It implements catalogexec.Catalog.
-type database struct {
-	*Catalog
-	ctx       context.Context
-	functions map[string]catalogexec.Function // nil until one is looked for
-	procs     []procedure                     // likewise
-	callable  []function                      // likewise
-	schemas   map[string]*table.Schema
-	made      map[*relation][][]any
-
-	isRead  bool
-	tables  []*relation
-	objects map[int64]any        // relations and constraints, by their OIDs
-	taken   map[string]*relation // names in public; nil is there for that of a constraint without an index
-	failed  error                // the first that the session has returned
-}
-
-func (c *Catalog) newDatabase(ctx context.Context) *database {
-	return &database{Catalog: c, ctx: ctx, schemas: map[string]*table.Schema{}, made: map[*relation][][]any{}}
-}
-
-// fail remembers an error of the session, with which the statement ends.
-func (d *database) fail(err error) { d.failed = cmp.Or(d.failed, err) }
-
-func (d *database) schemaOf(name string) *table.Schema {
-	schema, ok := d.schemas[name]
-	if !ok {
-		var err error
-		schema, err = d.session.Schema(d.ctx, name)
-		d.fail(err)
-		d.schemas[name] = schema
-	}
-	return schema
+	*pgschema.Constraint
+	oid   int64
+	table *relation
+	keys  []int64
+	index *relation // that serves it; of a foreign key, that of the other table
+	to    []int64   // of a foreign key, the columns of the other table
 }
 
 // firstOID is the first that Postgres gives to what users make.
@@ -110,7 +83,7 @@ func hashOID(names ...string) int64 {
 
 // register gives an object its OID. That follows from its name, since tools ask for an OID in one query and
 // by it in the next, while tables come and go.
-func (d *database) register(object any, names ...string) int64 {
+func (d *Database) register(object any, names ...string) int64 {
 	oid := hashOID(names...)
 	for d.objects[oid] != nil {
 		oid++
@@ -119,8 +92,21 @@ func (d *database) register(object any, names ...string) int64 {
 	return oid
 }
 
-// userTables returns the tables of the repository, and after them its views.
-func (d *database) userTables() []*relation {
+// addRelation gives a relation its schema, its name and its OID. It appends a number to a name that is taken,
+// which a merge can bring about.
+func (d *Database) addRelation(wanted string, r *relation) *relation {
+	r.stored = wanted
+	for n := 1; d.taken[r.stored] != nil; n++ {
+		r.stored = wanted + strconv.Itoa(n)
+	}
+	r.schema, r.name = d.splitName(r.stored)
+	r.oid = d.register(r, r.stored)
+	d.taken[r.stored] = r
+	return r
+}
+
+// userTables returns the tables, views and sequences of the repository.
+func (d *Database) userTables() []*relation {
 	if d.isRead {
 		return d.tables
 	}
@@ -129,27 +115,35 @@ func (d *database) userTables() []*relation {
 		d.objects[r.oid] = r
 	}
 
-	all, err := d.session.Tables(d.ctx)
+	listed, err := d.workspace.Source.Tables(d.ctx, "")
 	d.fail(err)
-	for _, t := range all {
-		d.tables = append(d.tables, &relation{schema: public, name: t.Name, kind: "r", rows: int64(t.Rows)})
+	for _, t := range listed {
+		definition, err := d.definitions.Table(t.Name)
+		d.fail(err)
+		if definition != nil {
+			d.tables = append(d.tables, d.addRelation(t.Name, &relation{kind: tableKind, rows: int64(t.Rows), definition: definition}))
+		}
 	}
-	d.tables = append(d.tables, d.views()...)
-	for _, r := range d.tables {
-		r.oid, d.taken[r.name] = d.register(r, r.name), r
+	tables := d.tables
+	d.addViews()
+	for _, r := range tables {
+		d.describeColumns(r)
 	}
-
-	for _, r := range d.tables[:len(all)] {
-		d.describe(r)
+	d.addSequences()
+	for _, r := range tables {
+		d.describeConstraints(r)
 	}
-	for _, r := range d.tables {
-		d.linkReferences(r)
+	for _, r := range tables {
+		d.linkReferences(r, tables)
+	}
+	for _, r := range ofKind(d.tables, viewKind) {
+		r.columns, _ = d.inferColumns(r.stored) // a view whose table has gone has no columns
 	}
 	return d.tables
 }
 
 // relations returns all that pg_class has.
-func (d *database) relations() []*relation {
+func (d *Database) relations() []*relation {
 	all := slices.Clone(d.systemRelations())
 	for _, r := range d.userTables() {
 		all = append(append(all, r), r.indexes...)
@@ -158,72 +152,92 @@ func (d *database) relations() []*relation {
 }
 
 // object returns what has an OID, nil if that is nothing of the type.
-func object[T any](d *database, oid any) *T {
+func object[T any](d *Database, oid any) *T {
 	d.userTables()
 	found, _ := d.objects[oid.(int64)].(*T)
 	return found
 }
 
-// describe reads the columns, the key, the rules and the indexes of a table.
-func (d *database) describe(r *relation) {
-	schema := d.schemaOf(r.name)
-	if schema.IsOpen() || len(schema.Key) == 0 {
-		var err error
-		r.columns, err = d.inferColumns(r.name)
-		d.fail(err)
-	} else {
-		for _, c := range format.SchemaColumns(schema) {
-			r.columns = append(r.columns, column{name: c.Name, typ: catalogexec.Type(wiretype.Of(c.Type))})
-		}
-	}
-	if len(r.columns) == 0 {
-		return
-	}
-
-	key := &constraint{kind: "p", keys: keyOf(r, schema)}
-	for _, n := range key.keys {
-		r.columns[n-1].required = true
-	}
-	if keyless.Is([]string{r.columns[0].name}) {
-		r.columns[0].initial = "aergo_new_row()" // tools leave out a column that has a default
-	}
-	d.addConstraint(r, key, "")
-
-	if set := rule.Of(r.name, schema); set != nil {
-		for _, each := range set.Rules {
-			d.addRule(r, each, schema)
-		}
-	}
-	for _, each := range index.Of(r.name, schema) {
-		keys, ok := r.numbers(each.Columns)
-		switch {
-		case ok && each.Origin == index.Declared:
-			d.addIndex(r, d.uniqueName(each.Name), keys, false)
-		case ok && each.Origin == index.References: // that of UNIQUE has come with its constraint
-			d.addIndex(r, d.uniqueName(r.name+"_"+strings.Join(each.Columns, "_")+"_idx"), keys, false)
-		}
+func (d *Database) addViews() {
+	views, err := d.definitions.Views()
+	d.fail(err)
+	for _, v := range views {
+		r := &relation{kind: viewKind, query: v.Query, comment: d.commentOf(pgschema.ViewObject, v.Name)}
+		d.tables = append(d.tables, d.addRelation(v.Name, r))
 	}
 }
 
-// keyOf returns the numbers of the columns of a key, which stand first.
-func keyOf(r *relation, schema *table.Schema) []int64 {
-	keys := []int64{1}
-	for n := 2; n <= len(r.columns); n++ {
-		isStated := schema != nil && n <= len(schema.Key)
-		if !isStated && (r.columns[0].name != "key1" || r.columns[n-1].name != "key"+strconv.Itoa(n)) {
-			break
+func (d *Database) commentOf(kind pgschema.ObjectKind, name string) string {
+	text, err := d.definitions.Comment(kind, name)
+	d.fail(err)
+	return text
+}
+
+func (d *Database) addSequences() {
+	all, err := d.definitions.Sequences()
+	d.fail(err)
+	for _, s := range all {
+		r := &relation{kind: sequenceKind, sequence: s.Sequence, rows: 1, columns: sequenceColumns()}
+		r.comment = d.commentOf(pgschema.SequenceObject, s.Name)
+		if s.Table != nil && d.taken[s.Table.Name] != nil {
+			r.table = d.taken[s.Table.Name]
+			r.keys = r.table.numbers([]int{s.Column})
+			r.table.columns[r.keys[0]-1].sequence = r
 		}
-		keys = append(keys, int64(n))
+		d.tables = append(d.tables, d.addRelation(s.Name, r))
+	}
+}
+
+func (d *Database) describeColumns(r *relation) {
+	if r.definition.Columns == nil {
+		d.describeOpenTable(r)
+	}
+	r.comment = r.definition.Comment
+	for _, c := range r.definition.Columns {
+		if c.IsHidden {
+			continue
+		}
+		shown := column{name: c.Name, typ: c.Type, mod: c.Mod, required: c.NotNull, comment: c.Comment, identity: c.Identity}
+		switch {
+		case c.Generated != "":
+			shown.initial, shown.isGenerated = "("+c.Generated+")", true
+		case c.Identity == pgschema.NoIdentity:
+			shown.initial = c.Default
+		}
+		r.columns = append(r.columns, shown)
+	}
+}
+
+// describeOpenTable gives a table that states no columns those that a query finds in its rows.
+func (d *Database) describeOpenTable(r *relation) {
+	found, err := d.inferColumns(r.stored)
+	d.fail(err)
+	schema := r.definition.Schema
+
+	var columns []format.Column
+	for i, c := range found {
+		isKey := i == 0 || found[0].name == "key1" && c.name == "key"+strconv.Itoa(i+1)
+		if schema != nil && len(schema.Key) > 0 {
+			isKey = slices.Contains(schema.Key, c.name)
+		}
+		columns = append(columns, format.Column{Name: c.name, Type: c.typ.Storage(), Key: isKey})
+	}
+	described := pgschema.OfColumns(r.stored, schema, columns)
+	for i, c := range found {
+		described.Columns[described.Column(c.name)].Type = found[i].typ
+	}
+	described.ID = r.definition.ID
+	r.definition = described
+}
+
+// numbers returns the numbers in the catalog of some columns of a table's definition, and 0 for one that the
+// catalog does not show.
+func (r *relation) numbers(columns []int) (keys []int64) {
+	for _, at := range columns {
+		isIt := func(c column) bool { return at >= 0 && c.name == r.definition.Columns[at].Name }
+		keys = append(keys, int64(1+slices.IndexFunc(r.columns, isIt)))
 	}
 	return keys
-}
-
-// numbers returns the numbers of some columns, and false if one is not there.
-func (r *relation) numbers(names []string) (keys []int64, ok bool) {
-	for _, name := range names {
-		keys = append(keys, int64(1+slices.IndexFunc(r.columns, func(c column) bool { return c.name == name })))
-	}
-	return keys, !slices.Contains(keys, 0)
 }
 
 // names returns the names of columns that have some numbers.
@@ -234,126 +248,81 @@ func (r *relation) names(keys []int64) (names []string) {
 	return names
 }
 
-func (d *database) addRule(r *relation, each *rule.Rule, schema *table.Schema) {
-	nameOf := func(id string) string { return schema.Names(id)[0] }
-	var columns []string
-	for _, id := range each.Columns {
-		columns = append(columns, nameOf(id))
-	}
-	keys, ok := r.numbers(columns)
-	if !ok {
-		return
-	}
-
-	name := each.ID
-	if strings.HasPrefix(name, string(each.Kind)+" ") { // nobody has given it one
-		name = ""
-	}
-
-	switch each.Kind {
-	case lang.RuleRequired:
-		for _, n := range keys {
-			r.columns[n-1].required = true
+func (d *Database) describeConstraints(r *relation) {
+	for _, each := range r.definition.Constraints {
+		c := &constraint{Constraint: each, table: r, keys: r.numbers(each.Columns)}
+		if slices.Contains(c.keys, 0) {
+			continue
 		}
-	case lang.RuleDefault:
-		r.columns[keys[0]-1].initial = literal(each.Default, r.columns[keys[0]-1].typ)
-	case lang.RuleUnique:
-		d.addConstraint(r, &constraint{kind: "u", keys: keys}, name)
-	case lang.RuleReferences:
-		d.addConstraint(r, &constraint{kind: "f", keys: keys, refers: each.Table}, name)
-	case lang.RuleCheck:
-		check := each.Check.Renamed(nameOf)
-		if len(keys) != 1 || !r.columns[keys[0]-1].takeSize(check) {
-			d.addConstraint(r, &constraint{kind: "c", keys: keys, check: check}, name)
+		if r.schema != public && each.Name == pgschema.ConstraintName(r.stored, each.Kind, r.names(c.keys), isNeverTaken) {
+			renamed := *each
+			renamed.Name = each.Name[len(r.schema.name)+1:]
+			c.Constraint = &renamed
 		}
-	}
-}
 
-// takeSize takes the digits of a column from the check that DECIMAL(12,2) becomes, and says whether it is
-// that one.
-func (c *column) takeSize(check string) bool {
-	name, _, _ := strings.Cut(strings.TrimPrefix(check, "round("), ", ")
-	rest, isRounded := strings.CutPrefix(check, "round("+name+", ")
-	digits, zeros, isBounded := strings.Cut(rest, ") = "+name+" AND abs("+name+") < 1")
-	scale, err := strconv.Atoi(digits)
-	if c.typ != catalogexec.Numeric || !isRounded || !isBounded || err != nil || strings.Trim(zeros, "0") != "" {
-		return false
-	}
-	c.digits, c.scale = scale+len(zeros), scale
-	return true
-}
-
-// literal returns a value in SQL, as Postgres shows a default.
-func literal(enc []byte, t catalogexec.Type) string {
-	text := string(value.AppendPlain(nil, enc))
-	if _, isBool := value.AsBool(enc); isBool || value.IsNumber(enc) {
-		return text
-	} else if value.KindOf(enc) == value.KindNull || value.Absent(enc) {
-		return ""
-	}
-	return lexer.Literal(text) + "::" + t.String()
-}
-
-// addConstraint adds a constraint to a table, with its index. Without a name it gets the one that Postgres
-// would give it.
-func (d *database) addConstraint(r *relation, c *constraint, name string) {
-	switch columns := strings.Join(r.names(c.keys), "_"); {
-	case name != "":
-	case c.kind == "p":
-		name = r.name + "_pkey"
-	case c.kind == "u":
-		name = r.name + "_" + columns + "_key"
-	case c.kind == "f":
-		name = r.name + "_" + columns + "_fkey"
-	case len(c.keys) == 1:
-		name = r.name + "_" + columns + "_check"
-	default:
-		name = r.name + "_check"
-	}
-
-	c.table, c.name = r, d.uniqueName(name)
-	if c.kind == "p" || c.kind == "u" {
-		c.index = d.addIndex(r, c.name, c.keys, true)
-		c.index.isPrimary = c.kind == "p"
-	}
-	c.oid = d.register(c, r.name, c.name)
-	r.constraints = append(r.constraints, c)
-}
-
-// uniqueName takes a name, with a number after it if something has it already.
-func (d *database) uniqueName(wanted string) string {
-	for n, name := 1, wanted; ; n, name = n+1, wanted+strconv.Itoa(n) {
-		if _, isTaken := d.taken[name]; !isTaken {
-			d.taken[name] = nil
-			return name
+		if c.IsUnique() {
+			record := pgschema.IndexRecord{IsUnique: true}
+			for _, name := range r.names(c.keys) {
+				record.Elements = append(record.Elements, pgschema.IndexElement{Value: pgparse.Identifier(name)})
+			}
+			c.index = d.addIndex(r, c.Name, c.keys, record)
+			c.index.isPrimary = c.Kind == pgschema.PrimaryKey
 		}
+		if c.IsIndex {
+			c.index.comment = c.Comment
+			continue
+		}
+		c.oid = d.register(c, r.stored, c.Name)
+		r.constraints = append(r.constraints, c)
+	}
+	for _, x := range r.definition.Indexes {
+		d.addIndex(r, x.Name, r.numbers(x.Columns), x.IndexRecord).comment = x.Comment
 	}
 }
 
-func (d *database) addIndex(r *relation, name string, keys []int64, isUnique bool) *relation {
-	added := &relation{schema: public, name: name, kind: "i", rows: r.rows, table: r, keys: keys, isUnique: isUnique}
+func isNeverTaken(string) bool { return false }
+
+func (d *Database) addIndex(r *relation, name string, keys []int64, record pgschema.IndexRecord) *relation {
+	added := &relation{kind: indexKind, rows: r.rows, table: r, keys: keys, index: record}
 	for _, n := range keys {
-		c := r.columns[n-1]
-		c.required, c.initial = false, ""
+		c := column{name: "expr", typ: pgtype.Text, mod: pgtype.NoMod}
+		if n > 0 {
+			c.name, c.typ, c.mod = r.columns[n-1].name, r.columns[n-1].typ, r.columns[n-1].mod
+		}
 		added.columns = append(added.columns, c)
 	}
-	added.oid, d.taken[name] = d.register(added, name), added
 	r.indexes = append(r.indexes, added)
-	return added
+	return d.addRelation(pgschema.StoredName(r.schema.name, name), added)
 }
 
-// linkReferences gives the references of a table the keys that they refer to. It drops those to tables that
-// cannot be seen.
-func (d *database) linkReferences(r *relation) {
+// linkReferences gives the foreign keys of a table the columns that they refer to. It drops those to tables
+// that cannot be seen.
+func (d *Database) linkReferences(r *relation, tables []*relation) {
 	r.constraints = slices.DeleteFunc(r.constraints, func(c *constraint) bool {
-		if c.kind != "f" {
+		if c.Kind != pgschema.ForeignKey {
 			return false
 		}
-		if other := d.taken[c.refers]; other != nil && other.indexes != nil && len(other.indexes[0].keys) == len(c.keys) {
-			c.index, r.isLinked, other.isLinked = other.indexes[0], true, true
+		at := slices.IndexFunc(tables, func(other *relation) bool { return other.definition.ID == c.Table })
+		if at >= 0 && c.link(tables[at]) {
 			return false
 		}
 		delete(d.objects, c.oid)
 		return true
 	})
+}
+
+// link makes a foreign key refer to a table, and reports whether that has a unique index on its columns.
+func (c *constraint) link(other *relation) bool {
+	to, ok := other.definition.ReferencedColumns(c.Constraint)
+	if !ok {
+		return false
+	}
+	c.to = other.numbers(to)
+	for _, x := range other.indexes {
+		if x.index.IsUnique && slices.Equal(slices.Sorted(slices.Values(x.keys)), slices.Sorted(slices.Values(c.to))) {
+			c.index, c.table.isLinked, other.isLinked = x, true, true
+			return true
+		}
+	}
+	return false
 }

@@ -1,40 +1,27 @@
 package catalog
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strconv"
 	"strings"
 
-	"aergo/server/postgres/catalogexec"
+	"aergo/sql/lexer"
 	"aergo/sql/pgparse"
+	"aergo/sql/pgschema"
+	"aergo/sql/pgtype"
 )
 
-// sizeBytes is what Postgres adds to the size of a type in its modifier.
-const sizeBytes = 4
-
-// modifier returns the size of a column as atttypmod has it.
-func (c column) modifier() int {
-	if c.digits == 0 {
-		return -1
-	}
-	return c.digits<<16 + c.scale + sizeBytes
-}
-
 // formatType returns a type with its size, as a statement would name it.
-func formatType(t catalogexec.Type, modifier int64) string {
-	size := modifier - sizeBytes
+func (d *Database) formatType(t pgtype.Type, mod pgtype.Mod) string {
 	switch {
 	case t == 0:
 		return "-"
 	case t.Info().OID == 0:
 		return "???"
-	case size >= 0 && t == catalogexec.Numeric:
-		return fmt.Sprintf("numeric(%d,%d)", size>>16, size&0xffff)
-	case size >= 0 && (t == catalogexec.Varchar || t == catalogexec.BPChar):
-		return fmt.Sprintf("%s(%d)", t, size)
 	}
-	return t.String()
+	return t.Format(mod)
 }
 
 // list returns the names of some columns for a statement.
@@ -46,110 +33,174 @@ func (r *relation) list(keys []int64) string {
 	return strings.Join(names, ", ")
 }
 
-func (c *constraint) definition() string {
-	switch columns := c.table.list(c.keys); c.kind {
-	case "p":
-		return "PRIMARY KEY (" + columns + ")"
-	case "u":
-		return "UNIQUE (" + columns + ")"
-	case "f":
+// showConstraint is pg_get_constraintdef.
+func (d *Database) showConstraint(c *constraint, isPretty bool) string {
+	var text string
+	switch columns := c.table.list(c.keys); c.Kind {
+	case pgschema.Check:
+		if isPretty {
+			return "CHECK (" + c.Check + ")"
+		}
+		return "CHECK ((" + c.Check + "))"
+	case pgschema.PrimaryKey:
+		text = "PRIMARY KEY (" + columns + ")"
+	case pgschema.Unique:
+		text = "UNIQUE (" + columns + ")"
+	case pgschema.ForeignKey:
 		other := c.index.table
-		return fmt.Sprintf("FOREIGN KEY (%s) REFERENCES %s(%s)", columns, pgparse.Identifier(other.name), other.list(c.index.keys))
+		text = fmt.Sprintf("FOREIGN KEY (%s) REFERENCES %s(%s)", columns, d.qualify(other.schema, other.name), other.list(c.to))
 	}
-	return "CHECK (" + c.check + ")"
+
+	if c.OnUpdate != pgschema.NoAction {
+		text += " ON UPDATE " + string(c.OnUpdate)
+	}
+	if c.OnDelete != pgschema.NoAction {
+		text += " ON DELETE " + string(c.OnDelete)
+	}
+	if c.IsDeferrable {
+		text += " DEFERRABLE"
+	}
+	if c.IsDeferred {
+		text += " INITIALLY DEFERRED"
+	}
+	return text
 }
 
-// indexDefinition returns the statement that would make an index. Before its table stands a prefix.
-func (r *relation) indexDefinition(prefix string) string {
+// showIndex returns the statement that would make an index on a table of the given name.
+func (r *relation) showIndex(tableName string) string {
 	words := "CREATE INDEX"
-	if r.isUnique {
+	if r.index.IsUnique {
 		words = "CREATE UNIQUE INDEX"
 	}
-	return fmt.Sprintf("%s %s ON %s%s USING btree (%s)",
-		words, pgparse.Identifier(r.name), prefix, pgparse.Identifier(r.table.name), r.table.list(r.keys))
+	var elements []string
+	for _, e := range r.index.Elements {
+		elements = append(elements, strings.TrimSpace(e.Value+" "+e.Options))
+	}
+	text := fmt.Sprintf("%s %s ON %s USING %s (%s)",
+		words, pgparse.Identifier(r.name), tableName, cmp.Or(r.index.Method, "btree"), strings.Join(elements, ", "))
+	if r.index.Where != "" {
+		text += " WHERE (" + r.index.Where + ")"
+	}
+	return text
 }
 
-// Name implements catalogexec.Catalog.
-func (d *database) Name(t catalogexec.Type, oid int64) string {
+// showDefault returns the default of a column, with the name of its sequence as this session has to write it.
+func (d *Database) showDefault(c column) string {
+	if r := d.taken[pgschema.SequenceOf(c.initial)]; r != nil {
+		return "nextval(" + lexer.Literal(d.qualify(r.schema, r.name)) + "::regclass)"
+	}
+	return c.initial
+}
+
+// showView is pg_get_viewdef.
+func (d *Database) showView(r *relation) string {
+	if r.kind != viewKind || r.query == "" {
+		return ""
+	}
+	return " " + pgschema.View{Query: r.query}.ReplaceTables(func(name string) string {
+		if other := d.taken[name]; other != nil && !d.isOnPath(other.schema) {
+			return other.schema.qualify(other.name)
+		}
+		return ""
+	}) + ";"
+}
+
+// Name implements pgtype.Catalog.
+func (d *Database) Name(t pgtype.Type, oid int64) string {
 	switch {
 	case oid == 0:
 		return "-"
-	case t == catalogexec.RegType && catalogexec.Type(oid).Info().OID != 0:
-		return catalogexec.Type(oid).String()
-	case t == catalogexec.RegNamespace && slices.Contains(namespaces[:], namespace(oid)):
-		return namespace(oid).name()
-	case t == catalogexec.RegRole && oid == userOID:
+	case t == pgtype.RegType && pgtype.Type(oid).Info().OID != 0:
+		return d.formatType(pgtype.Type(oid), pgtype.NoMod)
+	case t == pgtype.RegNamespace:
+		if at := slices.IndexFunc(d.namespaces(), func(n namespace) bool { return n.oid == oid }); at >= 0 {
+			return pgparse.Identifier(d.spaces[at].name)
+		}
+	case t == pgtype.RegRole && oid == userOID:
 		return pgparse.Identifier(d.session.User)
-	case t == catalogexec.RegProc || t == catalogexec.RegProcedure:
+	case t == pgtype.RegProc || t == pgtype.RegProcedure:
 		if at := slices.IndexFunc(d.procedures(), func(p procedure) bool { return p.oid == oid }); at >= 0 {
 			return d.procedures()[at].name
 		}
-	case t == catalogexec.RegClass:
-		if r := object[relation](d, oid); r != nil && r.schema == information {
-			return r.schema.name() + "." + r.name
-		} else if r != nil {
-			return pgparse.Identifier(r.name)
+	case t == pgtype.RegClass:
+		if r := object[relation](d, oid); r != nil {
+			return d.qualify(r.schema, r.name)
 		}
 	}
 	return strconv.FormatInt(oid, 10)
 }
 
-// OID implements catalogexec.Catalog.
-func (d *database) OID(t catalogexec.Type, text string) (int64, error) {
+// Find implements pgtype.Catalog.
+func (d *Database) Find(t pgtype.Type, text string) (int64, error) {
 	switch oid := d.lookUp(t, text); {
+	case d.failed != nil:
+		return 0, d.failed
 	case oid != 0 || text == "-":
 		return oid, nil
-	case t == catalogexec.RegClass:
-		return 0, pgparse.Errorf(pgparse.CodeUndefinedTable, "table %s does not exist", text)
+	case t == pgtype.RegClass:
+		return 0, pgparse.Errorf(pgparse.CodeUndefinedTable, "relation %q does not exist", strings.ReplaceAll(text, `"`, ""))
+	case t == pgtype.RegType:
+		return 0, pgparse.Errorf(pgparse.CodeUndefinedObject, "type %q does not exist", text)
 	}
 	return 0, pgparse.Errorf(pgparse.CodeUndefinedObject, "%s does not exist as a %s", text, t)
 }
 
 // lookUp returns the OID of what a text names, 0 if there is no such thing.
-func (d *database) lookUp(t catalogexec.Type, text string) int64 {
-	if t == catalogexec.RegType {
-		if typ, err := pgparse.ParseType(text); err == nil {
-			return int64(catalogexec.TypeOf(typ))
+func (d *Database) lookUp(t pgtype.Type, text string) int64 {
+	switch t {
+	case pgtype.RegType:
+		if typ, _, err := pgtype.ParseType(text); err == nil {
+			return int64(typ)
 		}
-		return 0
+	case pgtype.RegProcedure:
+		text, _, _ = strings.Cut(text, "(") // no function of this catalog is overloaded
 	}
 	names, err := pgparse.ParseName(text)
 	if err != nil {
 		return 0
 	}
 
-	name := names[len(names)-1]
-	for _, schema := range namespaces {
-		if t == catalogexec.RegNamespace && schema.name() == name {
-			return int64(schema)
+	schema, name := "", names[len(names)-1]
+	if len(names) > 1 {
+		schema = names[len(names)-2]
+	}
+	switch t {
+	case pgtype.RegNamespace:
+		if at := slices.IndexFunc(d.namespaces(), func(n namespace) bool { return n.name == name }); at >= 0 {
+			return d.spaces[at].oid
 		}
-		if len(names) == 1 && schema == information || len(names) > 1 && names[len(names)-2] != schema.name() {
-			continue
+	case pgtype.RegRole:
+		if name == d.session.User {
+			return userOID
 		}
-		if oid := d.member(t, schema, name); oid != 0 {
-			return oid
+	case pgtype.RegProc, pgtype.RegProcedure:
+		if at := slices.IndexFunc(d.procedures(), func(p procedure) bool { return p.name == name }); at >= 0 {
+			return d.procs[at].oid
 		}
+	case pgtype.RegClass:
+		return d.findRelationOID(schema, name)
 	}
 	return 0
 }
 
-// member returns the OID of what has a name in a schema, 0 if there is no such thing.
-func (d *database) member(t catalogexec.Type, schema namespace, name string) int64 {
-	switch {
-	case t == catalogexec.RegRole && name == d.session.User:
-		return userOID
-	case t == catalogexec.RegClass && schema != public:
-		if r := findRelation(d.systemRelations(), schema, name); r != nil {
-			return r.oid
+func (d *Database) findRelationOID(schema, name string) int64 {
+	if r := d.systemRelation(schema, name); r != nil {
+		return r.oid
+	}
+	stored := pgschema.StoredName(schema, name)
+
+	// An INSERT names a sequence, and should not pay for describing all tables.
+	if !d.isRead && strings.HasSuffix(name, "_seq") {
+		s, err := d.definitions.Sequence(stored)
+		d.fail(err)
+		if s.Sequence != nil {
+			d.counted[hashOID(stored)] = s
+			return hashOID(stored)
 		}
-	case t == catalogexec.RegClass:
-		if d.userTables(); d.taken[name] != nil {
-			return d.taken[name].oid
-		}
-	case t == catalogexec.RegProc:
-		if at := slices.IndexFunc(d.procedures(), func(p procedure) bool { return p.name == name }); at >= 0 && schema == system {
-			return d.procedures()[at].oid
-		}
+	}
+	d.userTables()
+	if r := d.taken[stored]; r != nil {
+		return r.oid
 	}
 	return 0
 }

@@ -5,45 +5,145 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"time"
 
-	ev "aergo/server/postgres/catalogexec"
 	"aergo/sql/pgparse"
-	"aergo/table/decimal"
+	"aergo/sql/pgtype"
 )
 
-// Function implements catalogexec.Catalog.
-func (d *database) Function(name string) (ev.Function, bool) {
+// Functions implements pgquery.Catalog.
+func (d *Database) Functions(name string) []*pgtype.Function {
+	if !mayBeFunction(name) {
+		return nil
+	}
 	if d.functions == nil {
-		d.functions = d.sessionFunctions()
+		d.functions = d.sequenceFunctions()
+	}
+	if d.functions[name] == nil && d.functions["version"] == nil {
+		maps.Copy(d.functions, d.sessionFunctions())
 		maps.Copy(d.functions, d.objectFunctions())
 		maps.Copy(d.functions, absentFunctions())
 	}
-	f, ok := d.functions[name]
-	return f, ok
+	found := d.functions[name]
+	if found == nil {
+		return nil
+	}
+
+	f := *found
+	f.Name = name
+	if found.Eval != nil {
+		f.Eval = func(c *pgtype.Call, args []any) (any, error) {
+			v, err := found.Eval(c, args)
+			if d.failed != nil { // what the function has made of missing tables says nothing
+				return nil, d.failed
+			}
+			return v, err
+		}
+	}
+	all := []*pgtype.Function{&f}
+	if len(f.Args) > 0 && f.Args[0] == pgtype.RegClass && f.Eval != nil {
+		all = append(all, d.takingName(f))
+	}
+	if strings.HasPrefix(name, "has_") || name == "pg_has_role" {
+		return withOIDs(f)
+	}
+	return all
+}
+
+// mayBeFunction spares ordinary statements the making of the catalog's functions.
+func mayBeFunction(name string) bool {
+	for _, prefix := range [...]string{"pg_", "_pg_", "current_", "has_", "to_reg"} {
+		if strings.HasPrefix(name, prefix) {
+			return true
+		}
+	}
+	return strings.HasSuffix(name, "val") || strings.HasSuffix(name, "_description") ||
+		slices.Contains([]string{"user", "session_user", "version", "set_config", "format_type", "getdatabaseencoding", "acldefault"}, name)
+}
+
+// takingName returns a function of a relation in the form that takes the relation's name as a text.
+func (d *Database) takingName(f pgtype.Function) *pgtype.Function {
+	eval := f.Eval
+	f.Args = append([]pgtype.Type{pgtype.Text}, f.Args[1:]...)
+	f.Eval = func(c *pgtype.Call, args []any) (any, error) {
+		oid, err := d.Find(pgtype.RegClass, args[0].(string))
+		if err != nil {
+			return nil, err
+		}
+		return eval(c, append([]any{oid}, args[1:]...))
+	}
+	return &f
+}
+
+// withOIDs returns the forms of a function about rights. Each argument before the last is a name or an OID.
+func withOIDs(f pgtype.Function) (all []*pgtype.Function) {
+	for count := 1; count < len(f.Args); count++ {
+		for choice := range 1 << count {
+			form := f
+			form.Optional, form.Args = 0, slices.Repeat([]pgtype.Type{pgtype.Text}, count+1)
+			for i := range count {
+				if choice>>i&1 == 1 {
+					form.Args[i] = pgtype.OID
+				}
+			}
+			all = append(all, &form)
+		}
+	}
+	return all
+}
+
+// newFunction returns a function of the catalog. eval returns a value or an error.
+func newFunction(result pgtype.Type, eval func(v []any) any, args ...pgtype.Type) *pgtype.Function {
+	return &pgtype.Function{Args: args, Result: result, Eval: func(_ *pgtype.Call, v []any) (any, error) {
+		answer := eval(v)
+		if err, ok := answer.(error); ok {
+			return nil, err
+		}
+		return answer, nil
+	}}
+}
+
+// optional lets calls of a function leave out some arguments at the end.
+func optional(count int, f *pgtype.Function) *pgtype.Function {
+	f.Optional = count
+	return f
+}
+
+// setFunction returns a function whose rows do not depend on its arguments. rows may be nil.
+func setFunction(columns []pgtype.Field, rows func() [][]any, args ...pgtype.Type) *pgtype.Function {
+	f := &pgtype.Function{Args: args, Result: pgtype.RecordType, Columns: columns}
+	if len(columns) == 1 {
+		f.Result = columns[0].Type
+	}
+	f.Rows = func(_ *pgtype.Call, _ []any, yield func([]any) bool) error {
+		if rows != nil {
+			slices.Values(rows())(yield)
+		}
+		return nil
+	}
+	return f
 }
 
 // constantFunction returns a function that has one answer.
-func constantFunction(result ev.Type, answer any, args ...ev.Type) ev.Function {
-	return ev.Func(result, func([]any) any { return answer }, args...)
+func constantFunction(result pgtype.Type, answer any, args ...pgtype.Type) *pgtype.Function {
+	return newFunction(result, func([]any) any { return answer }, args...)
 }
 
 // fields returns columns of one type, for the rows of a function.
-func fields(t ev.Type, names ...string) (all []ev.Column) {
+func fields(t pgtype.Type, names ...string) (all []pgtype.Field) {
 	for _, name := range names {
-		all = append(all, ev.Column{Name: name, Type: t})
+		all = append(all, pgtype.Field{Name: name, Type: t})
 	}
 	return all
 }
 
 // settings returns those of the session, and the limits that drivers ask for.
-func (d *database) settings() map[string]string {
+func (d *Database) settings() map[string]string {
 	all := map[string]string{"max_index_keys": "32", "max_identifier_length": "63", "max_function_args": "100"}
 	maps.Copy(all, d.session.Settings())
 	return all
 }
 
-func (d *database) currentSetting(v []any) any {
+func (d *Database) currentSetting(v []any) any {
 	name := v[0].(string)
 	if text, ok := d.session.Setting(name); ok {
 		return text
@@ -55,158 +155,168 @@ func (d *database) currentSetting(v []any) any {
 	return pgparse.Errorf(pgparse.CodeUndefinedObject, "unknown setting %s", name)
 }
 
-func (d *database) sessionFunctions() map[string]ev.Function {
-	user, db := constantFunction(ev.Name, d.session.User), constantFunction(ev.Name, d.session.Database)
-	now := constantFunction(ev.TimestampZ, time.Now().UTC().Truncate(time.Microsecond).Format(time.RFC3339Nano))
-	return map[string]ev.Function{
-		"now": now, "current_timestamp": now,
+func (d *Database) sessionFunctions() map[string]*pgtype.Function {
+	user, db := constantFunction(pgtype.Name, d.session.User), constantFunction(pgtype.Name, d.session.Database)
+	setConfig := newFunction(pgtype.Text, func(v []any) any {
+		if !d.workspace.IsReplay {
+			d.fail(d.session.SetSetting(v[0].(string), v[1].(string), v[2].(bool)))
+		}
+		return v[1]
+	}, pgtype.Text, pgtype.Text, pgtype.Bool)
+	setConfig.IsVolatile = true
+
+	return map[string]*pgtype.Function{
 		"current_user": user, "session_user": user, "current_role": user, "user": user,
 		"current_database": db, "current_catalog": db,
-		"current_schema":      constantFunction(ev.Name, public.name()),
-		"pg_backend_pid":      constantFunction(ev.Int4, int64(d.session.PID)),
-		"pg_client_encoding":  constantFunction(ev.Name, "UTF8"),
-		"getdatabaseencoding": constantFunction(ev.Name, "UTF8"),
-		"current_setting":     ev.Func(ev.Text, d.currentSetting, ev.Text, ev.Bool).WithOptional(1),
+		"current_schema":      constantFunction(pgtype.Name, public.name),
+		"pg_backend_pid":      constantFunction(pgtype.Int4, int64(d.session.PID)),
+		"pg_client_encoding":  constantFunction(pgtype.Name, "UTF8"),
+		"getdatabaseencoding": constantFunction(pgtype.Name, "UTF8"),
+		"current_setting":     optional(1, newFunction(pgtype.Text, d.currentSetting, pgtype.Text, pgtype.Bool)),
 
-		"version": ev.Func(ev.Text, func([]any) any {
+		"version": newFunction(pgtype.Text, func([]any) any {
 			version, _ := d.session.Setting("server_version")
 			version, _, _ = strings.Cut(version, " ")
 			return "PostgreSQL " + version + " (aergo)"
 		}),
-		"current_schemas": ev.Func(ev.NameArray, func(v []any) any {
+		"current_schemas": newFunction(pgtype.NameArray, func(v []any) any {
 			if v[0] == true {
-				return ev.ArrayOf(system.name(), public.name())
+				return pgtype.ArrayOf(system.name, public.name)
 			}
-			return ev.ArrayOf(public.name())
-		}, ev.Bool),
-		"set_config": ev.Func(ev.Text, func(v []any) any {
-			d.fail(d.session.SetSetting(v[0].(string), v[1].(string), v[2].(bool)))
-			return v[1]
-		}, ev.Text, ev.Text, ev.Bool),
+			return pgtype.ArrayOf(public.name)
+		}, pgtype.Bool),
+		"set_config": setConfig,
 	}
 }
 
-func (d *database) objectFunctions() map[string]ev.Function {
-	finding := func(t ev.Type) ev.Function {
-		return ev.Func(t, func(v []any) any { return orNull(d.lookUp(t, v[0].(string))) }, ev.Text)
+func (d *Database) objectFunctions() map[string]*pgtype.Function {
+	finding := func(t pgtype.Type) *pgtype.Function {
+		return newFunction(t, func(v []any) any { return orNull(d.lookUp(t, v[0].(string))) }, pgtype.Text)
 	}
-	only := func(oid int64, name, otherwise string) ev.Function {
-		return ev.Func(ev.Name, func(v []any) any {
+	only := func(oid int64, name, otherwise string) *pgtype.Function {
+		return newFunction(pgtype.Name, func(v []any) any {
 			if v[0] == oid {
 				return name
 			}
 			return otherwise
-		}, ev.OID)
+		}, pgtype.OID)
 	}
-	typeName := ev.Func(ev.Text, func(v []any) any {
+	typeName := newFunction(pgtype.Text, func(v []any) any {
 		oid, ok := v[0].(int64)
-		if modifier, _ := v[1].(int64); ok {
-			return formatType(ev.Type(oid), modifier)
+		modifier, hasModifier := v[1].(int64)
+		switch {
+		case !ok:
+			return nil
+		case !hasModifier:
+			return d.Name(pgtype.RegType, oid)
 		}
-		return nil
-	}, ev.OID, ev.Int4)
-	typeName.Lax = true
+		return d.formatType(pgtype.Type(oid), pgtype.Mod(modifier))
+	}, pgtype.OID, pgtype.Int4)
+	typeName.TakesNull = true
 
-	all := map[string]ev.Function{
-		"obj_description":                    d.functionProperty(func(f function) any { return orNull(f.comment) }),
+	description := newFunction(pgtype.Text, func(v []any) any { return d.description(v[0], 0) }, pgtype.OID, pgtype.Name)
+
+	all := map[string]*pgtype.Function{
+		"obj_description":                    optional(1, description),
+		"col_description":                    newFunction(pgtype.Text, func(v []any) any { return d.description(v[0], v[1].(int64)) }, pgtype.OID, pgtype.Int4),
 		"pg_get_function_result":             d.functionProperty(func(f function) any { return f.result.String() }),
 		"pg_get_function_arguments":          d.functionProperty(function.arguments),
 		"pg_get_function_identity_arguments": d.functionProperty(function.arguments),
 
 		"format_type": typeName,
-		"to_regclass": finding(ev.RegClass), "to_regtype": finding(ev.RegType), "to_regnamespace": finding(ev.RegNamespace),
+		"to_regclass": finding(pgtype.RegClass), "to_regtype": finding(pgtype.RegType), "to_regnamespace": finding(pgtype.RegNamespace),
 
 		"pg_get_userbyid":      only(userOID, d.session.User, "unknown"),
 		"pg_encoding_to_char":  only(utf8OID, "UTF8", ""),
-		"pg_char_to_encoding":  ev.Func(ev.Int4, encodingName, ev.Name),
-		"pg_get_expr":          ev.Func(ev.Text, func(v []any) any { return v[0] }, ev.Text, ev.OID, ev.Bool).WithOptional(1),
-		"pg_get_constraintdef": ev.Func(ev.Text, d.constraintDefinition, ev.OID, ev.Bool).WithOptional(1),
-		"pg_get_indexdef":      ev.Func(ev.Text, d.indexDefinition, ev.OID, ev.Int4, ev.Bool).WithOptional(2),
-		"pg_get_viewdef":       ev.Func(ev.Text, d.viewDefinition, ev.RegClass, ev.Any).WithOptional(1),
-		"pg_table_is_visible":  ev.Func(ev.Bool, d.isVisible, ev.OID),
-		"pg_size_pretty":       ev.Func(ev.Text, prettySize, ev.Numeric),
-		"pg_get_keywords":      ev.Func(ev.RecordType, keywords).ReturningSet(fields(ev.Text, "word", "catcode", "catdesc")...),
+		"pg_char_to_encoding":  newFunction(pgtype.Int4, encodingName, pgtype.Name),
+		"pg_get_expr":          optional(1, newFunction(pgtype.Text, func(v []any) any { return v[0] }, pgtype.NodeTree, pgtype.OID, pgtype.Bool)),
+		"pg_get_constraintdef": optional(1, newFunction(pgtype.Text, d.constraintDefinition, pgtype.OID, pgtype.Bool)),
+		"pg_get_indexdef":      optional(2, newFunction(pgtype.Text, d.indexDefinition, pgtype.OID, pgtype.Int4, pgtype.Bool)),
+		"pg_get_viewdef":       optional(1, newFunction(pgtype.Text, d.viewDefinition, pgtype.RegClass, pgtype.Bool)),
+		"pg_table_is_visible":  newFunction(pgtype.Bool, d.isVisible, pgtype.OID),
+		"pg_size_pretty":       newFunction(pgtype.Text, prettySize, pgtype.Numeric),
+		"pg_get_keywords":      setFunction(fields(pgtype.Text, "word", "catcode", "catdesc"), keywords),
 	}
 	for _, kind := range strings.Fields(`type function collation operator opclass opfamily conversion statistics_obj
 		ts_config ts_dict ts_parser ts_template`) {
-		all["pg_"+kind+"_is_visible"] = constantFunction(ev.Bool, true, ev.OID)
+		all["pg_"+kind+"_is_visible"] = constantFunction(pgtype.Bool, true, pgtype.OID)
 	}
 	for _, kind := range strings.Fields("table any_column column schema database function type sequence tablespace language") {
-		all["has_"+kind+"_privilege"] = ev.Func(ev.Bool, d.hasPrivilege, ev.Text, ev.Text, ev.Text, ev.Text).WithOptional(2)
+		all["has_"+kind+"_privilege"] = optional(2, newFunction(pgtype.Bool, d.hasPrivilege, pgtype.Text, pgtype.Text, pgtype.Text, pgtype.Text))
 	}
-	all["pg_has_role"] = constantFunction(ev.Bool, true, ev.Text, ev.Text, ev.Text).WithOptional(1)
+	all["pg_has_role"] = optional(1, constantFunction(pgtype.Bool, true, pgtype.Text, pgtype.Text, pgtype.Text))
 	return all
 }
 
-// absentFunctions are those about what aergo lacks: comments on tables, sizes of files, partitions, triggers
+// absentFunctions are those about what aergo lacks: sizes of files, partitions, triggers
 // and the like.
-func absentFunctions() map[string]ev.Function {
-	all := map[string]ev.Function{
-		"pg_is_in_recovery":          constantFunction(ev.Bool, false),
-		"pg_my_temp_schema":          constantFunction(ev.OID, int64(0)),
-		"pg_is_other_temp_schema":    constantFunction(ev.Bool, false, ev.OID),
-		"pg_relation_is_publishable": constantFunction(ev.Bool, false, ev.RegClass),
-		"pg_advisory_unlock_all":     constantFunction(ev.Text, ""),
-		"pg_tablespace_location":     constantFunction(ev.Text, "", ev.OID),
-		"pg_partition_ancestors":     constantFunction(ev.RegClass, nil, ev.RegClass).ReturningSet(),
-		"pg_options_to_table": constantFunction(ev.RecordType, nil,
-			ev.TextArray).ReturningSet(fields(ev.Text, "option_name", "option_value")...),
-		"pg_available_extensions": constantFunction(ev.RecordType, nil).ReturningSet(fields(ev.Text, "name", "default_version", "comment")...),
-		"pg_partition_tree": constantFunction(ev.RecordType, nil, ev.RegClass).
-			ReturningSet(slices.Concat(fields(ev.RegClass, "relid", "parentrelid"), fields(ev.Bool, "isleaf"), fields(ev.Int4, "level"))...),
+func absentFunctions() map[string]*pgtype.Function {
+	all := map[string]*pgtype.Function{
+		"pg_is_in_recovery":          constantFunction(pgtype.Bool, false),
+		"pg_my_temp_schema":          constantFunction(pgtype.OID, int64(0)),
+		"pg_is_other_temp_schema":    constantFunction(pgtype.Bool, false, pgtype.OID),
+		"pg_relation_is_publishable": constantFunction(pgtype.Bool, false, pgtype.RegClass),
+		"pg_tablespace_location":     constantFunction(pgtype.Text, "", pgtype.OID),
+		"acldefault":                 constantFunction(pgtype.ACLItem.Array(), pgtype.ArrayOf[any](), pgtype.Char, pgtype.OID),
+		"pg_partition_ancestors":     setFunction(fields(pgtype.RegClass, "relid"), nil, pgtype.RegClass),
+		"pg_options_to_table":        setFunction(fields(pgtype.Text, "option_name", "option_value"), nil, pgtype.TextArray),
+		"pg_available_extensions":    setFunction(fields(pgtype.Text, "name", "default_version", "comment"), nil),
+		"pg_partition_tree": setFunction(
+			slices.Concat(fields(pgtype.RegClass, "relid", "parentrelid"), fields(pgtype.Bool, "isleaf"), fields(pgtype.Int4, "level")),
+			nil, pgtype.RegClass),
 	}
-	for _, name := range strings.Fields(`col_description shobj_description pg_get_serial_sequence
+	for _, name := range strings.Fields(`shobj_description
 		pg_get_partkeydef pg_get_partition_constraintdef pg_get_triggerdef pg_get_ruledef
 		pg_get_statisticsobjdef pg_get_statisticsobjdef_columns pg_get_function_sqlbody pg_get_functiondef`) {
-		all[name] = constantFunction(ev.Text, nil, ev.Any, ev.Any).WithOptional(1)
+		all[name] = optional(1, constantFunction(pgtype.Text, nil, pgtype.Any, pgtype.Any))
 	}
 	for _, of := range strings.Fields("table relation total_relation indexes database tablespace") {
-		all["pg_"+of+"_size"] = constantFunction(ev.Int8, nil, ev.Any, ev.Any).WithOptional(1)
+		all["pg_"+of+"_size"] = optional(1, constantFunction(pgtype.Int8, nil, pgtype.Any, pgtype.Any))
 	}
 	return all
 }
 
-func (d *database) constraintDefinition(v []any) any {
+func (d *Database) constraintDefinition(v []any) any {
 	if c := object[constraint](d, v[0]); c != nil {
-		return c.definition()
+		return d.showConstraint(c, len(v) > 1 && v[1] == true)
 	}
 	return nil
 }
 
 // indexDefinition is pg_get_indexdef: of a whole index, or of the column with a number.
-func (d *database) indexDefinition(v []any) any {
+func (d *Database) indexDefinition(v []any) any {
 	r := object[relation](d, v[0])
 	switch {
-	case r == nil || r.kind != "i":
+	case r == nil || r.kind != indexKind:
 		return nil
 	case len(v) == 3 && v[1] == int64(0) && v[2] == true:
-		return r.indexDefinition("")
+		return r.showIndex(d.qualify(r.schema, r.table.name))
 	case len(v) == 1 || v[1] == int64(0):
-		return r.indexDefinition("public.")
+		return r.showIndex(r.schema.qualify(r.table.name))
 	}
 	if n := v[1].(int64); n > 0 && n <= int64(len(r.keys)) {
-		return r.table.list(r.keys[n-1 : n])
+		return r.index.Elements[n-1].Value
 	}
 	return ""
 }
 
-func (d *database) viewDefinition(v []any) any {
+func (d *Database) viewDefinition(v []any) any {
 	if r := object[relation](d, v[0]); r != nil {
-		return orNull(r.definition)
+		return orNull(d.showView(r))
 	}
 	return nil
 }
 
-func (d *database) isVisible(v []any) any {
+func (d *Database) isVisible(v []any) any {
 	if r := object[relation](d, v[0]); r != nil {
-		return r.schema != information
+		return d.isOnPath(r.schema)
 	}
 	return nil
 }
 
 // hasPrivilege answers has_table_privilege and the like, whose last argument lists rights of which one is
 // enough. What is in the catalog may be read.
-func (d *database) hasPrivilege(v []any) any {
+func (d *Database) hasPrivilege(v []any) any {
 	for right := range strings.SplitSeq(strings.ToLower(v[len(v)-1].(string)), ",") {
 		switch strings.TrimSpace(right) {
 		case "select", "usage", "connect", "execute":
@@ -228,8 +338,8 @@ func encodingName(v []any) any {
 }
 
 func prettySize(v []any) any {
-	n, fits := v[0].(decimal.Number).Int64()
-	if !fits || n < 0 {
+	n, err := strconv.ParseInt(pgtype.Show(&pgtype.Env{}, pgtype.Numeric, v[0]), 10, 64)
+	if err != nil || n < 0 {
 		return pgparse.Unsupported("a size that is not a number of bytes")
 	}
 	units := []string{"bytes", "kB", "MB", "GB", "TB", "PB"}

@@ -3,15 +3,16 @@ package catalog
 import (
 	"maps"
 	"slices"
+	"strings"
 
-	"aergo/server/postgres/catalogexec"
 	"aergo/sql/pgparse"
-	"aergo/table/decimal"
+	"aergo/sql/pgschema"
+	"aergo/sql/pgtype"
 )
 
 // systemRows adds the rows of a table of pg_catalog. Those that it does not name are about what aergo lacks,
 // and empty.
-func (d *database) systemRows(name string, add func(row)) {
+func (d *Database) systemRows(name string, add func(row)) {
 	switch name {
 	case "pg_class":
 		addRows(d.relations(), add, classRow)
@@ -19,7 +20,7 @@ func (d *database) systemRows(name string, add func(row)) {
 		for _, r := range d.relations() {
 			for i, c := range r.columns {
 				if name == "pg_attribute" || c.initial != "" {
-					add(attributeRow(r, i))
+					add(d.attributeRow(r, i))
 				}
 			}
 		}
@@ -32,13 +33,19 @@ func (d *database) systemRows(name string, add func(row)) {
 			addRows(r.indexes, add, indexRow)
 		}
 	case "pg_tables":
-		addRows(ofKind(d.relations(), "r"), add, d.tableRow)
+		addRows(ofKind(d.relations(), tableKind), add, d.tableRow)
 	case "pg_views":
-		addRows(ofKind(d.relations(), "v"), add, d.tableRow)
+		addRows(ofKind(d.relations(), viewKind), add, d.tableRow)
 	case "pg_stat_user_tables", "pg_stat_all_tables":
-		addRows(ofKind(d.userTables(), "r"), add, d.tableRow)
+		addRows(ofKind(d.userTables(), tableKind), add, d.tableRow)
+	case "pg_sequence", "pg_sequences":
+		addRows(ofKind(d.userTables(), sequenceKind), add, d.sequenceRow)
+	case "pg_depend":
+		d.dependencyRows(add)
+	case "pg_description":
+		d.descriptionRows(add)
 	case "pg_type":
-		for _, t := range catalogexec.Types() {
+		for _, t := range pgtype.Types() {
 			if add(typeRow(t)); t.Array != 0 {
 				add(typeRow(t.Array.Info()))
 			}
@@ -52,11 +59,11 @@ func (d *database) systemRows(name string, add func(row)) {
 }
 
 // serverRows is systemRows for the tables that do not depend on those of the repository.
-func (d *database) serverRows(name string, add func(row)) {
+func (d *Database) serverRows(name string, add func(row)) {
 	switch user := d.session.User; name {
 	case "pg_namespace":
-		for _, n := range namespaces {
-			add(row{"oid": n, "nspname": n.name(), "nspowner": userOID})
+		for _, n := range d.namespaces() {
+			add(row{"oid": n, "nspname": n.name, "nspowner": userOID})
 		}
 	case "pg_database":
 		addRows(d.databases(), add, databaseRow)
@@ -71,6 +78,13 @@ func (d *database) serverRows(name string, add func(row)) {
 		all := d.settings()
 		for _, name := range slices.Sorted(maps.Keys(all)) {
 			add(row{"name": name, "setting": all[name], "vartype": "string", "context": "user", "pending_restart": false})
+		}
+	case "pg_extension":
+		created, err := d.definitions.Objects(pgschema.ExtensionObject)
+		d.fail(err)
+		add(row{"oid": procedureLanguageOID, "extname": "plpgsql", "extowner": userOID, "extnamespace": system, "extversion": "1.0"})
+		for _, o := range created {
+			add(row{"oid": hashOID(o.Name, "+"), "extname": o.Name, "extowner": userOID, "extnamespace": public, "extversion": "1.0"})
 		}
 	case "pg_am":
 		add(row{"oid": heapOID, "amname": "heap", "amtype": "t"})
@@ -95,6 +109,8 @@ const (
 	classOID     = 3126
 	internalOID  = 12
 	contractsOID = 14
+
+	procedureLanguageOID = 13500 // of the extension that every database of Postgres has
 )
 
 func addRows[T any](all []T, add func(row), rowOf func(T) row) {
@@ -107,7 +123,7 @@ func ofKind(all []*relation, kind string) []*relation {
 	return slices.DeleteFunc(slices.Clone(all), func(r *relation) bool { return r.kind != kind })
 }
 
-func (d *database) databases() []string {
+func (d *Database) databases() []string {
 	var all []string
 	if d.session.Databases != nil {
 		var err error
@@ -130,18 +146,18 @@ func databaseRow(name string) row {
 func classRow(r *relation) row {
 	out := row{
 		"oid": r.oid, "relname": r.name, "relnamespace": r.schema, "relowner": userOID, "relkind": r.kind,
-		"reltuples": decimal.Int(r.rows), "relhasindex": r.indexes != nil, "relnatts": len(r.columns), "relpersistence": "p",
+		"reltuples": float64(r.rows), "relhasindex": r.indexes != nil, "relnatts": len(r.columns), "relpersistence": "p",
 		"relispopulated": true, "relreplident": "n",
 	}
-	if r.kind == "r" {
+	if r.kind == tableKind {
 		out["relam"], out["relreplident"] = heapOID, "d"
-	} else if r.kind == "i" {
+	} else if r.kind == indexKind {
 		out["relam"] = btreeOID
 	}
 
 	checks := 0
 	for _, c := range r.constraints {
-		if c.kind == "c" {
+		if c.Kind == pgschema.Check {
 			checks++
 		}
 	}
@@ -150,34 +166,46 @@ func classRow(r *relation) row {
 }
 
 // tableRow is a row of pg_tables, of pg_views or of the statistics.
-func (d *database) tableRow(r *relation) row {
+func (d *Database) tableRow(r *relation) row {
 	return row{
-		"schemaname": r.schema.name(), "tablename": r.name, "tableowner": d.session.User, "hasindexes": r.indexes != nil,
+		"schemaname": r.schema.name, "tablename": r.name, "tableowner": d.session.User, "hasindexes": r.indexes != nil,
 		"hasrules": false, "hastriggers": r.isLinked, "rowsecurity": false,
-		"viewname": r.name, "viewowner": d.session.User, "definition": orNull(r.definition),
+		"viewname": r.name, "viewowner": d.session.User, "definition": orNull(d.showView(r)),
 		"relid": r.oid, "relname": r.name, "n_live_tup": r.rows, "n_dead_tup": 0,
 	}
 }
 
 // attributeRow is a row of pg_attribute or of pg_attrdef.
-func attributeRow(r *relation, at int) row {
+func (d *Database) attributeRow(r *relation, at int) row {
 	c, info := r.columns[at], r.columns[at].typ.Info()
 	out := row{
 		"attrelid": r.oid, "attname": c.name, "atttypid": c.typ, "attstattarget": -1, "attlen": info.Bytes, "attnum": at + 1,
-		"attcacheoff": -1, "atttypmod": c.modifier(), "attbyval": isByValue(info), "attalign": "i", "attstorage": storage(info),
+		"attcacheoff": -1, "atttypmod": c.mod, "attbyval": isByValue(info), "attalign": "i", "attstorage": storage(info),
 		"attnotnull": c.required, "atthasdef": c.initial != "", "attislocal": true, "attcollation": collation(info),
 	}
 	if c.initial != "" {
-		maps.Copy(out, row{"oid": hashOID(r.name, c.name, ""), "adrelid": r.oid, "adnum": at + 1, "adbin": c.initial})
+		maps.Copy(out, row{"oid": r.defaultOID(c), "adrelid": r.oid, "adnum": at + 1, "adbin": d.showDefault(c)})
+	}
+	if c.isGenerated {
+		out["attgenerated"] = "s"
+	}
+	if c.typ.Element() != 0 {
+		out["attndims"] = 1
+	}
+	switch c.identity {
+	case pgschema.IdentityAlways:
+		out["attidentity"] = "a"
+	case pgschema.IdentityByDefault:
+		out["attidentity"] = "d"
 	}
 	return out
 }
 
-func isByValue(t catalogexec.TypeInfo) bool { return t.Bytes > 0 && t.Bytes <= 8 }
+func isByValue(t pgtype.Info) bool { return t.Bytes > 0 && t.Bytes <= 8 }
 
-func storage(t catalogexec.TypeInfo) string {
+func storage(t pgtype.Info) string {
 	switch {
-	case t.OID == catalogexec.Numeric:
+	case t.OID == pgtype.Numeric:
 		return "m"
 	case t.Bytes == -1:
 		return "x"
@@ -185,7 +213,7 @@ func storage(t catalogexec.TypeInfo) string {
 	return "p"
 }
 
-func collation(t catalogexec.TypeInfo) int64 {
+func collation(t pgtype.Info) int64 {
 	if t.Category == "S" {
 		return collationOID
 	}
@@ -194,45 +222,85 @@ func collation(t catalogexec.TypeInfo) int64 {
 
 func constraintRow(c *constraint) row {
 	out := row{
-		"oid": c.oid, "conname": c.name, "connamespace": public, "contype": c.kind, "convalidated": true, "conrelid": c.table.oid,
-		"confupdtype": " ", "confdeltype": " ", "confmatchtype": " ", "conislocal": true, "connoinherit": c.kind != "c",
-		"conkey": catalogexec.ArrayOf(c.keys...), "conbin": orNull(c.check),
+		"oid": c.oid, "conname": c.Name, "connamespace": c.table.schema, "contype": c.Kind, "convalidated": true, "conrelid": c.table.oid,
+		"confupdtype": " ", "confdeltype": " ", "confmatchtype": " ", "conislocal": true, "connoinherit": c.Kind != pgschema.Check,
+		"conkey": pgtype.ArrayOf(c.keys...), "condeferrable": c.IsDeferrable, "condeferred": c.IsDeferred,
+	}
+	if c.Check != "" {
+		out["conbin"] = "(" + c.Check + ")"
 	}
 	if c.index != nil {
 		out["conindid"] = c.index.oid
 	}
-	if c.kind == "f" {
+	if c.Kind == pgschema.ForeignKey {
 		maps.Copy(out, row{
-			"confrelid": c.index.table.oid, "confkey": catalogexec.ArrayOf(c.index.keys...),
-			"confupdtype": "a", "confdeltype": "a", "confmatchtype": "s",
+			"confrelid": c.index.table.oid, "confkey": pgtype.ArrayOf(c.to...),
+			"confupdtype": actionCode(c.OnUpdate), "confdeltype": actionCode(c.OnDelete), "confmatchtype": "s",
 		})
 	}
 	return out
 }
 
+func actionCode(a pgschema.Action) string {
+	switch a {
+	case pgschema.Restrict:
+		return "r"
+	case pgschema.Cascade:
+		return "c"
+	case pgschema.SetNull:
+		return "n"
+	case pgschema.SetDefault:
+		return "d"
+	}
+	return "a"
+}
+
+// orderFlags returns the order of an element of an index, as indoption has it.
+func orderFlags(e pgschema.IndexElement) (flags int64) {
+	const descending, nullsFirst = 1, 2
+	if strings.Contains(e.Options, "DESC") {
+		flags = descending | nullsFirst
+	}
+	if strings.Contains(e.Options, "NULLS") {
+		flags ^= nullsFirst
+	}
+	return flags
+}
+
 // indexRow is a row of pg_index or of pg_indexes.
 func indexRow(r *relation) row {
-	vector := func(of func(at int) int64) catalogexec.Array {
-		var v catalogexec.Array
+	vector := func(of func(at int) int64) pgtype.Array {
+		var v pgtype.Array
 		for at := range r.keys {
 			v.Elements = append(v.Elements, of(at))
 		}
 		return v
 	}
+	var expressions []string
+	for at, e := range r.index.Elements {
+		if r.keys[at] == 0 {
+			expressions = append(expressions, e.Value)
+		}
+	}
+	var predicate any
+	if r.index.Where != "" {
+		predicate = "(" + r.index.Where + ")"
+	}
 	return row{
+		"indexprs": orNull(strings.Join(expressions, ", ")), "indpred": predicate,
 		"indexrelid": r.oid, "indrelid": r.table.oid, "indnatts": len(r.keys), "indnkeyatts": len(r.keys),
-		"indisunique": r.isUnique, "indisprimary": r.isPrimary,
+		"indisunique": r.index.IsUnique, "indisprimary": r.isPrimary,
 		"indimmediate": true, "indisvalid": true, "indisready": true, "indislive": true,
 		"indkey":       vector(func(at int) int64 { return r.keys[at] }),
 		"indcollation": vector(func(at int) int64 { return collation(r.columns[at].typ.Info()) }),
 		"indclass":     vector(func(int) int64 { return classOID }),
-		"indoption":    vector(func(int) int64 { return 0 }),
+		"indoption":    vector(func(at int) int64 { return orderFlags(r.index.Elements[at]) }),
 
-		"schemaname": public.name(), "tablename": r.table.name, "indexname": r.name, "indexdef": r.indexDefinition("public."),
+		"schemaname": r.schema.name, "tablename": r.table.name, "indexname": r.name, "indexdef": r.showIndex(r.schema.qualify(r.table.name)),
 	}
 }
 
-func typeRow(t catalogexec.TypeInfo) row {
+func typeRow(t pgtype.Info) row {
 	out := row{
 		"oid": t.OID, "typname": t.Name, "typnamespace": system, "typowner": userOID, "typlen": t.Bytes, "typbyval": isByValue(t),
 		"typtype": "b", "typcategory": t.Category, "typisdefined": true, "typdelim": ",", "typelem": t.OID.Element(),
@@ -252,23 +320,23 @@ type procedure struct {
 }
 
 // inputOf and receiverOf return the functions that read the values of a type. Drivers know arrays by them.
-func inputOf(t catalogexec.TypeInfo) procedure {
+func inputOf(t pgtype.Info) procedure {
 	if t.Name[0] == '_' {
 		return procedure{750, "array_in"}
 	}
 	return procedure{5000 + int64(t.OID), t.Name + "in"}
 }
 
-func receiverOf(t catalogexec.TypeInfo) procedure {
+func receiverOf(t pgtype.Info) procedure {
 	if t.Name[0] == '_' {
 		return procedure{2400, "array_recv"}
 	}
 	return procedure{10000 + int64(t.OID), t.Name + "recv"}
 }
 
-func (d *database) procedures() []procedure {
+func (d *Database) procedures() []procedure {
 	if d.procs == nil {
-		for _, t := range append(catalogexec.Types(), catalogexec.TextArray.Info()) {
+		for _, t := range append(pgtype.Types(), pgtype.TextArray.Info()) {
 			d.procs = append(d.procs, inputOf(t), receiverOf(t))
 		}
 	}
@@ -278,14 +346,13 @@ func (d *database) procedures() []procedure {
 func procedureRow(p procedure) row {
 	return row{
 		"oid": p.oid, "proname": p.name, "pronamespace": system, "proowner": userOID, "prolang": internalOID, "prokind": "f",
-		"provolatile": "i", "proparallel": "s", "prorettype": catalogexec.Unknown, "prosrc": p.name,
+		"provolatile": "i", "proparallel": "s", "prorettype": pgtype.Unknown, "prosrc": p.name,
 	}
 }
 
-func keywords([]any) any {
-	var all []any
+func keywords() (all [][]any) {
 	for _, word := range pgparse.Reserved() {
-		all = append(all, catalogexec.Record{word, "R", "reserved"})
+		all = append(all, []any{word, "R", "reserved"})
 	}
 	return all
 }

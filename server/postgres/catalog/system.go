@@ -1,39 +1,20 @@
 package catalog
 
 import (
+	"cmp"
 	_ "embed" // relations.txt
 	"slices"
 	"strconv"
 	"strings"
 
-	"aergo/server/postgres/catalogexec"
 	"aergo/sql/pgparse"
-	"aergo/table/decimal"
+	"aergo/sql/pgquery"
+	"aergo/sql/pgschema"
+	"aergo/sql/pgtype"
 )
 
 //go:embed relations.txt
 var systemText string
-
-// namespace is the OID of a schema.
-type namespace int64
-
-const (
-	system      namespace = 11
-	public      namespace = 2200
-	information namespace = 13000
-)
-
-var namespaces = [...]namespace{system, public, information}
-
-func (n namespace) name() string {
-	switch n {
-	case system:
-		return "pg_catalog"
-	case information:
-		return "information_schema"
-	}
-	return "public"
-}
 
 // OIDs that Postgres has for what there is only one of here.
 const (
@@ -54,23 +35,33 @@ func (c *Catalog) systemRelations() []*relation {
 		words := strings.Fields(paragraph)
 		schema, name, _ := strings.Cut(words[0], ".")
 		r := &relation{schema: system, name: name, kind: words[2]}
-		if r.oid, _ = strconv.ParseInt(words[1], 10, 64); schema == information.name() {
+		if r.oid, _ = strconv.ParseInt(words[1], 10, 64); schema == information.name {
 			r.schema = information
 		}
 
 		for _, word := range words[3:] {
 			word, mayBeNull := strings.CutSuffix(word, "?")
 			name, typ, _ := strings.Cut(word, ":")
-			r.columns = append(r.columns, column{name: name, typ: catalogexec.TypeOf(&pgparse.Type{Name: typ}), required: !mayBeNull})
+			element, isArray := strings.CutPrefix(typ, "_")
+			known, _, _ := pgtype.Lookup(element, nil, isArray)
+			r.columns = append(r.columns, column{name: name, typ: cmp.Or(known, pgtype.Text), mod: pgtype.NoMod, required: !mayBeNull})
 		}
 		c.system = append(c.system, r)
 	}
 	return c.system
 }
 
-// findRelation returns the relation of a name in a schema, nil if there is none.
-func findRelation(all []*relation, schema namespace, name string) *relation {
-	if at := slices.IndexFunc(all, func(r *relation) bool { return r.schema == schema && r.name == name }); at >= 0 {
+// systemRelation returns a table of the catalog, or nil. As in Postgres, those of pg_catalog hide the user's
+// tables of their names.
+func (c *Catalog) systemRelation(schema, name string) *relation {
+	if schema == "" && strings.HasPrefix(name, "pg_") {
+		schema = system.name
+	}
+	if schema != system.name && schema != information.name {
+		return nil
+	}
+	all := c.systemRelations()
+	if at := slices.IndexFunc(all, func(r *relation) bool { return r.schema.name == schema && r.name == name }); at >= 0 {
 		return all[at]
 	}
 	return nil
@@ -80,30 +71,43 @@ func findRelation(all []*relation, schema namespace, name string) *relation {
 // they may be, and else false, 0 or empty.
 type row map[string]any
 
-// Relation implements catalogexec.Catalog.
-func (d *database) Relation(schema, name string) ([]catalogexec.Column, func() [][]any, error) {
-	r := findRelation(d.systemRelations(), system, name)
-	switch {
-	case schema == information.name():
-		r = findRelation(d.systemRelations(), information, name)
-	case schema != system.name() && (schema != "" || r == nil && !strings.HasPrefix(name, "pg_")):
-		return nil, nil, pgparse.Unsupported("the table %s in a query about the catalog", name)
+// Relation implements pgquery.Catalog.
+func (d *Database) Relation(schema, name string) (*pgquery.Relation, error) {
+	if r := d.systemRelation(schema, name); r != nil {
+		columns := append(queryColumns(r.columns), pgquery.Column{Name: "tableoid", Type: pgtype.OID, Mod: pgtype.NoMod, IsHidden: true})
+		return &pgquery.Relation{Columns: columns, Rows: func() ([][]any, error) {
+			rows := d.rowsOf(r)
+			return rows, d.failed
+		}}, nil
 	}
-	if r == nil {
-		return nil, nil, pgparse.Unsupported("the table %s of the catalog", name)
+	if schema == system.name || schema == information.name {
+		return nil, pgparse.Unsupported("the table %s of the catalog", name)
 	}
 
-	columns := make([]catalogexec.Column, 0, len(r.columns)+1)
-	for _, c := range r.columns {
-		columns = append(columns, catalogexec.Column{Name: c.name, Type: c.typ})
+	stored := pgschema.StoredName(schema, name)
+	if !d.mayBeSequence(stored) {
+		return nil, nil
 	}
-	columns = append(columns, catalogexec.Column{Name: "tableoid", Type: catalogexec.OID, IsSystem: true})
-	return columns, func() [][]any { return d.rowsOf(r) }, nil
+	s, err := d.definitions.Sequence(stored)
+	if s.Sequence == nil {
+		return nil, err
+	}
+	return &pgquery.Relation{Columns: queryColumns(sequenceColumns()), Rows: func() ([][]any, error) {
+		at := d.position(s)
+		return [][]any{{at.Last, int64(0), at.IsCalled}}, d.failed
+	}}, nil
+}
+
+func queryColumns(columns []column) (all []pgquery.Column) {
+	for _, c := range columns {
+		all = append(all, pgquery.Column{Name: c.name, Type: c.typ, Mod: c.mod})
+	}
+	return all
 }
 
 // rowsOf returns the rows of a table of the catalog, and keeps them for the other places of the query that
 // name it.
-func (d *database) rowsOf(r *relation) [][]any {
+func (d *Database) rowsOf(r *relation) [][]any {
 	if rows, ok := d.made[r]; ok {
 		return rows
 	}
@@ -119,7 +123,7 @@ func (d *database) rowsOf(r *relation) [][]any {
 		values := slices.Clone(blank)
 		for name, v := range given {
 			if at, ok := places[name]; ok { // similar views share their rows
-				values[at] = toExecValue(v)
+				values[at] = toValue(v)
 			}
 		}
 		rows = append(rows, values)
@@ -134,28 +138,32 @@ func (d *database) rowsOf(r *relation) [][]any {
 	return rows
 }
 
-func zero(t catalogexec.Type) any {
+func zero(t pgtype.Type) any {
 	switch category := t.Info().Category; {
 	case category == "B":
 		return false
 	case category == "A":
-		return catalogexec.Array{}
-	case t == catalogexec.Float4:
-		return decimal.Int(0)
-	case category == "N" || category == "U":
+		return pgtype.Array{}
+	case t == pgtype.Float4:
+		return float64(0)
+	case category == "N" || t == pgtype.XID:
 		return int64(0)
 	}
 	return ""
 }
 
-// toExecValue returns a value of a row as package catalogexec holds it.
-func toExecValue(v any) any {
+// toValue returns a value of a row as package pgtype holds it.
+func toValue(v any) any {
 	switch v := v.(type) {
 	case int:
 		return int64(v)
 	case namespace:
+		return v.oid
+	case pgtype.Mod:
 		return int64(v)
-	case catalogexec.Type:
+	case pgschema.Kind:
+		return string(v)
+	case pgtype.Type:
 		return int64(v)
 	}
 	return v

@@ -1,0 +1,154 @@
+package postgres
+
+import (
+	"context"
+	"encoding/binary"
+	"time"
+
+	"aergo/repo/shape"
+	"aergo/server/postgres/database"
+	"aergo/sql/pgparse"
+	"aergo/sql/pgquery"
+	"aergo/sql/pgtable"
+	"aergo/sql/pgtype"
+	"aergo/sql/sqledit"
+	"aergo/table"
+	"aergo/table/derived"
+)
+
+// rowFunc takes the rows of an answer. A row is valid until it returns.
+type rowFunc = func(values []pgtype.Value) error
+
+// env returns what the values of the session's statements depend on, without a catalog.
+func (s *session) env() *pgtype.Env {
+	now := time.Now()
+	if s.block.began.IsZero() {
+		s.block.began = now
+	}
+	return &pgtype.Env{Transaction: s.block.began, Statement: now}
+}
+
+// tableOptions returns the options for a statement in a workspace.
+func (s *session) tableOptions(ctx context.Context, w *sqledit.Workspace) pgtable.Options {
+	env := s.env()
+	system := s.catalog.Open(ctx, w)
+	env.Catalog = system
+	return pgtable.Options{Env: env, Catalogs: []pgquery.Catalog{system}, Reserve: s.reserveQuery}
+}
+
+// runSQL runs a query or a change, and calls fn with its rows. It returns the number for its completion tag.
+// The transaction records the statement with a hash of its answer, to run it again if it is overtaken.
+func (s *session) runSQL(ctx context.Context, p *portal, fn rowFunc) (count uint64, err error) {
+	tx, err := s.transaction()
+	if err != nil {
+		return 0, err
+	}
+	if (p.changes || p.lock != nil) && s.settings.wantsReadOnly() {
+		return 0, errReadOnlyTransaction()
+	}
+	if p.isNative {
+		return s.runNative(ctx, p, fn)
+	}
+
+	st, values := p.statement, p.values
+	first := func(ctx context.Context, w *sqledit.Workspace) (err error) {
+		count, err = s.runTrees(ctx, w, st, values, fn)
+		return err
+	}
+	if !st.isTracked {
+		err = tx.Inspect(ctx, first)
+		return count, st.addPosition(err)
+	}
+
+	step := sqledit.Step{Changes: st.changes || st.lock != nil || isExplainedChange(st), SizeBytes: len(st.sql) + valuesBytes(values)}
+	step.Run = func(ctx context.Context, w *sqledit.Workspace) error {
+		if !w.IsReplay {
+			return first(ctx, w)
+		}
+		_, err := s.runTrees(ctx, w, st, values, func([]pgtype.Value) error { return nil })
+		return err
+	}
+	err = tx.RunStep(ctx, step)
+	first = nil // the step outlasts the answer
+	return count, st.addPosition(err)
+}
+
+func errReadOnlyTransaction() error {
+	return database.ReadOnlyError("use BEGIN READ WRITE", "the transaction is READ ONLY")
+}
+
+func valuesBytes(values []pgtype.Value) (n int) {
+	for _, v := range values {
+		n += valueBytes + pgtype.Size(v)
+	}
+	return n
+}
+
+func (s *session) runTrees(
+	ctx context.Context, w *sqledit.Workspace, st *statement, values []pgtype.Value, fn rowFunc,
+) (count uint64, err error) {
+	opts := s.tableOptions(ctx, w)
+	opts.Values = values
+	if isExplainedChange(st) {
+		opts.Explain = explainOperations(fn)
+	}
+	db := pgtable.Open(ctx, w, opts)
+	defer db.Close()
+
+	var seen []byte
+	observe := func(row []pgtype.Value) error {
+		seen = seen[:0]
+		for i, v := range row {
+			seen = pgtype.AppendKey(seen, st.columns[i].Type, v)
+		}
+		w.Observe(seen)
+		return fn(row)
+	}
+	for tree, err := range st.trees() {
+		if err != nil {
+			return 0, err
+		}
+		n, err := runTree(db, st, tree, values, observe)
+		if err != nil {
+			return 0, err
+		}
+		count += n
+	}
+	w.Observe(binary.AppendUvarint(seen[:0], count))
+
+	if w.IsReplay {
+		return count, nil
+	}
+	exceptions, stale, err := db.LeftOut()
+	s.reportLeftOut(exceptions, stale)
+	return count, err
+}
+
+func runTree(db *pgtable.Database, st *statement, tree *pgparse.Statement, values []pgtype.Value, fn rowFunc) (uint64, error) {
+	plan, err := db.Compile(tree, st.params)
+	switch {
+	case err != nil:
+		return 0, err
+	case tree.Explains && tree.Writes:
+		return plan.Run(values, func([]pgtype.Value) error { return nil })
+	case tree.Explains:
+		return 0, explainReads(plan, values, fn)
+	}
+	if err := st.checkColumns(plan.Columns); err != nil {
+		return 0, err
+	}
+	return plan.Run(values, fn)
+}
+
+// namedExceptions is how many exceptions of a column a notice names.
+const namedExceptions = 3
+
+func (s *session) reportLeftOut(exceptions []table.Exceptions, stale []derived.Stale) {
+	for _, each := range stale {
+		s.notice(levelNotice, errorf(codeDone, "", "%s", shape.StaleWords(each)))
+	}
+	for _, e := range exceptions {
+		s.notice(levelNotice, errorf(codeDone, "use CAST(x AS TEXT) to see the exceptions",
+			"left out exceptions in column %s of %s: %s", e.Column, e.Table, shape.ExceptionWords(e, namedExceptions)))
+	}
+}

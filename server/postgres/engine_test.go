@@ -1,0 +1,83 @@
+package postgres
+
+import (
+	"os"
+	"strings"
+	"testing"
+
+	"aergo/internal/test/must"
+)
+
+// replay runs the statements of a file, each of which is followed by the answer of PostgreSQL 15.
+func (c *client) replay(path string) {
+	text, err := os.ReadFile(path)
+	must.Do(c.t, err)
+	for _, block := range strings.Split(strings.TrimSpace(string(text)), "\n\n")[1:] {
+		lines := strings.Split(block, "\n> ")
+		got := c.ask(lines[0])
+		switch {
+		case len(lines) == 1:
+			if len(got) == len(codeDone) {
+				c.t.Errorf("%s: %q", lines[0], c.notices[len(c.notices)-1])
+			}
+			continue
+		case strings.HasPrefix(lines[1], "ERROR "):
+			lines = append(lines, strings.TrimPrefix(lines[1], "ERROR "))
+		case len(lines) == 2 && strings.HasSuffix(got, " 0"): // a tag stands for no rows
+			got = ""
+		}
+		if want := strings.Join(lines[2:], "; "); got != want {
+			c.t.Errorf("%s\n got %s\nwant %s\nlast heard: %q", lines[0], got, want, c.notices[max(len(c.notices)-1, 0):])
+		}
+	}
+}
+
+func TestStoredTablesGiveTheAnswersOfPostgres(t *testing.T) {
+	c := newWorld(t).connect("shop")
+	script, err := os.ReadFile("../../sql/pgquery/testdata/tables.sql")
+	must.Do(t, err)
+	c.check(string(script)+"CREATE INDEX ON sales (person, day)", "CREATE TABLE; CREATE TABLE; INSERT 0 4; INSERT 0 6; CREATE INDEX")
+	c.replay("../../sql/pgquery/testdata/queries.txt")
+	c.replay("testdata/changes.txt")
+}
+
+func TestSearchesUseKeysAndIndexes(t *testing.T) {
+	c := newWorld(t).connect("shop")
+	c.check(
+		"CREATE TABLE lines (day date, n int, code text, PRIMARY KEY (day, n)); CREATE INDEX by_code ON lines (code)",
+		"CREATE TABLE; CREATE INDEX",
+		"INSERT INTO lines SELECT date '2026-01-01' + i / 10, i % 10 - 5, 'c' || i FROM generate_series(0, 299) i", "INSERT 0 300",
+	)
+	for _, k := range []struct{ rest, read, codes string }{
+		{"day = '2026-01-02' AND n = -5", "key", "c10"},
+		{"day = '2026-01-02' AND n > 2 ORDER BY n DESC", "key", "c19; c18"},
+		{"day IN ('2026-01-03', '2026-01-02') AND n < -4 ORDER BY day DESC, n DESC", "key", "c20; c10"},
+		{"day = '2026-01-02' AND n = ANY ('{4,4,NULL,99,3}')", "key", "c18; c19"},
+		{"day > '2026-01-29' AND day < 'infinity' AND n = 0", "key", "c295"},
+		{"day = '2026-01-02' AND n > 3 AND n < 2", "key", "SELECT 0"},
+		{"day = ANY ('{}')", "key", "SELECT 0"},
+		{"code = 'c77'", "index by_code", "c77"},
+		{"code IN (SELECT 'c' || generate_series(8, 9)) ORDER BY day DESC, n DESC", "index by_code", "c9; c8"},
+		{"code > 'c97'", "index by_code", "c98; c99"},
+		{"day = '2026-01-02' AND n = 0 OR '2026-01-01' = day AND n = 1", "key", "c6; c15"},
+		{"matches(code, 'C77')", "words", "c77"},
+		{"n = 4.0 LIMIT 1", "scan", "c9"},
+	} {
+		sql := "SELECT code FROM lines WHERE " + k.rest
+		c.check(sql, k.codes)
+		if got := c.ask("EXPLAIN " + sql); !strings.HasPrefix(got, "lines|"+k.read+"|") {
+			t.Errorf("%s: %s", sql, got)
+		}
+	}
+}
+
+func TestAdditionsStayAdditions(t *testing.T) {
+	c := newWorld(t).connect("shop")
+	c.check(
+		"CREATE TABLE tally (id int PRIMARY KEY, n int, x numeric); INSERT INTO tally VALUES (1, 5, 1.50)", "CREATE TABLE; INSERT 0 1",
+		"EXPLAIN UPDATE tally SET n = 7 / 2 + n - 1, x = x - 1", `1|incr|tally|1|{"n":2,"x":-1}`,
+		"EXPLAIN UPDATE tally SET n = n + n, x = x + 0.125", `1|put|tally|1|{"n":10}; 1|incr|tally|1|{"x":0.125}`,
+		"EXPLAIN INSERT INTO tally VALUES (1, 4) ON CONFLICT (id) DO UPDATE SET n = tally.n + excluded.n", `1|incr|tally|1|{"n":4}`,
+		"SELECT * FROM tally", "1|5|1.50",
+	)
+}

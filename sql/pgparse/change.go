@@ -1,0 +1,134 @@
+package pgparse
+
+import "aergo/sql/lexer"
+
+func (p *parser) isChange() bool { return p.Is("insert", "update", "delete") }
+
+// change reads an INSERT, an UPDATE or a DELETE after its WITH.
+func (p *parser) change(common []*CommonTable) *Change {
+	p.enter()
+	defer p.leave()
+
+	c := &Change{With: common, Verb: p.text()}
+	p.found.Writes = true
+	switch c.Verb {
+	case "insert":
+		p.expect("into")
+		c.Table = p.changedTable(false)
+		p.insert(c)
+	case "update":
+		c.Table = p.changedTable(true)
+		c.Set = p.assignments()
+		if p.Accept("from") {
+			c.From = p.sources()
+		}
+	default:
+		p.expect("from")
+		c.Table = p.changedTable(true)
+		if p.Accept("using") {
+			c.From = p.sources()
+		}
+	}
+
+	if c.Verb != "insert" {
+		p.refuse("where", "current", "of")
+		c.Where = p.clause("where")
+	}
+	if p.Accept("returning") {
+		c.Returning = p.items()
+	}
+	return c
+}
+
+// changedTable reads the table of a change, and its alias, which needs AS unless isBare.
+func (p *parser) changedTable(isBare bool) *Source {
+	p.Accept("only")
+	s := &Source{At: p.Next().At + 1}
+	for s.Name = p.name(); p.Accept("."); {
+		s.Schema, s.Name = s.Name, p.label()
+	}
+	if p.Has("as", "of") {
+		panic(Unsupported("changing an earlier revision"))
+	}
+	if p.Accept("as") || isBare && p.isName() && !p.Is("set") {
+		s.Alias = p.name()
+	}
+	return s
+}
+
+// changedColumn reads the name of a column to write. That of a nested field has dots.
+func (p *parser) changedColumn() string {
+	name := p.name()
+	for p.Accept(".") {
+		name += "." + p.label()
+	}
+	if p.Is("[") {
+		panic(Unsupported("assignments to elements of arrays"))
+	}
+	return name
+}
+
+func (p *parser) changedColumns() []string {
+	p.expect("(")
+	names := lexer.List(&p.Cursor, p.changedColumn)
+	checkColumnCount(len(names) - 1)
+	p.expect(")")
+	return names
+}
+
+// insert reads what follows the table of an INSERT, up to RETURNING.
+func (p *parser) insert(c *Change) {
+	if next := p.Peek(1).Word; p.Is("(") && next != "select" && next != "with" && next != "(" && (next != "values" || p.Peek(2).Word != "(") {
+		c.Columns = p.changedColumns()
+	}
+	if p.Accept("overriding", "system", "value") {
+		c.Overriding = "system"
+	} else if p.Accept("overriding", "user", "value") {
+		c.Overriding = "user"
+	}
+	if !p.Accept("default", "values") {
+		c.Query = p.query()
+	}
+	if !p.Accept("on", "conflict") {
+		return
+	}
+
+	c.Conflict = &Conflict{}
+	if p.Accept("on", "constraint") {
+		c.Conflict.Constraint = p.name()
+	} else if p.Is("(") {
+		if p.Peek(1).Word == "(" || p.Peek(2).Word == "(" {
+			panic(Unsupported("ON CONFLICT with an expression"))
+		}
+		c.Conflict.Columns = p.changedColumns()
+		p.clause("where") // selects a partial index; a whole one satisfies any condition
+	}
+	p.expect("do")
+	if p.Accept("nothing") {
+		return
+	}
+	if c.Conflict.Columns == nil && c.Conflict.Constraint == "" {
+		panic(p.errorHere("ON CONFLICT DO UPDATE requires inference specification or constraint name"))
+	}
+	p.expect("update")
+	c.Set = p.assignments()
+	c.Where = p.clause("where")
+}
+
+// assignments reads SET and what follows it.
+func (p *parser) assignments() []Assignment {
+	p.expect("set")
+	all := lexer.List(&p.Cursor, func() (a Assignment) {
+		a.IsList = p.Is("(")
+		if a.IsList {
+			a.Columns = p.changedColumns()
+		} else {
+			a.Columns = []string{p.changedColumn()}
+		}
+		p.expect("=")
+		a.Value = p.value()
+		return a
+	})
+	checkColumnCount(len(all) - 1)
+	return all
+}

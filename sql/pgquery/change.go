@@ -1,0 +1,321 @@
+package pgquery
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"aergo/sql/pgparse"
+	"aergo/sql/pgtype"
+)
+
+// change is a compiled INSERT, UPDATE or DELETE. It reads the state from before the statement, so it can
+// write each row as soon as it has found it.
+type change struct {
+	*relation // the rows of RETURNING; running it makes the change
+	compiler  *compiler
+	target    *Target
+	alias     string
+	frame     *frame // has the row that is changed, and after the change its new values
+
+	generated []assignment // over generating
+	generator *frame
+	returning []*expr
+	count     uint64
+	hasRun    bool
+}
+
+// assignment gives a column a value.
+type assignment struct {
+	Assigned
+	value *expr
+}
+
+// rowID identifies a row among those of all tables.
+type rowID struct{ table, id string }
+
+func (c *compiler) change(st *pgparse.Change, outer *scope, isTop bool) *change {
+	c.with(st.With, outer, isTop)
+	written := slices.Clone(st.Columns)
+	for _, set := range st.Set {
+		written = append(written, set.Columns...)
+	}
+	if c.Store == nil {
+		panic(unsupported("changes here"))
+	}
+	for _, catalog := range c.Catalogs {
+		if must(catalog.Relation(st.Table.Schema, st.Table.Name)) != nil {
+			panic(errorf("42501", "permission denied for table %s", st.Table.Name))
+		}
+	}
+
+	ch := &change{compiler: c, relation: &relation{isVolatile: true}, alias: cmp.Or(st.Table.Alias, st.Table.Name)}
+	ch.target = must(c.Store.Target(st.Table.Schema, st.Table.Name, written))
+	ch.compileGenerated()
+	var rows loop
+	var sc *scope
+	if st.Verb == "insert" {
+		rows, sc = ch.insert(st, outer)
+	} else {
+		rows, sc = ch.updateOrDelete(st, outer)
+	}
+
+	sc = sc.in("RETURNING")
+	for _, item := range c.expandItems(st.Returning, sc) {
+		x := c.resolveUnknown(c.expr(item.Value, sc))
+		ch.returning, ch.columns = append(ch.returning, x), append(ch.columns, x.column(item.Name()))
+	}
+
+	// The rows of RETURNING wait for the end, so that a statement which fails has returned none.
+	ch.run = func(yield func([]value) bool) bool {
+		ch.hasRun = true
+		kept := c.newAccount()
+		defer kept.release()
+		var returned [][]value
+		var values []value
+		rows(func() bool {
+			ch.count++
+			if ch.returning != nil {
+				values = evalAll(values, ch.returning)
+				returned = append(returned, kept.keep(values))
+			}
+			return true
+		})
+		return c.each(returned, yield)
+	}
+	return ch
+}
+
+// finish makes a change inside WITH that nothing has read.
+func (ch *change) finish() {
+	if !ch.hasRun {
+		ch.run(func([]value) bool { return true })
+	}
+}
+
+// findColumn returns the index of a column of the target.
+func (ch *change) findColumn(name string) int {
+	all := ch.target.Columns
+	at := slices.IndexFunc(all, func(col Column) bool { return col.Name == name })
+	if at < 0 {
+		at = slices.IndexFunc(all, func(col Column) bool { return col.IgnoresCase && strings.EqualFold(col.Name, name) })
+	}
+	if at < 0 {
+		panic(errorf(pgparse.CodeUndefinedColumn, "column %q of relation %q does not exist", name, ch.target.Name))
+	}
+	return at
+}
+
+// storedExpr compiles an expression of the table's definition for a column.
+func (ch *change) storedExpr(text string, column int, sc *scope) *expr {
+	c := ch.compiler
+	var x *expr
+	c.guard(func() { x = c.assign(c.expr(must(pgparse.ParseExpr(text)), sc), ch.target.Columns[column]) })
+	return x
+}
+
+func (ch *change) defaultOf(column int) *expr {
+	text := ch.target.Rules[column].Default
+	if text == "" {
+		return constant(ch.target.Columns[column].Type, nil)
+	}
+	return ch.storedExpr(text, column, &scope{clause: "DEFAULT expressions"})
+}
+
+func (ch *change) compileGenerated() {
+	for i, rule := range ch.target.Rules {
+		if rule.Generated == "" {
+			continue
+		}
+		if ch.generator == nil {
+			ch.generator = newFrame(len(ch.target.Columns))
+		}
+		sc := &scope{names: ch.compiler.rangeOver(ch.target.Name, ch.generator, ch.target.Columns), clause: "generated columns"}
+		ch.generated = append(ch.generated, assignment{Assigned{Column: i}, ch.storedExpr(rule.Generated, i, sc)})
+	}
+}
+
+// generate computes the generated columns of a row.
+func (ch *change) generate(row []value) {
+	for _, a := range ch.generated {
+		ch.generator.row = row
+		row[a.Column] = a.value.eval()
+	}
+}
+
+// assign converts an expression for a column of the target.
+func (ch *change) assign(x *expr, column int) *expr {
+	c, to := ch.compiler, ch.target.Columns[column]
+	if !ch.target.Rules[column].NeverRounds || !isInteger(to.Type) || x.typ == pgtype.Unknown || isInteger(x.typ) {
+		return c.assign(x, to)
+	}
+	x, set := hold(x)
+	rounded := c.assign(x, to)
+	differs := c.operator("<>", rounded, x)
+	return derive(to.Type, func() value {
+		set()
+		if isTrue(differs.eval()) {
+			err := pgparse.Errorf(pgparse.CodeInvalidText, "column %q holds integers, and %s is not one", to.Name, pgtype.Show(c.Env, x.typ, x.eval()))
+			panic(failure{err.WithHint("use round(), or change the column's type to numeric with ALTER TABLE")})
+		}
+		return rounded.eval()
+	}, x)
+}
+
+// checkWritable refuses a value for a column that only the server may set.
+func (ch *change) checkWritable(column int, overrides bool) {
+	if rule := ch.target.Rules[column]; rule.Generated != "" || rule.IsIdentity && !overrides {
+		panic(errorf(codeGenerated, "column %q can only be set to DEFAULT", ch.target.Columns[column].Name))
+	}
+}
+
+// markWritten notes that the statement writes a row, and reports whether it has done so before.
+func (ch *change) markWritten(row []value) (isAgain bool) {
+	c := ch.compiler
+	id, _ := row[len(row)-1].(string)
+	key := rowID{ch.target.Name, id}
+	if c.written[key] {
+		return true
+	}
+	if c.written == nil {
+		c.written = map[rowID]bool{}
+	}
+	c.memory.take(int64(entryBytes + len(id)))
+	c.written[key] = true
+	return false
+}
+
+// show lets RETURNING see a row that was written, as the table has stored it.
+func (ch *change) show(row []value) {
+	if ch.returning != nil {
+		check(ch.target.Writer.Reload(row))
+		ch.frame.row = row
+	}
+}
+
+func (ch *change) updateOrDelete(st *pgparse.Change, outer *scope) (loop, *scope) {
+	c, j := ch.compiler, ch.compiler.newJoin()
+	ch.frame = c.addTable(j, &ch.target.Relation, ch.alias).frame
+	for at := range ch.target.Columns {
+		ch.frame.read = append(ch.frame.read, at)
+	}
+	ch.frame.markRead(ch.frame.width - 1)
+	sc := &scope{parent: outer, names: c.rangeOver(ch.alias, ch.frame, ch.target.Columns).join(c.from(j, st.From, place{outer: outer}))}
+	if st.Where != nil {
+		j.where(c.boolean(c.expr(st.Where, sc.in("WHERE")), "WHERE"))
+	}
+	var update func() []value
+	if st.Verb == "update" {
+		update = ch.assignments(st.Set, sc.in("UPDATE"))
+	}
+
+	return func(yield func() bool) bool {
+		mayRepeat := st.From != nil || c.changes != nil
+		return j.run(func() bool {
+			old := ch.frame.row
+			if mayRepeat && ch.markWritten(old) {
+				return true
+			}
+			if update == nil {
+				check(ch.target.Writer.Delete(old))
+				return yield()
+			}
+			ch.show(update())
+			more := yield()
+			ch.frame.row = old
+			return more
+		})
+	}, sc
+}
+
+// assignments compiles SET. It returns a function that updates the row in the frame, and returns the new row.
+func (ch *change) assignments(list []pgparse.Assignment, sc *scope) func() []value {
+	var all []assignment
+	var assigned []Assigned
+	for _, set := range list {
+		sources, values := ch.assignedValues(set, sc)
+		for i, name := range set.Columns {
+			a := assignment{Assigned: Assigned{Column: ch.findColumn(name)}}
+			if slices.ContainsFunc(all, func(other assignment) bool { return other.Column == a.Column }) {
+				panic(errorf(pgparse.CodeSyntax, "multiple assignments to same column %q", name))
+			}
+			if values[i] == nil {
+				a.value = ch.defaultOf(a.Column)
+			} else {
+				ch.checkWritable(a.Column, false)
+				a.value = ch.assign(values[i], a.Column)
+				a.ReadsRow = slices.Contains(a.value.uses, ch.frame)
+				a.IsAddition = sources != nil && sources[i].Op == pgparse.Operator && ch.isAddition(sources[i], a.Column, sc)
+			}
+			all, assigned = append(all, a), append(assigned, a.Assigned)
+		}
+	}
+	for _, a := range ch.generated {
+		assigned = append(slices.DeleteFunc(assigned, func(other Assigned) bool { return other.Column == a.Column }), a.Assigned)
+	}
+
+	return func() []value {
+		old := ch.frame.row
+		next := slices.Clone(old)
+		for _, a := range all {
+			next[a.Column] = a.value.eval()
+		}
+		ch.generate(next)
+		check(ch.target.Writer.Update(old, next, assigned))
+		return next
+	}
+}
+
+// assignedValues returns the value for each column of an assignment, nil for DEFAULT, and their sources
+// unless they come from a query.
+func (ch *change) assignedValues(set pgparse.Assignment, sc *scope) (sources []*pgparse.Expr, values []*expr) {
+	switch {
+	case !set.IsList:
+		sources = []*pgparse.Expr{set.Value}
+	case set.Value.Op == pgparse.Row:
+		sources = set.Value.Args
+	case set.Value.Op == pgparse.Subquery:
+		values = ch.compiler.rowSubquery(set.Value.Query, sc)
+	default:
+		panic(errorf(pgparse.CodeUnsupported, "source for a multiple-column UPDATE item must be a sub-SELECT or ROW() expression"))
+	}
+	for _, e := range sources {
+		var x *expr
+		if e.Op != pgparse.Default {
+			x = ch.compiler.expr(e, sc)
+		}
+		values = append(values, x)
+	}
+	if len(values) != len(set.Columns) {
+		panic(errorf(pgparse.CodeSyntax, "number of columns does not match number of values"))
+	}
+	return sources, values
+}
+
+// isAddition reports whether an expression is a column of the changed row plus or minus amounts that do not
+// depend on that row.
+func (ch *change) isAddition(e *pgparse.Expr, column int, sc *scope) bool {
+	if e.Op == pgparse.Column {
+		col := ch.compiler.findColumn(e, sc).column
+		return col != nil && col.owner != nil && col.owner.frame == ch.frame && col.value().at == column
+	}
+	if t := ch.target.Columns[column].Type; e.Op != pgparse.Operator || len(e.Args) != 2 || !isInteger(t) && t != pgtype.Numeric {
+		return false
+	}
+	left, right := e.Args[0], e.Args[1]
+	return (e.Text == "+" || e.Text == "-") && ch.isAddition(left, column, sc) && ch.isIndependent(right, sc) ||
+		e.Text == "+" && ch.isAddition(right, column, sc) && ch.isIndependent(left, sc)
+}
+
+func (ch *change) isIndependent(e *pgparse.Expr, sc *scope) bool {
+	switch {
+	case e == nil:
+		return true
+	case e.Query != nil || e.Call != nil:
+		return false
+	case e.Op == pgparse.Column:
+		col := ch.compiler.findColumn(e, sc).column
+		return col != nil && !slices.Contains(col.value().uses, ch.frame)
+	}
+	return !slices.ContainsFunc(e.Args, func(arg *pgparse.Expr) bool { return !ch.isIndependent(arg, sc) })
+}

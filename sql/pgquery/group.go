@@ -1,0 +1,404 @@
+package pgquery
+
+import (
+	"slices"
+
+	"aergo/sql/pgparse"
+	"aergo/sql/pgtype"
+)
+
+// grouping is the GROUP BY, the aggregates and the HAVING of a SELECT.
+type grouping struct {
+	frame      *frame // has the keys of a group, the number of its set, and the results of the aggregates
+	keys       []groupKey
+	sets       [][]int // the indexes of the keys that each set of groups has; nil without GROUP BY
+	aggregates []*aggregate
+	having     *expr
+
+	saved     frames // whose first row in a group is kept, since its key is among the keys
+	ungrouped string // the first column that was read although it has no value for a group
+}
+
+type groupKey struct {
+	source *pgparse.Expr
+	column *column // if it is one
+	value  *expr
+}
+
+// aggregate is a call of an aggregate function.
+type aggregate struct {
+	source   *pgparse.Expr
+	call     *pgtype.Call
+	args     []*expr // followed by the values that order sorts by
+	direct   int     // how many of the arguments belong to the group, as the fraction of a percentile does
+	filter   *expr
+	order    []sortKey
+	distinct bool
+	result   *expr
+}
+
+func (g *grouping) isGrouped() bool { return g.sets != nil || g.aggregates != nil || g.having != nil }
+
+// groupBy compiles the keys. A name there is a column of FROM if possible, and else that of an item.
+func (c *compiler) groupBy(s *selection, q *pgparse.Select) {
+	g, sc := s.grouping, s.input.in("GROUP BY")
+	var items []pgparse.Item
+	if q.Group != nil {
+		items = c.expandItems(q.Items, sc)
+	}
+	for _, set := range q.Group {
+		var members []int
+		for _, e := range set {
+			if e.Op != pgparse.Column || c.findColumn(e, &scope{names: sc.names}).column == nil {
+				if at := c.findItem(items, e, sc, "GROUP BY"); at >= 0 {
+					e = items[at].Value
+				}
+			}
+			at := slices.IndexFunc(g.keys, func(k groupKey) bool { return c.isSame(k.source, e, sc) })
+			if at < 0 {
+				k := groupKey{source: e, value: c.resolveUnknown(c.expr(e, sc))}
+				if e.Op == pgparse.Column {
+					k.column = c.findColumn(e, sc).column
+				}
+				checkEquality(k.value.typ)
+				at, g.keys = g.frame.addSlot(), append(g.keys, k)
+			}
+			members = append(members, at)
+		}
+		g.sets = append(g.sets, members)
+	}
+	g.frame.addSlot() // for the number of the set
+}
+
+func (g *grouping) keyValue(i int) *expr { return slot(g.frame, i, g.keys[i].value.column("")) }
+
+// groupKey returns the key of the groups that an expression is, or nil.
+func (c *compiler) groupKey(e *pgparse.Expr, sc *scope) *expr {
+	g := sc.output.grouping
+	for i, k := range g.keys {
+		if k.source.Op == e.Op && c.isSame(k.source, e, sc) {
+			c.use(frames{g.frame})
+			return g.keyValue(i)
+		}
+	}
+	return nil
+}
+
+// read returns the value of a column of FROM, for an expression that is evaluated after any grouping.
+func (g *grouping) read(col *column) *expr {
+	if i := slices.IndexFunc(g.keys, func(k groupKey) bool { return k.column == col }); i >= 0 {
+		return g.keyValue(i)
+	}
+	x := col.value()
+	if g.determines(col.owner) {
+		g.saved = g.saved.union(x.uses)
+	} else if g.ungrouped == "" {
+		g.ungrouped = col.Name
+		if col.owner != nil {
+			g.ungrouped = col.owner.name + "." + col.Name
+		}
+	}
+	return x
+}
+
+// determines reports whether each group has only one row of a table, since it is grouped by the table's key.
+func (g *grouping) determines(t *rangeVar) bool {
+	if t == nil || t.frame == nil || t.frame.table == nil || g.sets == nil {
+		return false
+	}
+	for _, part := range t.frame.table.Key() {
+		at := slices.IndexFunc(g.keys, func(k groupKey) bool { return k.value.frame == t.frame && k.value.at == part })
+		if slices.ContainsFunc(g.sets, func(set []int) bool { return !slices.Contains(set, at) }) {
+			return false
+		}
+	}
+	return true
+}
+
+func (g *grouping) check() {
+	if g.isGrouped() && g.ungrouped != "" {
+		panic(errorf(pgparse.CodeGrouping, "column %q must appear in the GROUP BY clause or be used in an aggregate function", g.ungrouped))
+	}
+}
+
+// groupingCall compiles GROUPING(a, b), which has a bit for each key that the current set lacks.
+func (c *compiler) groupingCall(e *pgparse.Expr, sc *scope) *expr {
+	if sc.output == nil {
+		panic(errorf(pgparse.CodeGrouping, "grouping operations are not allowed in %s", sc.clause))
+	}
+	g := sc.output.grouping
+	bits := make([]value, len(g.sets))
+	for n, set := range g.sets {
+		mask := int64(0)
+		for _, arg := range e.Args {
+			at := slices.IndexFunc(g.keys, func(k groupKey) bool { return c.isSame(k.source, arg, sc) })
+			if at < 0 {
+				bits = nil
+			}
+			mask <<= 1
+			if !slices.Contains(set, at) {
+				mask++
+			}
+		}
+		if bits == nil {
+			break
+		}
+		bits[n] = mask
+	}
+	if len(bits) == 0 || len(e.Args) > 31 {
+		panic(errorf(pgparse.CodeGrouping, "arguments to GROUPING must be at most 31 grouping expressions of the associated query level"))
+	}
+	number := slot(g.frame, len(g.keys), Column{})
+	c.use(number.uses)
+	return derive(pgtype.Int4, func() value { return bits[number.eval().(int64)] }, number)
+}
+
+func (c *compiler) aggregateCall(e *pgparse.Expr, sc *scope) *expr {
+	s := sc.output
+	if s == nil {
+		panic(errorf(pgparse.CodeGrouping, "aggregate functions are not allowed in %s", sc.clause))
+	}
+	g := s.grouping
+	c.use(frames{g.frame})
+	for _, a := range g.aggregates {
+		if c.isSame(a.source, e, sc) {
+			return a.result
+		}
+	}
+
+	a := c.newAggregate(e, s.input.in("the arguments of an aggregate function"), sc.withoutSets("aggregate functions"))
+	reads := derive(0, nil, a.args[a.direct:]...).uses
+	if len(reads) > 0 && !reads.intersects(s.from.frames()) {
+		panic(unsupported("aggregates of an enclosing query inside a subquery"))
+	}
+	described := Column{Type: a.call.Result, Mod: pgtype.NoMod}
+	if len(a.args) > 0 && a.call.Result.Element() == pgtype.RecordType {
+		described.fields = a.args[0].fields
+	}
+	a.result = slot(g.frame, g.frame.addSlot(), described)
+	g.aggregates = append(g.aggregates, a)
+	return a.result
+}
+
+// newAggregate compiles a call whose arguments are in one scope, and whose direct arguments are in another.
+func (c *compiler) newAggregate(e *pgparse.Expr, rows, group *scope) *aggregate {
+	a := &aggregate{source: e, distinct: e.Call.Distinct}
+	terms, sources := e.Call.Order, e.Args
+	if within := e.Call.Within; within != nil {
+		a.args, a.direct = c.exprs(e.Args, group), len(e.Args)
+		terms, sources = within, slices.Clone(e.Args)
+		for _, term := range within {
+			sources = append(sources, term.Value)
+		}
+	}
+	a.args = append(a.args, c.exprs(sources[a.direct:], rows)...)
+	a.call = must(pgtype.FindFunction(e.Text, typesOf(a.args)))
+	if a.call.Function.NewState == nil || a.call.Function.IsOrderedSet != (e.Call.Within != nil) || len(sources) == 0 && !e.Call.Star {
+		panic(errorf(codeWrongObject, "the aggregate function %s cannot be called in this way", e.Text))
+	}
+	c.convertArguments(a.call, a.args)
+
+	for _, term := range terms {
+		at := slices.IndexFunc(sources[a.direct:], func(arg *pgparse.Expr) bool { return c.isSame(arg, term.Value, rows) })
+		switch {
+		case at >= 0:
+			at += a.direct
+		case a.distinct:
+			panic(errorf(codeColumnReference, "in an aggregate with DISTINCT, ORDER BY expressions must appear in argument list"))
+		default:
+			at, a.args = len(a.args), append(a.args, c.resolveUnknown(c.expr(term.Value, rows)))
+		}
+		a.order = append(a.order, newSortKey(at, a.args[at].typ, term))
+	}
+	if a.distinct { // Postgres finds duplicates by sorting, which shows in the order of array_agg
+		for i, x := range a.args {
+			a.order = append(a.order, newSortKey(i, x.typ, pgparse.Term{}))
+		}
+	}
+	if e.Call.Filter != nil {
+		a.filter = c.boolean(c.expr(e.Call.Filter, rows), "FILTER")
+	}
+	return a
+}
+
+// accumulator is the state of an aggregate in one group.
+type accumulator struct {
+	state     pgtype.State
+	sizeBytes int       // that have been charged for the state
+	rows      [][]value // that wait to be sorted
+	seen      *rowSet
+}
+
+func (acc *accumulator) add(args []value, kept *account) {
+	check(acc.state.Add(args))
+	if size := acc.state.Size(); size > acc.sizeBytes {
+		kept.charge(size - acc.sizeBytes)
+		acc.sizeBytes = size
+	}
+}
+
+// feed takes the arguments of the current row. scratch has room for them.
+func (a *aggregate) feed(acc *accumulator, scratch []value, kept *account) {
+	if a.filter != nil && !isTrue(a.filter.eval()) {
+		return
+	}
+	args := scratch[:len(a.args)]
+	for i := a.direct; i < len(args); i++ {
+		args[i] = a.args[i].eval()
+	}
+	if a.order == nil {
+		acc.add(args, kept)
+		return
+	}
+
+	clear(args[:a.direct])
+	if a.distinct {
+		if acc.seen == nil {
+			acc.seen = newRowSet(typesOf(a.args), kept)
+		}
+		if _, isNew := acc.seen.add(args); !isNew {
+			return
+		}
+	}
+	acc.rows = append(acc.rows, kept.keep(args))
+}
+
+func (a *aggregate) finish(c *compiler, acc *accumulator, kept *account) value {
+	if acc.rows != nil {
+		direct := evalAll(nil, a.args[:a.direct])
+		for _, row := range c.sortRows(acc.rows, a.order) {
+			copy(row, direct)
+			acc.add(row[:len(a.call.Args)], kept)
+		}
+	}
+	return must(acc.state.Result())
+}
+
+// group is the rows that have the same keys.
+type group struct {
+	key, saved   []value // the key ends with the number of the set
+	accumulators []accumulator
+}
+
+const accumulatorBytes = 96
+
+// loop returns the loop over the groups of a join's rows.
+func (g *grouping) loop(c *compiler, from *join) loop {
+	if g.sets == nil {
+		g.sets = [][]int{nil}
+	}
+	g.saved = g.saved.without(g.saved.without(from.frames()))
+	g.askForExtreme(from)
+
+	return func(yield func() bool) bool {
+		kept := c.newAccount()
+		defer kept.release()
+		count, isCounted := g.countTable(from)
+		groups := g.gather(c, from, isCounted, kept)
+
+		for _, each := range groups {
+			c.tick()
+			row := g.frame.useOwnRow()
+			copy(row, each.key)
+			if each.saved != nil {
+				g.saved.restore(each.saved)
+			}
+			for i, a := range g.aggregates {
+				row[a.result.at] = count
+				if !isCounted {
+					row[a.result.at] = a.finish(c, &each.accumulators[i], kept)
+				}
+			}
+			if (g.having == nil || isTrue(g.having.eval())) && !yield() {
+				return false
+			}
+		}
+		return true
+	}
+}
+
+// gather reads the rows of a join into groups, unless isCounted says that they are not needed.
+func (g *grouping) gather(c *compiler, from *join, isCounted bool, kept *account) (groups []*group) {
+	newGroup := func(key []value) *group {
+		kept.charge(accumulatorBytes * (1 + len(g.aggregates)))
+		each := &group{key: kept.keep(key), accumulators: make([]accumulator, len(g.aggregates))}
+		for i, a := range g.aggregates {
+			each.accumulators[i].state = a.call.NewState(c.Env)
+		}
+		groups = append(groups, each)
+		return each
+	}
+
+	keys, widest := make([]*expr, len(g.keys)), 0
+	for i, k := range g.keys {
+		keys[i] = k.value
+	}
+	for _, a := range g.aggregates {
+		widest = max(widest, len(a.args))
+	}
+	index := newRowSet(append(typesOf(keys), pgtype.Int8), kept)
+	key, scratch := make([]value, len(keys)+1), make([]value, widest)
+	totals := make([]*group, len(g.sets)) // a set without keys has its group even if there are no rows
+	for n, set := range g.sets {
+		if len(set) == 0 {
+			key[len(keys)] = int64(n)
+			index.add(key)
+			totals[n] = newGroup(key)
+		}
+	}
+	if isCounted {
+		return groups
+	}
+
+	var values []value
+	from.run(func() bool {
+		values = evalAll(values, keys)
+		for n, set := range g.sets {
+			each := totals[n]
+			if each == nil {
+				clear(key)
+				for _, at := range set {
+					key[at] = values[at]
+				}
+				key[len(keys)] = int64(n)
+				at, isNew := index.add(key)
+				if isNew {
+					newGroup(key).saved = g.saved.save(kept)
+				}
+				each = groups[at]
+			}
+			for i, a := range g.aggregates {
+				a.feed(&each.accumulators[i], scratch, kept)
+			}
+		}
+		return !from.isOrdered // see askForExtreme
+	})
+	return groups
+}
+
+// only returns the aggregate of a query that has one plain aggregate and no keys, and otherwise nil.
+func (g *grouping) only() *aggregate {
+	if len(g.keys) > 0 || len(g.aggregates) != 1 || g.aggregates[0].filter != nil || g.aggregates[0].order != nil {
+		return nil
+	}
+	return g.aggregates[0]
+}
+
+// askForExtreme asks the join for the order in which its first row has the result of a lone min or max.
+func (g *grouping) askForExtreme(from *join) {
+	if a := g.only(); a != nil && (a.source.Text == "min" || a.source.Text == "max") && a.args[0].frame != nil {
+		from.order = []orderTerm{{a.args[0].frame, a.args[0].at, a.source.Text == "max"}}
+	}
+}
+
+// countTable returns count(*) of a whole table without reading it, and false for any other query.
+func (g *grouping) countTable(from *join) (value, bool) {
+	a := g.only()
+	if a == nil || len(a.args) > 0 || len(from.conditions) > 0 || len(from.steps) != 1 {
+		return nil, false
+	}
+	if s := from.steps[0]; s.table != nil && s.revision == nil {
+		return int64(must(s.table.Count())), true
+	}
+	return nil, false
+}

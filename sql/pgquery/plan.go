@@ -1,0 +1,222 @@
+package pgquery
+
+import (
+	"context"
+	"slices"
+
+	"aergo/sql/pgparse"
+	"aergo/sql/pgtype"
+)
+
+type value = pgtype.Value
+
+// The SQLSTATE codes that only this package reports.
+const (
+	codeNegativeLimit     = "2201W"
+	codeNegativeOffset    = "2201X"
+	codeFrameOffset       = "22013"
+	codeNullValue         = "22004"
+	codeNoMemory          = "53200"
+	codeDuplicateColumn   = "42701"
+	codeDuplicateAlias    = "42712"
+	codeWrongObject       = "42809"
+	codeCannotCast        = "42846"
+	codeUndefinedFunction = "42883"
+	codeGenerated         = "428C9"
+	codeColumnReference   = "42P10"
+	codeNoType            = "42P18"
+	codeRecursion         = "42P19"
+	codeWindowing         = "42P20"
+)
+
+// Options are what a statement runs with.
+type Options struct {
+	Env      *pgtype.Env
+	Catalogs []Catalog // asked before the store
+	Store    Store
+	// Params are the types that the client states for $1, $2 and so on, and 0 where it states none.
+	Params []pgtype.Type
+	// Values are those of the parameters, if they are known already. Only AS OF needs them that early.
+	Values []pgtype.Value
+	// MemoryBytes bounds the rows that the statement keeps. 0 stands for 256 MiB.
+	MemoryBytes int64
+	// Reserve, if it is not nil, is asked before the statement takes more memory, and told with a negative
+	// amount when it returns some.
+	Reserve func(moreBytes int64) error
+}
+
+// Plan is a statement that is ready to run once.
+type Plan struct {
+	Columns []Column // nil if it answers with no rows
+	Params  []pgtype.Type
+
+	compiler *compiler
+	result   *relation
+	change   *change // nil for a query
+}
+
+// compiler holds the state of one statement while it is compiled and while it runs. Its methods, and the
+// closures that they return, panic at the first error; the exported functions recover.
+type compiler struct {
+	Options
+	ctx context.Context
+
+	revision string   // of tables that state none
+	views    []string // that are being expanded
+	used     []*frame // by the query that is being compiled: see record
+	volatile int      // calls of volatile functions so far
+	guarded  int      // depth of constructs such as CASE, which may skip their operands
+	nodes    int      // expressions and tables so far
+
+	bound     map[*pgparse.Expr]binding // the columns that stars have been expanded to
+	common    map[*pgparse.CommonTable]*commonTable
+	constants []*expr   // evaluated before any row, as Postgres does
+	changes   []*change // those inside WITH
+	joins     []*join   // for Explain
+	written   map[rowID]bool
+
+	memory memory
+	ticks  uint
+}
+
+// failure carries an error through a panic.
+type failure struct{ err error }
+
+func check(err error) {
+	if err != nil {
+		panic(failure{err})
+	}
+}
+
+func must[T any](v T, err error) T {
+	check(err)
+	return v
+}
+
+func errorf(code, format string, args ...any) failure {
+	return failure{pgparse.Errorf(code, format, args...)}
+}
+
+func unsupported(format string, args ...any) failure {
+	return failure{pgparse.Unsupported(format, args...)}
+}
+
+// catch stores in err the error that a function has panicked with, and lets other panics pass.
+func catch(err *error) {
+	switch cause := recover().(type) {
+	case nil:
+	case failure:
+		*err = cause.err
+	case *pgparse.Error:
+		*err = cause
+	default:
+		panic(cause)
+	}
+}
+
+func newCompiler(ctx context.Context, opts Options) *compiler {
+	c := &compiler{Options: opts, ctx: ctx}
+	c.Params = slices.Clone(opts.Params)
+	c.memory = newMemory(opts.MemoryBytes, opts.Reserve)
+	return c
+}
+
+// Compile resolves and types a statement. ctx also bounds running it.
+func Compile(ctx context.Context, st *pgparse.Statement, opts Options) (p *Plan, err error) {
+	defer catch(&err)
+
+	c := newCompiler(ctx, opts)
+	for len(c.Params) < st.Params {
+		c.Params = append(c.Params, 0)
+	}
+	p = &Plan{compiler: c}
+	if st.Change != nil {
+		p.change = c.change(st.Change, &scope{}, true)
+		p.result = p.change.relation
+	} else {
+		p.result = c.settle(c.queryAt(st.Query, &scope{}, true))
+	}
+	if p.change == nil || p.result.columns != nil {
+		p.Columns = append([]Column{}, p.result.columns...)
+	}
+	for i, col := range p.Columns {
+		p.Columns[i].Mod = modOf(col)
+	}
+
+	for i, t := range c.Params {
+		if t == 0 || t == pgtype.Unknown {
+			c.Params[i] = pgtype.Text
+		}
+	}
+	p.Params = c.Params
+	return p, nil
+}
+
+// Run calls fn with each row of the answer, which is valid until fn returns. It returns the number of rows
+// that a query has answered with, or that a change has affected.
+func (p *Plan) Run(params []pgtype.Value, fn func(row []pgtype.Value) error) (count uint64, err error) {
+	c := p.compiler
+	defer c.memory.close()
+	defer catch(&err)
+
+	if len(params) < len(c.Params) {
+		return 0, pgparse.Errorf(pgparse.CodeNoParameter, "there is no parameter $%d", len(params)+1)
+	}
+	c.Values = params
+	for _, x := range c.constants {
+		x.eval()
+	}
+
+	p.result.run(func(row []value) bool {
+		count++
+		check(fn(row))
+		return true
+	})
+	for _, inner := range c.changes {
+		inner.finish()
+	}
+	if p.change != nil {
+		count = p.change.count
+	}
+	return count, nil
+}
+
+// CompileExpr compiles an expression over the columns of a row. Its value is converted as if it were assigned
+// to the column as, unless that has no type.
+func CompileExpr(
+	ctx context.Context, e *pgparse.Expr, columns []Column, as Column, opts Options,
+) (f func(row []pgtype.Value) (pgtype.Value, error), err error) {
+	defer catch(&err)
+
+	c := newCompiler(ctx, opts)
+	in := newFrame(len(columns))
+	x := c.expr(e, (&scope{clause: "this expression"}).with(c.rangeOver("", in, columns)))
+	if as.Type != 0 {
+		x = c.assign(x, as)
+	}
+	return func(row []value) (v value, err error) {
+		defer catch(&err)
+		in.row = row
+		return x.eval(), nil
+	}, nil
+}
+
+// tick counts a unit of work, and now and then checks whether the statement was canceled.
+func (c *compiler) tick() {
+	c.ticks++
+	if c.ticks%1024 == 0 {
+		check(c.ctx.Err())
+	}
+}
+
+// maxNodes bounds a compiled statement. Views and BETWEEN can make it much larger than its text.
+const maxNodes = 1 << 21
+
+// countNode counts a part of the compiled statement.
+func (c *compiler) countNode() {
+	c.tick()
+	c.nodes++
+	if c.nodes > maxNodes {
+		panic(errorf(pgparse.CodeLimit, "the statement has more than %d parts, counting those of its views", maxNodes))
+	}
+}

@@ -1,0 +1,261 @@
+package pgquery
+
+import (
+	"slices"
+	"strings"
+
+	"aergo/sql/pgparse"
+	"aergo/sql/pgtype"
+)
+
+// scope is the names that an expression can use.
+type scope struct {
+	parent *scope
+	names
+	clause string     // for messages about what is not allowed there
+	output *selection // if aggregates and window functions are allowed, the query that computes them
+	sets   *setCalls  // if set-returning functions are allowed
+}
+
+// names are the tables of a FROM, and the columns that need no table's name, in the order of a star.
+type names struct {
+	tables  []*rangeVar
+	columns []*column
+}
+
+// rangeVar is a table under the name that FROM gives it.
+type rangeVar struct {
+	name    string
+	columns []*column
+	frame   *frame // nil for a join, and for a subquery that was merged into its parent
+}
+
+// column is a column that can be named.
+type column struct {
+	Column
+	owner *rangeVar    // nil for a column that USING merges
+	value func() *expr // also marks the column as read
+}
+
+// binding is a column, with the scope that has it.
+type binding struct {
+	column *column
+	scope  *scope
+}
+
+// with returns a scope at the same level that also has some names.
+func (sc *scope) with(more names) *scope {
+	out := *sc
+	out.names = sc.names.join(more)
+	return &out
+}
+
+// in returns the scope for a clause that allows neither aggregates, windows nor sets.
+func (sc *scope) in(clause string) *scope {
+	return &scope{parent: sc.parent, names: sc.names, clause: clause}
+}
+
+func (n names) join(more names) names {
+	for _, t := range more.tables {
+		if t.name != "" && n.table(t.name) != nil {
+			panic(errorf(codeDuplicateAlias, "table name %q specified more than once", t.name))
+		}
+	}
+	return names{slices.Concat(n.tables, more.tables), slices.Concat(n.columns, more.columns)}
+}
+
+func (n names) table(name string) *rangeVar {
+	for _, t := range n.tables {
+		if t.name == name {
+			return t
+		}
+	}
+	return nil
+}
+
+// rangeOver returns the names of a table whose rows a frame holds.
+func (c *compiler) rangeOver(name string, f *frame, columns []Column) names {
+	t := &rangeVar{name: name, frame: f, columns: make([]*column, len(columns))}
+	all := make([]column, len(columns))
+	for i, col := range columns {
+		all[i] = column{Column: col, owner: t, value: func() *expr { return slot(f, i, col) }}
+		t.columns[i] = &all[i]
+	}
+	return names{[]*rangeVar{t}, t.columns}
+}
+
+// slot returns the expression for a value of a frame.
+func slot(f *frame, at int, col Column) *expr {
+	f.markRead(at)
+	return &expr{
+		typ: col.Type, mod: modOf(col), fields: col.fields, ignoresCase: col.IgnoresCase,
+		uses: frames{f}, frame: f, at: at, eval: func() value { return f.row[at] },
+	}
+}
+
+// modOf returns the modifier of a column. Zero is one only for the types that count digits of seconds.
+func modOf(col Column) pgtype.Mod {
+	if col.Mod == 0 && col.Type != pgtype.Time && col.Type != pgtype.Timestamp && col.Type != pgtype.TimestampZ {
+		return pgtype.NoMod
+	}
+	return col.Mod
+}
+
+// findAmong returns the column of a name, or nil. With folds, it looks for the name in other capitals.
+func findAmong(columns []*column, name string, folds bool) (found *column) {
+	for _, col := range columns {
+		if col.Name != name && (!folds || !col.IgnoresCase || !strings.EqualFold(col.Name, name)) {
+			continue
+		}
+		if found != nil {
+			panic(errorf(pgparse.CodeAmbiguousColumn, "column reference %q is ambiguous", name))
+		}
+		found = col
+	}
+	return found
+}
+
+// findTable returns the innermost table of a name, and its scope.
+func (sc *scope) findTable(name string) (*rangeVar, *scope) {
+	for ; sc != nil; sc = sc.parent {
+		if t := sc.table(name); t != nil {
+			return t, sc
+		}
+	}
+	return nil, nil
+}
+
+// findColumn returns the column that an expression names. Its column is nil if there is none.
+//
+// A field of a nested value is a column with dots in its name, so a.b is the column b of the table a, or else
+// the column "a.b".
+func (c *compiler) findColumn(e *pgparse.Expr, sc *scope) binding {
+	if b, ok := c.bound[e]; ok {
+		return b
+	}
+	for _, folds := range [...]bool{false, true} {
+		for skip := 0; skip < min(len(e.Names)-1, 3); skip++ { // a database and a schema may come first
+			if t, at := sc.findTable(e.Names[skip]); t != nil {
+				if col := findAmong(t.columns, strings.Join(e.Names[skip+1:], "."), folds); col != nil {
+					return binding{col, at}
+				}
+			}
+		}
+		name := strings.Join(e.Names, ".")
+		for at := sc; at != nil; at = at.parent {
+			if col := findAmong(at.columns, name, folds); col != nil {
+				return binding{col, at}
+			}
+		}
+	}
+	return binding{}
+}
+
+// maxHintedColumns bounds the columns that a hint lists.
+const maxHintedColumns = 30
+
+// columnRef compiles the name of a column, or that of a table, which stands for its whole row.
+func (c *compiler) columnRef(e *pgparse.Expr, sc *scope) *expr {
+	if b := c.findColumn(e, sc); b.column != nil {
+		return c.read(b)
+	}
+	if t, _ := sc.findTable(e.Names[0]); t != nil && len(e.Names) == 1 {
+		return c.wholeRow(e, sc)
+	}
+
+	err := pgparse.Errorf(pgparse.CodeUndefinedColumn, "column %q does not exist", e.Names[0])
+	if n := len(e.Names); n > 1 {
+		err.Message = "column " + strings.Join(e.Names, ".") + " does not exist"
+		if t, _ := sc.findTable(e.Names[n-2]); t == nil {
+			err = missingTable(e.Names[n-2])
+		}
+	}
+	if len(sc.tables) == 1 && len(sc.columns) <= maxHintedColumns {
+		var all []string
+		for _, item := range c.expandStar(&pgparse.Expr{}, sc) {
+			all = append(all, item.Name())
+		}
+		err.Help = "the columns of " + sc.tables[0].name + " are " + strings.Join(all, ", ")
+	}
+	err.At = e.At
+	panic(failure{err})
+}
+
+func missingTable(name string) *pgparse.Error {
+	return pgparse.Errorf(pgparse.CodeUndefinedTable, "missing FROM-clause entry for table %q", name)
+}
+
+// read returns the value of a column, which after GROUP BY is that of the group.
+func (c *compiler) read(b binding) *expr {
+	var x *expr
+	if s := b.scope.output; s != nil {
+		x = s.grouping.read(b.column)
+	} else {
+		x = b.column.value()
+	}
+	c.use(x.uses)
+	return x
+}
+
+// expandStar returns an item for each column that a star stands for.
+func (c *compiler) expandStar(e *pgparse.Expr, sc *scope) (items []pgparse.Item) {
+	columns, at := sc.columns, sc
+	if len(e.Names) > 0 {
+		var t *rangeVar
+		t, at = sc.findTable(e.Names[len(e.Names)-1])
+		if t == nil {
+			panic(failure{missingTable(e.Names[len(e.Names)-1])})
+		}
+		columns = t.columns
+	} else if len(sc.tables) == 0 {
+		panic(errorf(pgparse.CodeSyntax, "SELECT * with no tables specified is not valid"))
+	}
+
+	if c.bound == nil {
+		c.bound = map[*pgparse.Expr]binding{}
+	}
+	for _, col := range columns {
+		if !col.IsHidden {
+			ref := &pgparse.Expr{Op: pgparse.Column, Names: []string{col.Name}}
+			c.bound[ref] = binding{col, at}
+			items = append(items, pgparse.Item{Value: ref})
+		}
+	}
+	return items
+}
+
+// maxColumns bounds the columns of an answer.
+const maxColumns = 2000
+
+// expandItems returns the items of a list with their stars expanded.
+func (c *compiler) expandItems(items []pgparse.Item, sc *scope) (all []pgparse.Item) {
+	for _, item := range items {
+		switch e := item.Value; {
+		case e.Op == pgparse.Star:
+			all = append(all, c.expandStar(e, sc)...)
+		case e.Op == pgparse.Field && e.Text == "":
+			for _, f := range c.fieldsOf(c.expr(e.Args[0], &scope{parent: sc.parent, names: sc.names, sets: newSetCalls()})) {
+				all = append(all, pgparse.Item{Value: &pgparse.Expr{Op: pgparse.Field, Text: f.Name, Args: e.Args}})
+			}
+		default:
+			all = append(all, item)
+		}
+		if len(all) > maxColumns {
+			panic(errorf(pgparse.CodeLimit, "a list has more than %d columns", maxColumns))
+		}
+	}
+	return all
+}
+
+// isSame reports whether two expressions are the same, but for the spelling of their columns.
+func (c *compiler) isSame(a, b *pgparse.Expr, sc *scope) bool {
+	c.tick()
+	if a == nil || b == nil || a == b {
+		return a == b
+	}
+	if a.Op == pgparse.Column && b.Op == pgparse.Column {
+		first, second := c.findColumn(a, sc).column, c.findColumn(b, sc).column
+		return first == second && (first != nil || slices.Equal(a.Names, b.Names))
+	}
+	return a.IsLike(b, func(a, b *pgparse.Expr) bool { return c.isSame(a, b, sc) })
+}

@@ -1,0 +1,276 @@
+package pgquery
+
+import (
+	"slices"
+
+	"aergo/sql/pgparse"
+	"aergo/sql/pgtype"
+)
+
+// subquery compiles a query inside an expression.
+func (c *compiler) subquery(q *pgparse.Query, sc *scope) *relation { return c.settle(c.query(q, sc)) }
+
+// overRows returns an expression that eval computes from the rows of a query. If the query is not correlated,
+// eval runs once.
+func (c *compiler) overRows(t pgtype.Type, r *relation, eval func() value) *expr {
+	x := derive(t, eval)
+	x.uses = r.uses
+	x.isVolatile = r.isVolatile && len(r.uses) > 0
+	return c.fold(x)
+}
+
+func (c *compiler) exists(q *pgparse.Query, sc *scope) *expr {
+	r := c.subquery(q, sc)
+	run := r.run
+	if s := r.simple; s != nil { // its columns do not matter
+		run = func(yield func([]value) bool) bool { return s.from.run(func() bool { return yield(nil) }) }
+	}
+	return c.overRows(pgtype.Bool, r, func() value {
+		found := false
+		run(func([]value) bool {
+			found = true
+			return false
+		})
+		return found
+	})
+}
+
+// onlyRow returns the row of a query, or NULLs if it has none.
+func onlyRow(r *relation) []value {
+	var only []value
+	r.run(func(row []value) bool {
+		if only != nil {
+			panic(errorf(pgparse.CodeCardinality, "more than one row returned by a subquery used as an expression"))
+		}
+		only = slices.Clone(row)
+		return true
+	})
+	if only == nil {
+		return make([]value, len(r.columns))
+	}
+	return only
+}
+
+func onlyColumn(r *relation) Column {
+	if len(r.columns) != 1 {
+		panic(errorf(pgparse.CodeSyntax, "subquery must return only one column"))
+	}
+	return r.columns[0]
+}
+
+func (c *compiler) scalarSubquery(q *pgparse.Query, sc *scope) *expr {
+	r := c.subquery(q, sc)
+	col := onlyColumn(r)
+	x := c.overRows(col.Type, r, func() value { return onlyRow(r)[0] })
+	x.mod, x.fields = modOf(col), col.fields
+	return x
+}
+
+// rowSubquery returns an expression for each column of a query that has at most one row. Evaluating the first
+// of them runs the query.
+func (c *compiler) rowSubquery(q *pgparse.Query, sc *scope) []*expr {
+	r := c.subquery(q, sc)
+	whole := c.overRows(pgtype.RecordType, r, func() value { return onlyRow(r) })
+	var row []value
+	all := make([]*expr, len(r.columns))
+	for i, col := range r.columns {
+		all[i] = derive(col.Type, func() value {
+			if i == 0 || !whole.isVolatile || row == nil {
+				row, _ = whole.eval().([]value)
+			}
+			return row[i]
+		}, whole)
+	}
+	return all
+}
+
+func (c *compiler) arraySubquery(q *pgparse.Query, sc *scope) *expr {
+	r := c.subquery(q, sc)
+	col := onlyColumn(r)
+	kept := c.newAccount()
+	x := c.overRows(arrayOf(col.Type), r, func() value {
+		kept.release()
+		a := pgtype.Array{Lower: 1}
+		r.run(func(row []value) bool {
+			kept.charge(rowBytes(row))
+			a.Elements = append(a.Elements, row[0])
+			return true
+		})
+		return a
+	})
+	x.fields = col.fields
+	return x
+}
+
+// quantifiedSubquery compiles x IN (query), x operator ANY (query), or ALL.
+func (c *compiler) quantifiedSubquery(operator string, isAll bool, e *pgparse.Expr, sc *scope) *expr {
+	var left []*expr
+	if e.Args[0].Op == pgparse.Row {
+		left = c.members(e.Args[0], sc)
+	} else {
+		left = []*expr{c.expr(e.Args[0], sc)}
+	}
+
+	r := *c.subquery(e.Query, sc)
+	if len(r.columns) != len(left) {
+		panic(errorf(pgparse.CodeSyntax, "subquery has %d columns, but is compared with %d", len(r.columns), len(left)))
+	}
+	r.isVolatile = r.isVolatile && len(r.uses) > 0 // otherwise it runs once
+	return c.quantify(operator, isAll, left, &r)
+}
+
+// quantifier compares some values with each row of a relation. ANY looks for a row for which the test is
+// true, and ALL for one for which it is false.
+type quantifier struct {
+	compiler *compiler
+	rows     *relation
+	frame    *frame // has the row that test reads
+	test     *expr
+	isAll    bool
+
+	// If the rows are the same each time, they are kept.
+	isKept    bool
+	all       [][]value
+	left      []*expr // if equal rows can be found by a hash: the operands of test
+	right     []*expr
+	set       *rowSet
+	withNulls [][]value
+	values    []value
+}
+
+func (c *compiler) quantify(operator string, isAll bool, left []*expr, rows *relation) *expr {
+	q := &quantifier{compiler: c, rows: rows, frame: newFrame(len(left)), isAll: isAll}
+	held, sets, right := make([]*expr, len(left)), make([]func(), len(left)), make([]*expr, len(left))
+	for i, col := range rows.columns {
+		held[i], sets[i] = hold(left[i])
+		right[i] = slot(q.frame, i, col)
+	}
+	q.test = c.compareRows(operator, held, right)
+
+	if operator == "=" && !isAll || operator == "<>" && isAll && len(left) == 1 {
+		for _, part := range appendConjuncts(nil, q.test) {
+			if k := part.comparison; k != nil && isHashable(k.left.typ, k.right.typ) {
+				q.left, q.right = append(q.left, k.left), append(q.right, k.right)
+			}
+		}
+		if len(q.left) != len(left) {
+			q.left, q.right = nil, nil
+		}
+	}
+
+	source := &expr{uses: rows.uses, isVolatile: rows.isVolatile}
+	x := derive(pgtype.Bool, func() value {
+		for _, set := range sets {
+			set()
+		}
+		return q.decide()
+	}, append(slices.Clone(left), source)...)
+	if k := q.test.comparison; k != nil && operator == "=" && !isAll {
+		x.comparison = &comparison{operator: "in", left: k.left, element: k.right.typ}
+		x.comparison.right = c.fold(derive(pgtype.Unknown, func() value { return q.list(k.right) }, source))
+	}
+	return x
+}
+
+// isHashable reports whether values of two types are equal just if their keys as the first type are.
+func isHashable(a, b pgtype.Type) bool {
+	return a == b && a != pgtype.RecordType || isInteger(a) && isInteger(b) || isText(a) && isText(b)
+}
+
+// each sets the frame to each row until yield returns false.
+func (q *quantifier) each(yield func() bool) {
+	if len(q.rows.uses) > 0 || q.rows.isVolatile {
+		q.rows.run(func(row []value) bool {
+			q.frame.row = row
+			return yield()
+		})
+		return
+	}
+	q.keep()
+	q.eachOf(q.all, yield)
+}
+
+func (q *quantifier) eachOf(rows [][]value, yield func() bool) {
+	for _, row := range rows {
+		q.compiler.tick()
+		q.frame.row = row
+		if !yield() {
+			return
+		}
+	}
+}
+
+// keep reads the rows, unless it has done so before.
+func (q *quantifier) keep() {
+	if q.isKept {
+		return
+	}
+	kept := q.compiler.newAccount()
+	q.all = collect(q.rows, kept)
+	q.isKept = true
+	if q.left == nil {
+		return
+	}
+
+	q.set = newRowSet(typesOf(q.left), kept)
+	q.eachOf(q.all, func() bool {
+		q.values = evalAll(q.values, q.right)
+		if hasNull(q.values) {
+			q.withNulls = append(q.withNulls, q.frame.row)
+		} else {
+			q.set.add(q.values)
+		}
+		return true
+	})
+}
+
+func hasNull(row []value) bool {
+	return slices.ContainsFunc(row, func(v value) bool { return v == nil })
+}
+
+func (q *quantifier) decide() value {
+	var result value = q.isAll
+	look := func() bool {
+		truth, ok := q.test.eval().(bool)
+		switch {
+		case !ok:
+			result = nil
+			return q.set == nil // after a miss in the set, no row can be equal
+		case truth != q.isAll:
+			result = truth
+			return false
+		}
+		return true
+	}
+
+	if len(q.rows.uses) == 0 && !q.rows.isVolatile {
+		q.keep()
+	}
+	if q.set == nil {
+		q.each(look)
+		return result
+	}
+
+	q.values = evalAll(q.values, q.left)
+	if hasNull(q.values) {
+		q.eachOf(q.all, look)
+	} else if _, found := q.set.find(q.values); found {
+		return !q.isAll
+	} else {
+		q.eachOf(q.withNulls, look)
+	}
+	return result
+}
+
+// list returns the values that an expression has for the rows, as an array.
+func (q *quantifier) list(x *expr) value {
+	kept := q.compiler.newAccount()
+	defer kept.release()
+	var a pgtype.Array
+	q.each(func() bool {
+		a.Elements = append(a.Elements, x.eval())
+		kept.charge(rowBytes(a.Elements[len(a.Elements)-1:]))
+		return true
+	})
+	return a
+}

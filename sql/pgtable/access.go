@@ -1,0 +1,118 @@
+package pgtable
+
+import (
+	"math"
+	"slices"
+
+	"aergo/ops/index"
+	"aergo/sql/pgquery"
+)
+
+// prefix is the terms that fix the first columns of a key or an index, and those that bound the next one. It
+// has indexes of terms.
+type prefix struct {
+	equal     []int // with = or "in"
+	low, high int   // -1 for none
+}
+
+func (p prefix) terms() []int {
+	return slices.DeleteFunc(append(slices.Clone(p.equal), p.low, p.high), func(i int) bool { return i < 0 })
+}
+
+// isUsable reports whether stored values can be compared with the value of a term without decoding them.
+func (t *storedTable) isUsable(term pgquery.Term) bool {
+	c := &t.Columns[term.Column]
+	return !isWordSearch(term) && isOrdered(c) && (term.Type == c.Type || isInteger(term.Type) && isInteger(c.Type) || isText(term.Type) && isText(c.Type))
+}
+
+func (t *storedTable) prefixOf(terms []pgquery.Term, columns []int) prefix {
+	p := prefix{low: -1, high: -1}
+	for _, column := range columns {
+		find := func(operators ...string) int {
+			return slices.IndexFunc(terms, func(k pgquery.Term) bool {
+				return k.Column == column && slices.Contains(operators, k.Operator) && t.isUsable(k)
+			})
+		}
+		at := find("=")
+		hasList := slices.ContainsFunc(p.equal, func(i int) bool { return terms[i].Operator == "in" })
+		if at < 0 && !hasList { // two lists would multiply
+			at = find("in")
+		}
+		if at < 0 {
+			p.low, p.high = find(">", ">="), find("<", "<=")
+			break
+		}
+		p.equal = append(p.equal, at)
+	}
+	return p
+}
+
+// guessedListLength is that of the list of an IN.
+const guessedListLength = 10
+
+// rows guesses how many of some rows have a prefix. isUnique says that its equalities leave one row each.
+func (p prefix) rows(all float64, terms []pgquery.Term, isUnique bool) float64 {
+	rows, lists := all, 1.0
+	for _, i := range p.equal {
+		rows = math.Cbrt(rows)
+		if terms[i].Operator == "in" {
+			lists = guessedListLength
+		}
+	}
+	if isUnique {
+		rows = 1
+	}
+	for _, bound := range [...]int{p.low, p.high} {
+		if bound >= 0 {
+			rows /= 4
+		}
+	}
+	return min(rows*lists, all)
+}
+
+// access is a way to search a table.
+type access struct {
+	key     prefix
+	index   *tableIndex // nil for none
+	indexed prefix
+	words   int // the term that an index of words serves; -1 for none
+	rows    float64
+}
+
+func (t *storedTable) chooseAccess(terms []pgquery.Term) access {
+	count, _ := t.Count() // reading the rows meets the error again
+	all := float64(max(count, 1))
+	a := access{key: t.prefixOf(terms, t.sorted), words: -1}
+	isPoint := len(a.key.equal) == len(t.Table.Key)
+	a.rows = a.key.rows(all, terms, isPoint)
+	for i := range t.indexes {
+		d := &t.indexes[i]
+		p := t.prefixOf(terms, d.columns)
+		rows := p.rows(all, terms, d.Origin == index.Unique && len(p.equal) == len(d.columns))
+		if rows < a.rows && !isPoint {
+			a.index, a.indexed, a.rows = d, p, rows
+		}
+	}
+	if at := slices.IndexFunc(terms, isWordSearch); at >= 0 && a.rows > all/wordRowsShare && t.canIndexWords() {
+		a.index, a.words, a.rows = nil, at, all/wordRowsShare
+	}
+	return a
+}
+
+// Estimate implements pgquery.Table. With every access, rows come in the order of their keys.
+func (t *storedTable) Estimate(terms []pgquery.Term) pgquery.Access {
+	a := t.chooseAccess(terms)
+	out := pgquery.Access{Method: "scan", Terms: a.key.terms(), Rows: a.rows, Order: t.sorted}
+	for out.Fixed < len(a.key.equal) && terms[a.key.equal[out.Fixed]].Operator == "=" {
+		out.Fixed++
+	}
+	switch {
+	case a.words >= 0:
+		out.Method, out.Terms = "words", []int{a.words}
+	case a.index != nil:
+		out.Method, out.Terms = "index "+a.index.Name, a.indexed.terms()
+	case len(out.Terms) > 0:
+		out.Method = "key"
+	}
+	return out
+}

@@ -1,0 +1,118 @@
+package pgtable
+
+import (
+	"slices"
+
+	"aergo/sql/pgquery"
+	"aergo/sql/pgtype"
+)
+
+// Conflicts implements pgquery.Writer.
+func (t *target) Conflicts(columns []int, constraint string) (func(row []pgtype.Value) ([]pgtype.Value, error), error) {
+	arbiters, err := t.Arbiters(columns, constraint)
+	if err != nil {
+		return nil, err
+	}
+	var finders []func(row []pgtype.Value) ([]pgtype.Value, error)
+	for _, c := range arbiters {
+		if slices.Equal(c.Columns, t.Table.Key) {
+			finders = append(finders, t.findByKey)
+			continue
+		}
+		u := t.newUniqueRows(c.Columns)
+		t.uniques, finders = append(t.uniques, u), append(finders, u.find)
+	}
+
+	return func(row []pgtype.Value) ([]pgtype.Value, error) {
+		if err := t.checkRow(row); err != nil { // as in Postgres, also if the row is then left out
+			return nil, err
+		}
+		for _, find := range finders {
+			if existing, err := find(row); existing != nil || err != nil {
+				return existing, err
+			}
+		}
+		return nil, nil
+	}, nil
+}
+
+// findByKey returns the row that has the key of another by now, or nil.
+func (t *target) findByKey(row []pgtype.Value) ([]pgtype.Value, error) {
+	if t.hasGeneratedKey() && row[t.Table.Key[0]] == nil {
+		return nil, nil
+	}
+	parts, err := t.keyOf(row)
+	if err != nil {
+		return nil, err
+	}
+	return t.findByID(idOf(parts))
+}
+
+func (t *target) findByID(id pgtype.Value) ([]pgtype.Value, error) {
+	tableID, parts, err := t.locate(id)
+	if err != nil {
+		return nil, err
+	}
+	existing := make([]pgtype.Value, 2*len(t.columns)+1)
+	if exists, err := t.load(existing, tableID, parts); !exists {
+		return nil, err
+	}
+	return existing, nil
+}
+
+// uniqueRows finds rows by the columns of a unique constraint. An index shows the rows from before the
+// statement, and a map those that the statement has written. Either may be out of date, so each is checked
+// against the row as it is by now.
+type uniqueRows struct {
+	target  *target
+	columns []int
+	search  pgquery.Search
+	written map[string]pgtype.Value // IDs of rows by their values
+}
+
+func (t *target) newUniqueRows(columns []int) *uniqueRows {
+	r := pgquery.Request{Values: append(slices.Clone(columns), 2*len(t.columns))}
+	for _, column := range columns {
+		r.Terms = append(r.Terms, pgquery.Term{Column: column, Operator: "=", Type: t.columns[column].Type})
+	}
+	return &uniqueRows{target: t, columns: columns, search: t.Open(r), written: map[string]pgtype.Value{}}
+}
+
+func (u *uniqueRows) keyOf(row []pgtype.Value) string {
+	var key []byte
+	for _, column := range u.columns {
+		key = pgtype.AppendKey(key, u.target.columns[column].Type, row[column])
+	}
+	return string(key)
+}
+
+func (u *uniqueRows) add(row []pgtype.Value) { u.written[u.keyOf(row)] = row[len(row)-1] }
+
+func (u *uniqueRows) find(row []pgtype.Value) ([]pgtype.Value, error) {
+	values := make([]pgtype.Value, len(u.columns))
+	for i, column := range u.columns {
+		if row[column] == nil {
+			return nil, nil
+		}
+		values[i] = row[column]
+	}
+
+	want := u.keyOf(row)
+	id := u.written[want]
+	if id == nil {
+		err := u.search("", values, func(found []pgtype.Value) bool {
+			if u.keyOf(found) == want {
+				id = found[len(found)-1]
+			}
+			return id == nil
+		})
+		if err != nil || id == nil {
+			return nil, err
+		}
+	}
+	existing, err := u.target.findByID(id)
+	if existing == nil || u.keyOf(existing) != want {
+		return nil, err
+	}
+	return existing, nil
+}

@@ -1,0 +1,194 @@
+// Package pgtable presents the tables of a repository to package pgquery: their rows at any revision, the
+// views, aergo's own tables and the functions of contracts.
+//
+// It reads through the key or an index where it can. It turns each changed row into the table operations that
+// aergo sql would make, so merges treat both alike. A stored value that does not fit its column's type is
+// NULL, with a notice.
+package pgtable
+
+import (
+	"context"
+	"errors"
+	"slices"
+
+	"aergo/ops/index"
+	"aergo/ops/query"
+	"aergo/sql/pgparse"
+	"aergo/sql/pgquery"
+	"aergo/sql/pgschema"
+	"aergo/sql/pgtype"
+	"aergo/sql/sqledit"
+	"aergo/sql/sqlquery"
+	"aergo/table"
+	"aergo/table/derived"
+)
+
+// Options are what the statements on a Database run with.
+type Options struct {
+	Env      *pgtype.Env
+	Catalogs []pgquery.Catalog // asked before the repository
+	// Values are those of the statement's parameters, if they are known.
+	Values []pgtype.Value
+	// Reserve is as in pgquery.Options.
+	Reserve func(moreBytes int64) error
+	// IsLocked reports whether another transaction has locked the row with a state key. It may be nil.
+	IsLocked func(stateKey []byte) bool
+	// Explain, if it is not nil, gets the operations for each changed row, which are then not written.
+	Explain func(specs []table.Spec) error
+}
+
+// Database is a repository as one statement sees it. It is for one goroutine.
+type Database struct {
+	ctx       context.Context
+	workspace *sqledit.Workspace
+	opts      Options
+	reader    *query.Reader
+	session   *sqlquery.Session // nil until it is needed
+	indexes   index.Finder
+
+	tables    []*storedTable // that have been named
+	isUsed    bool           // by a call of a contract
+	leftSteps int64          // for the functions of contracts
+}
+
+// Open returns the database of a workspace. ctx is that of the workspace's step.
+func Open(ctx context.Context, w *sqledit.Workspace, opts Options) *Database {
+	return &Database{ctx: ctx, workspace: w, opts: opts, reader: w.Source.Reader(), leftSteps: sqlquery.StatementSteps}
+}
+
+// Close frees what the statement has opened.
+func (db *Database) Close() {
+	db.indexes.Close()
+	if db.session != nil {
+		db.session.Close()
+	}
+}
+
+// IsUsed reports whether a statement has named anything in the repository.
+func (db *Database) IsUsed() bool { return db.isUsed || db.session != nil || db.tables != nil }
+
+func (db *Database) builtins() *sqlquery.Session {
+	if db.session == nil {
+		db.session = sqlquery.NewSession(db.ctx, db.workspace.Source, map[string]bool{})
+	}
+	return db.session
+}
+
+func (db *Database) queryOptions(params []pgtype.Type) pgquery.Options {
+	return pgquery.Options{
+		Env: db.opts.Env, Catalogs: db.opts.Catalogs, Store: store{db}, Params: params, Values: db.opts.Values,
+		MemoryBytes: db.workspace.MemoryBytes, Reserve: db.opts.Reserve,
+	}
+}
+
+// Plan is a statement that is ready to run once.
+type Plan struct {
+	*pgquery.Plan
+	db *Database
+}
+
+// Compile resolves and types a statement. params are the stated types of its parameters, or 0.
+func (db *Database) Compile(st *pgparse.Statement, params []pgtype.Type) (*Plan, error) {
+	p, err := pgquery.Compile(db.ctx, st, db.queryOptions(params))
+	if err != nil {
+		return nil, err
+	}
+	return &Plan{p, db}, nil
+}
+
+// Run is like pgquery.Plan.Run. The workspace needs a script if the statement changes or locks rows.
+func (p *Plan) Run(params []pgtype.Value, fn func(row []pgtype.Value) error) (count uint64, err error) {
+	count, err = p.Plan.Run(params, fn)
+	if err != nil {
+		return 0, err
+	}
+	return count, p.db.finish()
+}
+
+// CompileExpr is like pgquery.CompileExpr.
+func (db *Database) CompileExpr(
+	e *pgparse.Expr, columns []pgquery.Column, as pgquery.Column,
+) (func(row []pgtype.Value) (pgtype.Value, error), error) {
+	return pgquery.CompileExpr(db.ctx, e, columns, as, db.queryOptions(nil))
+}
+
+// Insert adds rows that have values for some columns of a table, or for all visible ones if columns is nil.
+// The values have the types of their columns.
+func (db *Database) Insert(tableName string, columns []string, rows [][]pgtype.Value) (count uint64, err error) {
+	if err := pgquery.Insert(db.ctx, &pgparse.Source{Name: tableName}, columns, rows, db.queryOptions(nil)); err != nil {
+		return 0, err
+	}
+	return uint64(len(rows)), db.finish()
+}
+
+// LeftOut returns the exceptions that the statement has read as NULL, and the stale results of formulas in
+// the columns that it has read.
+func (db *Database) LeftOut() (exceptions []table.Exceptions, stale []derived.Stale, err error) {
+	for _, t := range db.tables {
+		exceptions = append(exceptions, t.exceptions...)
+		if t.read == nil {
+			continue
+		}
+		found, err := t.rows.StaleResults(db.ctx, func(column string) bool { return slices.Contains(t.read, column) })
+		if err != nil {
+			return nil, nil, err
+		}
+		stale = append(stale, found...)
+	}
+	return exceptions, stale, nil
+}
+
+// store implements pgquery.Store.
+type store struct{ *Database }
+
+// Relation implements pgquery.Store.
+func (s store) Relation(schema, name, revision string) (*pgquery.Relation, error) {
+	name = pgschema.StoredName(schema, name)
+	t, err := s.findTable(name, revision)
+	switch {
+	case err != nil:
+		return nil, err
+	case t != nil:
+		return &pgquery.Relation{Columns: t.columns, Table: t}, nil
+	}
+	return s.findView(name, revision)
+}
+
+// findTable returns a table, or nil if there is none. A table that was not defined in Postgres' dialect also
+// answers to its name in other capitals.
+func (db *Database) findTable(name, revision string) (*storedTable, error) {
+	for _, t := range db.tables {
+		if t.Name == name && t.revision == revision {
+			return t, nil
+		}
+	}
+
+	rows, err := db.reader.Table(db.ctx, name, revision)
+	if errors.Is(err, query.ErrNoTable) {
+		return db.findTableIgnoringCase(name, revision)
+	}
+	if err != nil {
+		return nil, err
+	}
+	t, err := db.newTable(name, revision, rows)
+	if err != nil {
+		return nil, err
+	}
+	db.tables = append(db.tables, t)
+	return t, nil
+}
+
+func (db *Database) findTableIgnoringCase(name, revision string) (*storedTable, error) {
+	other, err := sqlquery.FindTable(db.ctx, db.workspace.Source, name, revision)
+	if errors.Is(err, query.ErrNoTable) || other == name {
+		return nil, nil
+	}
+	if err != nil {
+		return nil, err
+	}
+	t, err := db.findTable(other, revision)
+	if t == nil || slices.ContainsFunc(t.columns, func(c pgquery.Column) bool { return !c.IgnoresCase }) {
+		return nil, err
+	}
+	return t, nil
+}

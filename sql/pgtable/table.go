@@ -1,0 +1,230 @@
+package pgtable
+
+import (
+	"slices"
+
+	"aergo/ops/columnar"
+	"aergo/ops/index"
+	"aergo/ops/query"
+	"aergo/sql/pgparse"
+	"aergo/sql/pgquery"
+	"aergo/sql/pgschema"
+	"aergo/sql/pgtype"
+	"aergo/table"
+	"aergo/table/value"
+)
+
+// storedTable is a table at a revision. It implements pgquery.Table.
+type storedTable struct {
+	*pgschema.Table
+	db       *Database
+	revision string
+	rows     *query.TableReader
+	columns  []pgquery.Column
+
+	isShown bool  // its fields are read by the names of their columns, since these have no IDs
+	sorted  []int // the first columns of the key, as far as rows are sorted by their values
+	indexes []tableIndex
+	count   *uint64 // nil until it is needed
+
+	read       []string // the names of the columns that the statement has read
+	exceptions []table.Exceptions
+	isNoted    map[cell]bool // among the exceptions
+}
+
+type tableIndex struct {
+	index.Definition
+	columns []int
+}
+
+type cell struct {
+	tuple  string
+	column int
+}
+
+func (db *Database) newTable(name, revision string, rows *query.TableReader) (*storedTable, error) {
+	t := &storedTable{Table: pgschema.Of(name, rows.Schema), db: db, revision: revision, rows: rows}
+	if t.Table == nil {
+		found, err := db.builtins().InferColumns(rows)
+		if err != nil {
+			return nil, err
+		}
+		t.Table, t.isShown = pgschema.OfColumns(name, rows.Schema, found), true
+	}
+
+	isOrdered, err := t.checkKeyKinds()
+	if err != nil {
+		return nil, err
+	}
+	for _, at := range t.Table.Key {
+		if !isOrdered || !isKeyed(&t.Columns[at]) {
+			break
+		}
+		t.sorted = append(t.sorted, at)
+	}
+	for _, c := range t.Columns {
+		t.columns = append(t.columns, describe(c))
+	}
+
+	if !t.isShown && index.IsSupported(rows.Repository()) {
+		for _, d := range index.Of(name, rows.Schema) {
+			each := tableIndex{Definition: d}
+			for _, column := range d.Columns {
+				each.columns = append(each.columns, t.Column(column))
+			}
+			t.indexes = append(t.indexes, each)
+		}
+	}
+	return t, nil
+}
+
+func describe(c pgschema.Column) pgquery.Column {
+	return pgquery.Column{Name: c.Name, Type: c.Type, Mod: c.Mod, IsHidden: c.IsHidden, IgnoresCase: !c.IsDeclared}
+}
+
+// firstInteger is above all encoded texts and below all encoded integers (see package key).
+const firstInteger = 0x03
+
+// checkKeyKinds reports whether all keys begin with the kind of value that their column has. A column whose
+// type has widened keeps its old keys, and integers are not sorted among texts.
+func (t *storedTable) checkKeyKinds() (bool, error) {
+	first := &t.Columns[t.Table.Key[0]]
+	if first.IsDeclared || first.Storage == value.TypeBytes {
+		return true, nil
+	}
+	from, to := []byte{firstInteger}, []byte(nil)
+	if first.Storage == value.TypeInteger {
+		from, to = nil, from
+	}
+	cursor := t.rows.Rows(t.db.ctx)
+	return !cursor.Seek(from, to), cursor.Err()
+}
+
+func isInteger(t pgtype.Type) bool { return t == pgtype.Int2 || t == pgtype.Int4 || t == pgtype.Int8 }
+
+func isText(t pgtype.Type) bool { return t == pgtype.Text || t == pgtype.Varchar || t == pgtype.Name }
+
+// isOrdered reports whether aergo compares the stored values of a column as Postgres does.
+func isOrdered(c *pgschema.Column) bool {
+	if c.Storage != c.Type.Storage() {
+		return false
+	}
+	switch c.Type {
+	case pgtype.Numeric, pgtype.Bool, pgtype.Bytea, pgtype.UUID, pgtype.Date, pgtype.Timestamp, pgtype.TimestampZ:
+		return true
+	}
+	return isInteger(c.Type) || isText(c.Type)
+}
+
+// isKeyed reports whether keys are sorted by the values of a column, and equal values have equal keys.
+func isKeyed(c *pgschema.Column) bool {
+	return isOrdered(c) && c.Type != pgtype.Numeric && c.Type != pgtype.TimestampZ && c.Type != pgtype.Bool
+}
+
+// Count implements pgquery.Table.
+func (t *storedTable) Count() (uint64, error) {
+	if t.count == nil {
+		n, err := t.rows.Count(t.db.ctx, nil, nil)
+		if err != nil {
+			return 0, err
+		}
+		t.count = &n
+	}
+	return *t.count, nil
+}
+
+// Key implements pgquery.Table. A table that was given its primary key later is stored under a hidden one.
+func (t *storedTable) Key() []int {
+	for _, c := range t.Constraints {
+		if c.Kind == pgschema.PrimaryKey {
+			return c.Columns
+		}
+	}
+	return t.Table.Key
+}
+
+// field returns how a column is read.
+func (t *storedTable) field(column int, isShown bool) columnar.Field {
+	c := &t.Columns[column]
+	switch part := slices.Index(t.Table.Key, column); {
+	case part >= 0:
+		return columnar.Field{InKey: true, Part: part, Type: c.Storage}
+	case isShown:
+		return columnar.Field{Name: c.Name, Type: c.Storage}
+	}
+	return columnar.Field{Name: c.ID, Type: c.Storage}
+}
+
+// loadValue returns a value with its content: rows hold only the names of long values.
+func (db *Database) loadValue(enc []byte) ([]byte, error) {
+	if !value.IsLong(enc) {
+		return enc, nil
+	}
+	return db.reader.ReadValue(db.ctx, enc)
+}
+
+// decode returns a stored value as a value of a type. Every value can be shown as a text.
+func decode(t pgtype.Type, enc []byte) (pgtype.Value, bool) {
+	v, ok := pgtype.Decode(t, enc)
+	if !ok && isText(t) {
+		return string(value.AppendPlain(nil, enc)), true
+	}
+	if !ok {
+		return nil, false
+	}
+	return v, true
+}
+
+func errMisfit(c pgquery.Column, enc []byte) error {
+	err := pgparse.Errorf(pgparse.CodeOutOfRange, "column %s: %.40s is not a value of type %s", c.Name, value.AppendPlain(nil, enc), c.Type)
+	return err.WithHint("convert it with CAST(x AS NUMERIC) or CAST(x AS TEXT)")
+}
+
+// setMisfit deals with a stored value that needs more than pgtype.Decode. It sets the column of a row, or the
+// text of its exception if showsException.
+func (t *storedTable) setMisfit(row []pgtype.Value, column int, enc, tuple []byte, showsException bool) error {
+	enc, err := t.db.loadValue(enc)
+	if err != nil {
+		return err
+	}
+	c := &t.Columns[column]
+	var ok bool
+	if row[column], ok = decode(c.Type, enc); ok {
+		return nil
+	}
+
+	text := string(value.AppendPlain(nil, enc))
+	if slices.Contains(t.Table.Key, column) { // a key holds decimals and truth values as texts
+		if v, err := pgtype.Parse(t.db.opts.Env, c.Type, text); err == nil {
+			row[column] = v
+			return nil
+		}
+	}
+	switch {
+	case showsException:
+		row[len(t.columns)+column] = text
+	case value.KindOf(enc) != value.KindText:
+		return errMisfit(t.columns[column], enc)
+	default:
+		t.noteException(column, enc, tuple)
+	}
+	return nil
+}
+
+// maxNotedCells bounds what is remembered to count each exception once, however often it is read.
+const maxNotedCells = 1 << 16
+
+func (t *storedTable) noteException(column int, enc, tuple []byte) {
+	at := cell{string(tuple), column}
+	if t.isNoted[at] {
+		return
+	}
+	if t.isNoted == nil {
+		t.isNoted = map[cell]bool{}
+	}
+	if len(t.isNoted) < maxNotedCells {
+		t.isNoted[at] = true
+	}
+	c := &t.Columns[column]
+	t.exceptions = table.AddException(t.exceptions, t.Name, &table.Column{Name: c.Name, Type: c.Storage}, tuple, enc)
+}

@@ -1,0 +1,264 @@
+package pgtable
+
+import (
+	"slices"
+	"strings"
+
+	"aergo/format"
+	"aergo/ops/edit"
+	"aergo/repo/state/key"
+	"aergo/sql/pgparse"
+	"aergo/sql/pgquery"
+	"aergo/sql/pgschema"
+	"aergo/sql/pgtype"
+	"aergo/table"
+	"aergo/table/value"
+)
+
+// target is a table that a statement changes. It implements pgquery.Writer.
+type target struct {
+	*storedTable
+	checks  []rowCheck
+	nextKey func() string // for a table whose key is hidden; nil until it is needed
+	uniques []*uniqueRows // that ON CONFLICT searches
+}
+
+// rowCheck is a CHECK that no rule of the table enforces.
+type rowCheck struct {
+	constraint *pgschema.Constraint
+	test       func(row []pgtype.Value) (pgtype.Value, error)
+}
+
+// Target implements pgquery.Store.
+func (s store) Target(schema, name string, columns []string) (*pgquery.Target, error) {
+	found, err := s.findTable(pgschema.StoredName(schema, name), "")
+	if err != nil {
+		return nil, err
+	}
+	if found == nil {
+		if view, _ := s.findView(pgschema.StoredName(schema, name), ""); view != nil {
+			return nil, pgparse.Unsupported("changing the view %q", name).WithHint("change the rows of its tables")
+		}
+		return nil, pgquery.MissingRelation(schema, name, 0)
+	}
+	if found.isShown && found.rows.Schema.IsOpen() {
+		found = found.withColumns(columns)
+	}
+
+	t, err := s.newTarget(found)
+	if err != nil {
+		return nil, err
+	}
+	out := &pgquery.Target{Name: t.Name, Relation: pgquery.Relation{Columns: t.columns, Table: found}, Writer: t}
+	for _, c := range t.Columns {
+		out.Rules = append(out.Rules, pgquery.ColumnRule{
+			Default: c.Default, Generated: c.Generated, IsIdentity: c.Identity == pgschema.IdentityAlways,
+			NeverRounds: !c.IsDeclared, // no other way of writing to such a column rounds
+		})
+	}
+	return out, nil
+}
+
+// withColumns returns a table that declares no columns as if it had some more, of any type.
+func (t *storedTable) withColumns(names []string) *storedTable {
+	wider, described := *t, *t.Table
+	wider.Table = &described
+	for _, name := range names {
+		if !slices.ContainsFunc(wider.columns, func(c pgquery.Column) bool { return strings.EqualFold(c.Name, name) }) {
+			c := pgschema.Column{Name: name, Storage: value.TypeAny, Type: pgtype.Text, Mod: pgtype.NoMod}
+			wider.Columns, wider.columns = append(slices.Clip(wider.Columns), c), append(slices.Clip(wider.columns), describe(c))
+		}
+	}
+	return &wider
+}
+
+func (db *Database) newTarget(stored *storedTable) (*target, error) {
+	t := &target{storedTable: stored}
+	for _, c := range t.Constraints {
+		if c.Kind != pgschema.Check || c.Rule != "" {
+			continue
+		}
+		e, err := pgparse.ParseExpr(c.Check)
+		if err != nil {
+			return nil, err
+		}
+		test, err := db.CompileExpr(e, t.columns, pgquery.Column{Name: c.Name, Type: pgtype.Bool})
+		if err != nil {
+			return nil, err
+		}
+		t.checks = append(t.checks, rowCheck{c, test})
+	}
+	return t, nil
+}
+
+// id returns the name under which the table's rows are stored, which stays when the table is renamed.
+func (t *storedTable) id() (string, error) {
+	schemas, err := t.db.workspace.Script.Schemas()
+	if err != nil {
+		return "", err
+	}
+	return schemas.TableID(t.Name)
+}
+
+// locate returns the ID of the table, and the key of a row with an ID.
+func (t *storedTable) locate(rowID pgtype.Value) (tableID string, parts []key.Component, err error) {
+	tuple, _ := rowID.(string)
+	if parts, err = key.Decode([]byte(tuple)); err != nil {
+		return "", nil, err
+	}
+	tableID, err = t.id()
+	return tableID, parts, err
+}
+
+func idOf(parts []key.Component) string {
+	var tuple []byte
+	for _, part := range parts {
+		tuple = key.Append(tuple, part)
+	}
+	return string(tuple)
+}
+
+// Lock implements pgquery.Table. A row of an earlier revision cannot change.
+func (t *storedTable) Lock(id string) error {
+	if t.revision != "" || t.db.workspace.Script == nil {
+		return nil
+	}
+	tableID, parts, err := t.locate(id)
+	if err == nil {
+		t.db.workspace.NoteRewrite(edit.Rewrite{Table: tableID, Key: parts})
+	}
+	return err
+}
+
+// IsLocked implements pgquery.Table.
+func (t *storedTable) IsLocked(id string) (bool, error) {
+	if t.revision != "" || t.db.workspace.Script == nil || t.db.opts.IsLocked == nil {
+		return false, nil
+	}
+	tableID, err := t.id()
+	return err == nil && t.db.opts.IsLocked(append(key.TablePrefix(tableID), id...)), err
+}
+
+// checkRow refuses a row that breaks a constraint which the table's rules do not enforce.
+func (t *target) checkRow(row []pgtype.Value) error {
+	env, row := t.db.opts.Env, row[:len(t.columns)]
+	if err := t.CheckNotNull(env, row); err != nil {
+		return err
+	}
+	for _, c := range t.checks {
+		holds, err := c.test(row)
+		if err != nil {
+			return err
+		}
+		if holds == false {
+			return t.Violation(env, c.constraint, row)
+		}
+	}
+	return nil
+}
+
+// encode returns the value of a column as it is stored. In a column of any type, clients see texts, and a
+// text that is written like a number or a truth value is stored as one.
+func (t *target) encode(column int, v pgtype.Value) ([]byte, error) {
+	c := &t.Columns[column]
+	if text, ok := v.(string); ok && c.Storage == value.TypeAny && !c.IsDeclared {
+		if enc, err := value.ParsePlain(nil, value.TypeAny, []byte(text)); err == nil && string(value.AppendPlain(nil, enc)) == text {
+			return enc, nil
+		}
+	}
+	return pgtype.EncodeFor(nil, c.Storage, c.Type, v)
+}
+
+// keyOf returns the key that a row's values give it.
+func (t *target) keyOf(row []pgtype.Value) (parts []key.Component, err error) {
+	for _, column := range t.Table.Key {
+		c := &t.Columns[column]
+		if row[column] == nil {
+			return nil, pgparse.Errorf("23502", "null value in column %q of relation %q violates not-null constraint", c.Name, t.Name)
+		}
+		enc, err := t.encode(column, row[column])
+		if err != nil {
+			return nil, err
+		}
+		part, ok := format.KeyOf(c.Storage, enc)
+		if !ok {
+			return nil, pgparse.Unsupported("%.40s in the key column %q", value.AppendPlain(nil, enc), c.Name)
+		}
+		parts = append(parts, part)
+	}
+	return parts, nil
+}
+
+// Reload implements pgquery.Writer.
+func (t *target) Reload(row []pgtype.Value) error {
+	if t.db.opts.Explain != nil {
+		return nil
+	}
+	tableID, parts, err := t.locate(row[len(row)-1])
+	if err == nil {
+		_, err = t.load(row, tableID, parts)
+	}
+	return err
+}
+
+// load sets a row to what the table has under a key by now, and reports whether it has such a row. A long
+// value that the statement has just written stays as it is in row.
+func (t *target) load(row []pgtype.Value, tableID string, parts []key.Component) (bool, error) {
+	script := t.db.workspace.Script
+	parts, exists, err := script.Find(tableID, parts)
+	if err != nil || !exists {
+		return false, err
+	}
+	fields, _, err := script.Row(tableID, parts)
+	if err != nil {
+		return false, err
+	}
+
+	id := idOf(parts)
+	row[len(row)-1] = id
+	for column, c := range t.columns {
+		var enc []byte
+		if part := slices.Index(t.Table.Key, column); part >= 0 && part < len(parts) {
+			if enc, err = format.ValueOf(nil, parts[part]); err != nil {
+				return false, err
+			}
+		} else if at := slices.IndexFunc(fields, func(f value.Field) bool { return f.Name == c.Name }); at >= 0 {
+			enc = fields[at].Enc
+		}
+
+		switch {
+		case enc == nil:
+			row[column] = nil
+		case !value.IsLong(enc) || row[column] == nil:
+			if err := t.setMisfit(row, column, enc, []byte(id), false); err != nil {
+				return false, err
+			}
+		}
+	}
+	return true, nil
+}
+
+// write adds the operations that take a row from old to next, either of which may be nil. All changes of a
+// statement pass through here. The rows are valid only during the call.
+func (t *target) write(old, next []pgtype.Value, specs ...table.Spec) error {
+	db := t.db
+	if db.opts.Explain != nil {
+		return db.opts.Explain(specs)
+	}
+	if err := db.workspace.Write(specs...); err != nil {
+		row := next
+		if row == nil {
+			row = old
+		}
+		return t.Explain(db.opts.Env, edit.WrapRefusal(err), row[:len(t.columns)])
+	}
+	if next != nil {
+		for _, u := range t.uniques {
+			u.add(next)
+		}
+	}
+	return nil
+}
+
+// finish ends a statement that has run without an error.
+func (db *Database) finish() error { return db.ctx.Err() }

@@ -1,0 +1,188 @@
+package pgtable
+
+import (
+	"bytes"
+	"math/big"
+	"slices"
+
+	"aergo/format/keyless"
+	"aergo/ops/edit"
+	"aergo/repo/state/key"
+	"aergo/sql/pgquery"
+	"aergo/sql/pgtype"
+	"aergo/table"
+	"aergo/table/value"
+)
+
+// Insert implements pgquery.Writer.
+func (t *target) Insert(row []pgtype.Value) error {
+	tableID, err := t.id()
+	if err != nil {
+		return err
+	}
+	if first := t.Table.Key[0]; t.hasGeneratedKey() && row[first] == nil {
+		if row[first], err = t.newKey(tableID); err != nil {
+			return err
+		}
+	}
+	if err := t.checkRow(row); err != nil {
+		return err
+	}
+
+	spec := table.Spec{Code: table.Insert, Table: tableID, Whole: true}
+	if spec.Key, err = t.keyOf(row); err != nil {
+		return err
+	}
+	for column, c := range t.columns {
+		if row[column] == nil || slices.Contains(t.Table.Key, column) {
+			continue
+		}
+		enc, err := t.encode(column, row[column])
+		if err != nil {
+			return err
+		}
+		spec.Fields = append(spec.Fields, value.Field{Name: c.Name, Enc: enc})
+	}
+	row[len(row)-1] = idOf(spec.Key)
+	return t.write(nil, row, spec)
+}
+
+func (t *target) hasGeneratedKey() bool {
+	return len(t.Table.Key) == 1 && t.columns[t.Table.Key[0]].Name == keyless.Column
+}
+
+// newKey returns a generated key that sorts after all others.
+func (t *target) newKey(tableID string) (pgtype.Value, error) {
+	if t.nextKey == nil {
+		last, err := t.db.workspace.LastKey(t.db.ctx, tableID)
+		if err != nil {
+			return nil, err
+		}
+		t.nextKey = keyless.KeysAfter(last)
+	}
+	return t.nextKey(), nil
+}
+
+// Delete implements pgquery.Writer.
+func (t *target) Delete(old []pgtype.Value) error {
+	tableID, parts, err := t.locate(old[len(old)-1])
+	if err != nil {
+		return err
+	}
+	return t.write(old, nil, table.Spec{Code: table.Del, Table: tableID, Key: parts})
+}
+
+// rowUpdate is what an UPDATE does to a row.
+type rowUpdate struct {
+	put, incr []value.Field
+	same      []string // the columns that get the value that they have
+	movesKey  bool
+}
+
+// Update implements pgquery.Writer. It writes only the columns that change. An addition to a number becomes
+// an incr, which merges with those of other branches.
+func (t *target) Update(old, next []pgtype.Value, assigned []pgquery.Assigned) error {
+	if err := t.checkRow(next); err != nil {
+		return err
+	}
+	tableID, parts, err := t.locate(old[len(old)-1])
+	if err != nil {
+		return err
+	}
+	var u rowUpdate
+	for _, a := range assigned {
+		if err := t.compareColumn(&u, a, old, next); err != nil {
+			return err
+		}
+	}
+
+	var specs []table.Spec
+	to := parts
+	if u.movesKey {
+		if specs, to, err = t.move(tableID, parts, next); err != nil {
+			return err
+		}
+		next[len(next)-1] = idOf(to)
+	}
+	if u.put != nil {
+		specs = append(specs, table.Spec{Code: table.Put, Table: tableID, Key: to, Fields: u.put})
+	}
+	if u.incr != nil {
+		specs = append(specs, table.Spec{Code: table.Incr, Table: tableID, Key: to, Fields: u.incr})
+	}
+
+	if (specs == nil || u.same != nil) && t.db.opts.Explain == nil {
+		t.db.workspace.NoteRewrite(edit.Rewrite{Table: tableID, Key: parts, Columns: u.same})
+	}
+	if specs == nil {
+		return nil
+	}
+	return t.write(old, next, specs...)
+}
+
+// compareColumn adds the change of one column to an update.
+func (t *target) compareColumn(u *rowUpdate, a pgquery.Assigned, old, next []pgtype.Value) error {
+	after, err := t.encode(a.Column, next[a.Column])
+	if err != nil {
+		return err
+	}
+	before, _ := t.encode(a.Column, old[a.Column]) // a value that cannot be encoded differs from after
+	name, isKey := t.columns[a.Column].Name, slices.Contains(t.Table.Key, a.Column)
+
+	// An exception reads as NULL. SET price = NULL clears it, but SET price = price * 2 leaves it.
+	mayClearException := next[a.Column] == nil && !a.ReadsRow && t.exceptions != nil
+	switch {
+	case bytes.Equal(before, after) && !mayClearException:
+		if !a.IsAddition && !isKey {
+			u.same = append(u.same, name)
+		}
+	case isKey:
+		u.movesKey = true
+	default:
+		if added := difference(before, after); a.IsAddition && added != nil {
+			u.incr = append(u.incr, value.Field{Name: name, Enc: added})
+		} else {
+			u.put = append(u.put, value.Field{Name: name, Enc: after})
+		}
+	}
+	return nil
+}
+
+// difference returns the shortest number that turns before into after, digits included, or nil if none does.
+func difference(before, after []byte) []byte {
+	a, isNumber := value.AsNumber(before)
+	b, isAlsoNumber := value.AsNumber(after)
+	if !isNumber || !isAlsoNumber || b.Scale < a.Scale {
+		return nil
+	}
+	ten := big.NewInt(10)
+	n := new(big.Int).Exp(ten, big.NewInt(int64(b.Scale-a.Scale)), nil)
+	n.Sub(b.Coefficient, n.Mul(n, a.Coefficient))
+	if n.Sign() == 0 {
+		return nil
+	}
+
+	scale := b.Scale
+	for a.Scale == b.Scale && scale > 0 && new(big.Int).Rem(n, ten).Sign() == 0 {
+		n.Quo(n, ten)
+		scale--
+	}
+	enc, err := value.AppendDecimal(nil, n, scale)
+	if err != nil {
+		return nil
+	}
+	return enc
+}
+
+// move returns the operations that give a row the key of next, and that key.
+func (t *target) move(tableID string, from []key.Component, next []pgtype.Value) ([]table.Spec, []key.Component, error) {
+	to, err := t.keyOf(next)
+	if err != nil {
+		return nil, nil, err
+	}
+	fields, _, err := t.db.workspace.Script.Row(tableID, from)
+	return []table.Spec{
+		{Code: table.Del, Table: tableID, Key: from},
+		{Code: table.Insert, Table: tableID, Key: to, Fields: fields, Whole: true},
+	}, to, err
+}
