@@ -32,9 +32,9 @@ type txBlock struct {
 	statements int // that have run
 
 	locks       []locks.Request // in the order in which they were taken
-	lockAnswers lockAnswers
-	isBehind    bool // the last statement has taken a lock: see catchUp
-	checksReads bool // at COMMIT, as SERIALIZABLE does
+	lockCalls   int             // whose results its steps keep
+	isBehind    bool            // the last statement has taken a lock: see catchUp
+	checksReads bool            // at COMMIT, as SERIALIZABLE does
 }
 
 type savepoint struct {
@@ -71,11 +71,19 @@ func (s *session) transaction() (*database.Transaction, error) {
 	return s.block.tx, err
 }
 
+// noteBegin fixes the time that now() shows, unless an earlier statement has.
+func (b *txBlock) noteBegin() {
+	if b.began.IsZero() {
+		b.began = time.Now()
+	}
+}
+
 func (s *session) begin(modes command.Modes) error {
 	if s.block.isExplicit {
 		s.notice(levelWarning, errorf(codeInTransaction, "", "there is already a transaction in progress"))
 	}
 	s.block.isExplicit = true
+	s.block.noteBegin()
 	return s.setModes(command.SetModes{Modes: modes})
 }
 
@@ -137,7 +145,7 @@ func (s *session) commitSoFar(ctx context.Context, message string) (database.Com
 		}
 	}
 	b.tx.Close()
-	b.tx, b.lockAnswers, b.checksReads = nil, lockAnswers{}, false
+	b.tx, b.lockCalls, b.checksReads = nil, 0, false
 	return done, nil
 }
 
@@ -147,14 +155,13 @@ func (s *session) writeChanges(ctx context.Context, message string) (done databa
 	if b.tx == nil {
 		return done, nil
 	}
-	if err := s.awaitRowLocks(ctx); err != nil {
+	if err := s.lockForCommit(ctx); err != nil {
 		return done, err
 	}
 
 	opts := database.CommitOptions{Message: message, Redo: s.redo()}
 	opts.AsOne = b.isExplicit
 	opts.Serializable = b.checksReads || s.settings.modes().Isolation == "serializable"
-	b.lockAnswers.rewind()
 	s.isCommitting = true
 	done, err = b.tx.Commit(ctx, opts)
 	s.isCommitting = false

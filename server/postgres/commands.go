@@ -40,6 +40,12 @@ func (s *session) describeCommand(st *statement) error {
 		for _, name := range names {
 			st.columns = append(st.columns, textColumns(name)...)
 		}
+	case command.Execute:
+		prepared, err := s.statement(c.Name)
+		if err == nil {
+			st.columns = prepared.columns
+		}
+		return err
 	case command.Fetch:
 		cursor, err := s.portal(c.Name)
 		if err == nil && !c.Moves {
@@ -71,6 +77,8 @@ func (s *session) runCommand(ctx context.Context, p *portal) (tag string, err er
 		err = s.show(p, c.Name)
 	case command.Discard:
 		return "DISCARD " + c.What, s.discard(c.What)
+	case command.Prepare:
+		err = s.runPrepare(c)
 	case command.Deallocate:
 		return s.deallocateNamed(c.Name)
 	case command.Declare:

@@ -194,7 +194,7 @@ func (b *batch) insert(ctx context.Context) error {
 
 	b.count += uint64(len(rows))
 	b.rows, b.sizeBytes = nil, 0
-	return s.block.tx.RunStep(ctx, sqledit.Step{Changes: true, SizeBytes: size, Run: func(ctx context.Context, w *sqledit.Workspace) error {
+	return s.runStep(ctx, sqledit.Step{Changes: true, SizeBytes: size, Run: func(ctx context.Context, w *sqledit.Workspace) error {
 		db := pgtable.Open(ctx, w, s.tableOptions(ctx, w))
 		defer db.Close()
 		_, err := db.Insert(name, columns, rows)

@@ -28,7 +28,7 @@ func (s *session) declare(ctx context.Context, p *portal, c command.Declare) err
 	if err != nil {
 		return err
 	}
-	if c.WithHold && (st.changes || st.locksRows()) {
+	if c.WithHold && (st.changes || st.lock != nil) {
 		return errorf(codeUnsupported, "", "a cursor WITH HOLD can only read")
 	}
 	return s.openPortal(c.Name, &portal{statement: st, values: p.values, cursor: cursor{isDeclared: true, withHold: c.WithHold}})

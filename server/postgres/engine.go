@@ -3,7 +3,6 @@ package postgres
 import (
 	"context"
 	"encoding/binary"
-	"time"
 
 	"aergo/repo/shape"
 	"aergo/server/postgres/database"
@@ -21,19 +20,18 @@ type rowFunc = func(values []pgtype.Value) error
 
 // env returns what the values of the session's statements depend on, without a catalog.
 func (s *session) env() *pgtype.Env {
-	now := time.Now()
-	if s.block.began.IsZero() {
-		s.block.began = now
-	}
-	return &pgtype.Env{Transaction: s.block.began, Statement: now}
+	s.block.noteBegin()
+	env := &pgtype.Env{Transaction: s.block.began}
+	s.settings.formatValues(env)
+	return env
 }
 
 // tableOptions returns the options for a statement in a workspace.
 func (s *session) tableOptions(ctx context.Context, w *sqledit.Workspace) pgtable.Options {
-	env := s.env()
+	env, in := s.env(), inputsOf(ctx)
 	system := s.catalog.Open(ctx, w)
-	env.Catalog = system
-	return pgtable.Options{Env: env, Catalogs: []pgquery.Catalog{system}, Reserve: s.reserveQuery}
+	env.Catalog, env.Statement, env.Random = system, in.began, in.random
+	return pgtable.Options{Env: env, Catalogs: []pgquery.Catalog{system, sessionFunctions{ctx, s}}, Reserve: s.reserveQuery}
 }
 
 // runSQL runs a query or a change, and calls fn with its rows. It returns the number for its completion tag.
@@ -68,7 +66,7 @@ func (s *session) runSQL(ctx context.Context, p *portal, fn rowFunc) (count uint
 		_, err := s.runTrees(ctx, w, st, values, func([]pgtype.Value) error { return nil })
 		return err
 	}
-	err = tx.RunStep(ctx, step)
+	err = s.runStep(ctx, step)
 	first = nil // the step outlasts the answer
 	return count, st.addPosition(err)
 }
@@ -89,6 +87,7 @@ func (s *session) runTrees(
 ) (count uint64, err error) {
 	opts := s.tableOptions(ctx, w)
 	opts.Values = values
+	opts.IsLocked = func(key []byte) bool { return s.isRowLocked(ctx, key, st.lock) }
 	if isExplainedChange(st) {
 		opts.Explain = explainOperations(fn)
 	}

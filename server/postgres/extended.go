@@ -7,6 +7,7 @@ import (
 
 	"aergo/server/postgres/command"
 	"aergo/sql/pgparse"
+	"aergo/sql/pgtype"
 )
 
 // What a connection may keep.
@@ -16,37 +17,45 @@ const (
 	maxPortals        = 64
 )
 
-// parse prepares a statement under a name.
+// parse answers a Parse message.
 func (s *session) parse(msg *pgproto3.Parse) error {
 	if msg.Name == "" {
 		s.deallocate("")
 	}
-	if s.statements[msg.Name] != nil {
-		return errorf(codeTwoStatements, "", "prepared statement %.40q already exists", msg.Name)
-	}
-	if err := s.checkStatementFits(len(msg.Name) + len(msg.Query)); err != nil {
-		return err
-	}
-
 	sql, at := command.Cut(msg.Query, 0)
 	if next, _ := command.Cut(msg.Query, at+len(sql)); next != "" {
 		return errorf(pgparse.CodeSyntax, "prepare them one by one", "a prepared statement cannot contain several statements")
 	}
-	st, err := s.prepare(sql, msg.ParameterOIDs)
+	if err := s.prepareNamed(msg.Name, sql, msg.ParameterOIDs); err != nil {
+		return err
+	}
+	s.send(&pgproto3.ParseComplete{})
+	return nil
+}
+
+// prepareNamed prepares a statement, and keeps it.
+func (s *session) prepareNamed(name, sql string, stated []uint32) error {
+	if s.statements[name] != nil {
+		return errorf(codeTwoStatements, "", "prepared statement %.40q already exists", name)
+	}
+	if err := s.checkStatementFits(len(name) + len(sql)); err != nil {
+		return err
+	}
+
+	st, err := s.prepare(sql, stated)
 	if err != nil {
 		return err
 	}
-	if err := s.checkStatementFits(st.sizeBytes(msg.Name)); err != nil {
+	if err := s.checkStatementFits(st.sizeBytes(name)); err != nil {
 		return err
 	}
-	if err := s.reserveKept(st.sizeBytes(msg.Name)); err != nil {
+	if err := s.reserveKept(st.sizeBytes(name)); err != nil {
 		return err
 	}
 
 	st.tree = nil
-	s.statements[msg.Name] = st
-	s.statementBytes += st.sizeBytes(msg.Name)
-	s.send(&pgproto3.ParseComplete{})
+	s.statements[name] = st
+	s.statementBytes += st.sizeBytes(name)
 	return nil
 }
 
@@ -101,12 +110,17 @@ func (s *session) bind(msg *pgproto3.Bind) error {
 	}
 
 	p, env := &portal{statement: st, formats: wanted}, s.wireEnv()
+	sizeBytes := 0
 	for i, data := range msg.Parameters {
 		v, err := readParameter(env, st.params[i], given.isBinary(i), data)
 		if err != nil {
 			return fmt.Errorf("parameter $%d: %w", i+1, err)
 		}
 		p.values = append(p.values, v)
+		sizeBytes += pgtype.Size(v)
+		if sizeBytes > maxStatementBytes { // arrays take many times their text
+			return errorf(codeLimit, "", "the parameters of a statement can take at most %d MiB", maxStatementBytes>>20)
+		}
 	}
 	if err := s.openPortal(msg.DestinationPortal, p); err != nil {
 		return err

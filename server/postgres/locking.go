@@ -7,6 +7,7 @@ import (
 
 	"aergo/server/postgres/command"
 	"aergo/server/postgres/locks"
+	"aergo/sql/pgparse"
 	"aergo/sql/sqledit"
 )
 
@@ -15,10 +16,12 @@ import (
 // that the check finds nothing.
 
 const (
-	// maxLocks bounds the locks of a connection. Rows beyond it are only checked at COMMIT.
+	// maxLocks bounds the locks of a connection.
 	maxLocks = 4096
+	// maxRowLocks bounds those on rows. Further rows are only checked at COMMIT.
+	maxRowLocks = maxLocks * 3 / 4
 	// maxLockingRuns bounds how often a query with FOR UPDATE runs because its rows keep changing.
-	maxLockingRuns = 16
+	maxLockingRuns = 64
 )
 
 // The kinds of locks.
@@ -41,19 +44,29 @@ func (s *session) lockName(kind, name string) string {
 	return scope + "\x00" + kind + name
 }
 
+func lockMode(isShared bool) locks.Mode {
+	if isShared {
+		return locks.Shared
+	}
+	return locks.Exclusive
+}
+
 // acquire takes a lock, and adds it to held.
 func (s *session) acquire(ctx context.Context, held *[]locks.Request, req locks.Request, waits bool) error {
 	if len(s.locks)+len(s.block.locks) >= maxLocks {
 		return errorf(codeNoMemory, "release some", "a connection can hold at most %d locks", maxLocks)
 	}
-	if most := s.settings.duration("lock_timeout"); most > 0 {
+	if most := s.settings.duration("lock_timeout"); most > 0 && waits {
 		var cancel context.CancelFunc
 		ctx, cancel = context.WithTimeoutCause(ctx, most, errorf(codeLockBusy, "", "canceling statement due to lock timeout"))
 		defer cancel()
 	}
-	err := s.server.locks.Acquire(ctx, locks.Owner(s.id), req, waits)
+	err := s.server.locks.Acquire(ctx, locks.Owner(s.id), req, waits && !s.isCommitting)
 	if err == nil {
 		*held = append(*held, req)
+	}
+	if errors.Is(err, locks.ErrBusy) && waits { // the holder may be waiting for this commit to end
+		return sqledit.ErrOvertaken
 	}
 	return err
 }
@@ -66,8 +79,9 @@ func (s *session) releaseLocks(held *[]locks.Request, keep int) {
 	*held = (*held)[:keep]
 }
 
-// runLocking runs a query with FOR UPDATE, and locks its rows. If another connection has written one of them
-// since the transaction's state, the transaction moves on to the newest state and the query runs again.
+// runLocking runs a statement with FOR UPDATE, and locks its rows. If another connection has written one of
+// them since the transaction's state, the transaction moves on to the newest state and the statement runs
+// again. Where that is not possible, the commit finds out whether the rows have changed.
 func (s *session) runLocking(p *portal, answer func() error) error {
 	tx, err := s.transaction()
 	if err != nil {
@@ -75,51 +89,99 @@ func (s *session) runLocking(p *portal, answer func() error) error {
 	}
 	before, hadChanges := tx.Position(), tx.HasChanges()
 	err = answer()
-	for run := 1; err == nil && run < maxLockingRuns; run++ {
+	for run := 1; err == nil; run++ {
 		keys := tx.WrittenKeys()
-		err = s.runCancelable(verbPrepare, func(ctx context.Context) error { return s.lockRows(ctx, keys, p.waitsForRows()) })
-		if err != nil && s.held != nil {
-			s.out = s.out[:s.held.from]
+		err = s.runCancelable(verbPrepare, func(ctx context.Context) error { return s.lockRows(ctx, keys, p.lock) })
+		isStale := err == nil && tx.IsWrittenSince(keys)
+		if isStale && s.settings.wantsOneState() {
+			err = sqledit.ErrOvertaken
 		}
-		if err != nil || s.held == nil || !tx.IsWrittenSince(keys) || !s.mayAdvance(hadChanges) {
-			break
+		mayRerun := s.held != nil && s.mayAdvance(hadChanges) && run < maxLockingRuns
+		if err == nil && (!isStale || !mayRerun) {
+			return nil
 		}
 
-		s.out = s.out[:s.held.from]
-		s.held.to = s.held.from
-		if err = s.advance(before, hadChanges); err == nil {
+		s.dropHeldAnswer()
+		if err == nil {
+			err = s.advance(before, hadChanges)
+		}
+		if err == nil {
 			err = s.rerun()
 		}
 	}
 	return err
 }
 
-func (s *session) lockRows(ctx context.Context, keys [][]byte, waits bool) error {
-	b := &s.block
-	held := map[string]bool{}
-	for _, req := range b.locks {
-		held[req.Name] = true
+// missingRowLocks returns the names of the locks on some rows that the transaction does not hold yet.
+func (s *session) missingRowLocks(keys [][]byte) (names []string) {
+	seen := map[string]bool{}
+	for _, req := range s.block.locks {
+		seen[req.Name] = true
 	}
 	for _, key := range keys {
 		name := s.lockName(rowLock, string(key))
-		if held[name] || len(s.locks)+len(b.locks) >= maxLocks*3/4 {
-			continue
+		if !seen[name] {
+			seen[name] = true
+			names = append(names, name)
 		}
-		held[name] = true
-		if err := s.acquire(ctx, &b.locks, locks.Request{Name: name}, waits); err != nil {
+	}
+	return names
+}
+
+// hasRoomForRowLock reports whether a row lock leaves enough for the other kinds.
+func (s *session) hasRoomForRowLock() bool { return len(s.locks)+len(s.block.locks) < maxRowLocks }
+
+func (s *session) lockRows(ctx context.Context, keys [][]byte, how *pgparse.Lock) error {
+	for _, name := range s.missingRowLocks(keys) {
+		if !s.hasRoomForRowLock() {
+			break
+		}
+		if err := s.acquire(ctx, &s.block.locks, locks.Request{Name: name, Mode: lockMode(how.IsShared)}, !how.NoWait); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// awaitRowLocks waits, before a commit, for the connections that have locked rows which it writes.
-func (s *session) awaitRowLocks(ctx context.Context) error {
-	if s.server.locks.IsEmpty() {
-		return nil
+// isRowLocked serves SKIP LOCKED. It takes the lock if that is free, so that two workers never pick one row.
+func (s *session) isRowLocked(ctx context.Context, key []byte, how *pgparse.Lock) bool {
+	isFree, _ := s.callLockOnce(ctx, string(key), func() (bool, error) { // a replay that differs fails by its answer
+		req, held := locks.Request{Name: s.lockName(rowLock, string(key)), Mode: lockMode(how.IsShared)}, len(s.block.locks)
+		hasRoom := s.hasRoomForRowLock()
+		err := s.acquire(ctx, &s.block.locks, req, false)
+		if !hasRoom {
+			s.releaseLocks(&s.block.locks, held)
+		}
+		return !errors.Is(err, locks.ErrBusy), nil
+	})
+	return !isFree
+}
+
+// lockForCommit waits for the connections that have locked rows which the transaction writes, and keeps
+// others from locking them until the commit has ended. It holds none of these locks while it waits: the client
+// has not chosen their order, and must not get a deadlock from it.
+func (s *session) lockForCommit(ctx context.Context) error {
+	b := &s.block
+	keys := b.tx.WrittenKeys()
+	if len(keys) > maxRowLocks { // spares a large transaction the names of all its rows
+		keys = slices.DeleteFunc(keys, func(key []byte) bool { return !s.server.locks.IsHeld(s.lockName(rowLock, string(key))) })
 	}
-	isFree := func(key []byte) bool { return !s.server.locks.IsHeld(s.lockName(rowLock, string(key))) }
-	return s.lockRows(ctx, slices.DeleteFunc(s.block.tx.WrittenKeys(), isFree), true)
+
+	names, held := s.missingRowLocks(keys), len(b.locks)
+	for i := 0; i < len(names) && s.hasRoomForRowLock(); i++ {
+		req := locks.Request{Name: names[i], Mode: locks.Commit}
+		err := s.acquire(ctx, &b.locks, req, false)
+		if errors.Is(err, locks.ErrBusy) {
+			s.releaseLocks(&b.locks, held)
+			err = s.acquire(ctx, &b.locks, req, true)
+			names[0], names[i] = names[i], names[0]
+			i = 0
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // mayAdvance reports whether the transaction may move on to a later state. It may not if the client has asked
@@ -135,13 +197,10 @@ func (s *session) advance(to sqledit.Savepoint, hadChanges bool) error {
 	s.startCursors()
 	if !hadChanges {
 		to = sqledit.Savepoint{}
-		b.lockAnswers = lockAnswers{}
 		for i := range b.savepoints {
 			b.savepoints[i].at = to
 		}
 	}
-	b.lockAnswers.rewind()
-	defer func() { b.lockAnswers.isReplay = false }()
 	return b.tx.Advance(s.ctx, to)
 }
 
@@ -149,15 +208,16 @@ func (s *session) advance(to sqledit.Savepoint, hadChanges bool) error {
 // has written. If the transaction cannot move on, its commit checks all that it has read.
 func (s *session) catchUp() error {
 	b := &s.block
-	if !b.isBehind || b.tx == nil {
-		return nil
-	}
+	isBehind := b.isBehind && b.tx != nil && b.tx.IsBehind()
 	b.isBehind = false
-	if b.tx.HasChanges() || !s.mayAdvance(false) {
+	switch {
+	case !isBehind:
+		return nil
+	case s.held != nil, !s.mayAdvance(b.tx.HasChanges()): // a held statement can run again at the commit
 		b.checksReads = true
 		return nil
 	}
-	return s.advance(sqledit.Savepoint{}, false)
+	return s.advance(b.tx.Position(), b.tx.HasChanges())
 }
 
 // lockTables does LOCK TABLE. Only the modes that keep out writers have an effect.
@@ -172,7 +232,7 @@ func (s *session) lockTables(ctx context.Context, c command.Lock) error {
 		return err
 	}
 	for _, name := range c.Tables {
-		req := locks.Request{Name: s.lockName(tableLock, name), IsShared: c.IsShared}
+		req := locks.Request{Name: s.lockName(tableLock, name), Mode: lockMode(c.IsShared)}
 		if err := s.acquire(ctx, &s.block.locks, req, !c.NoWait); err != nil {
 			return err
 		}
@@ -180,75 +240,3 @@ func (s *session) lockTables(ctx context.Context, c command.Lock) error {
 	s.block.isBehind, s.block.checksReads = true, true
 	return nil
 }
-
-// lockAnswers are the results of a transaction's calls of the functions for advisory locks. When its
-// statements run again, the calls get these results and take no lock a second time.
-type lockAnswers struct {
-	results  []bool
-	isReplay bool
-	next     int
-}
-
-// maxLockAnswers bounds the results that a transaction keeps. With more it cannot run again.
-const maxLockAnswers = 1 << 16
-
-func (a *lockAnswers) rewind() {
-	a.isReplay = true
-	a.next = 0
-}
-
-// once calls fn and records its result, or returns the recorded result.
-func (a *lockAnswers) once(fn func() (bool, error)) (bool, error) {
-	if a.isReplay {
-		if a.next == len(a.results) {
-			return false, sqledit.ErrOvertaken
-		}
-		a.next++
-		return a.results[a.next-1], nil
-	}
-	result, err := fn()
-	if err == nil && len(a.results) < maxLockAnswers {
-		a.results = append(a.results, result)
-	}
-	return result, err
-}
-
-// advisoryMode says which of the functions for advisory locks was called.
-type advisoryMode struct{ isShared, forTransaction, waits bool }
-
-// lockAdvisory takes an advisory lock, and reports whether it was free if the mode does not wait.
-func (s *session) lockAdvisory(ctx context.Context, key string, mode advisoryMode) (bool, error) {
-	return s.block.lockAnswers.once(func() (bool, error) {
-		held := &s.locks
-		if mode.forTransaction {
-			held = &s.block.locks
-		}
-		err := s.acquire(ctx, held, locks.Request{Name: s.lockName(advisoryLock, key), IsShared: mode.isShared}, mode.waits)
-		if errors.Is(err, locks.ErrBusy) {
-			return false, nil
-		}
-		s.block.isBehind = s.block.isBehind || err == nil
-		return err == nil, err
-	})
-}
-
-// unlockAdvisory releases an advisory lock of the session once, and reports whether it was held.
-func (s *session) unlockAdvisory(key string, isShared bool) (bool, error) {
-	return s.block.lockAnswers.once(func() (bool, error) {
-		i := slices.Index(s.locks, locks.Request{Name: s.lockName(advisoryLock, key), IsShared: isShared})
-		if i < 0 {
-			s.notice(levelWarning, errorf(codeWarning, "", "you don't own this lock"))
-			return false, nil
-		}
-		last := len(s.locks) - 1
-		s.locks[i], s.locks[last] = s.locks[last], s.locks[i]
-		s.releaseLocks(&s.locks, last)
-		return true, nil
-	})
-}
-
-// locksRows reports whether a statement is a query with FOR UPDATE.
-func (st *statement) locksRows() bool { return st.lock != nil }
-
-// waitsForRows reports whether a query with FOR UPDATE lacks NOWAIT.
-func (st *statement) waitsForRows() bool { return !st.lock.NoWait }

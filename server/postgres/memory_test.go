@@ -120,3 +120,26 @@ func TestConnectionsShareMemoryForStatements(t *testing.T) {
 	must.Do(t, b.Close(context.Background()))
 	must.Do(t, kept.acquire(t.Context(), 2*freeKeptBytes, time.Minute))
 }
+
+func TestQueriesAndChangesShareMemory(t *testing.T) {
+	w := newWorld(t)
+	limits := &w.server.limits
+	limits.wait = time.Millisecond
+	must.Do(t, limits.work.acquire(t.Context(), allWorkBytes, time.Minute))
+	a, b := w.connect("shop"), w.connect("shop")
+	const (
+		query  = "SELECT count(DISTINCT repeat('x', 10000) || n) FROM generate_series(1, 500) n"
+		change = "BEGIN; INSERT INTO accounts SELECT n, repeat('x', 900) || n, 0 FROM generate_series(3, 502) n"
+	)
+
+	a.check(query, "500", change, "BEGIN; INSERT 0 500") // one connection may overdraw
+	b.check(query, "53200", change, "53200", "ROLLBACK; SELECT count(*) FROM accounts", "ROLLBACK; 2")
+	a.check("COMMIT", "COMMIT")
+	b.check(query, "500")
+
+	limits.work.release(allWorkBytes)
+	b.check(query, "500")
+	if ok, _ := limits.work.tryAcquire(allWorkBytes); !ok {
+		t.Error("memory has not been returned")
+	}
+}

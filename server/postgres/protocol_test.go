@@ -217,7 +217,7 @@ func TestCommands(t *testing.T) {
 		"SET; SET; a, 1.5; repeatable read",
 		"BEGIN; SET LOCAL my.own = 2; SET search_path = x; SHOW my.own; ROLLBACK; SHOW my.own; SHOW search_path",
 		`BEGIN; SET; SET; 2; ROLLBACK; a, 1.5; "$user", public`,
-		"SET TIME ZONE 'Europe/Rome'; SHOW timezone", "SET; UTC",
+		"SET TIME ZONE 'Europe/Rome'; SHOW timezone", "SET; Europe/Rome",
 		"SET ROLE root", "55P02",
 		"SET statement_timeout = 'soon'", "22023",
 		"SET statement_timeout = 20; "+endless+"SELECT count(*) FROM n", "57014",
@@ -225,7 +225,6 @@ func TestCommands(t *testing.T) {
 		"BEGIN; DECLARE CURSOR; 1; 2; MOVE 5; 8; CLOSE CURSOR; COMMIT",
 		"SELECT ';' /* ; /* ; */ */; -- ;\n SELECT $$;$$, E'\\';'", ";; ;|';",
 	)
-	c.wantNotice("stays UTC")
 	if name := c.PgConn().ParameterStatus("application_name"); name != "it's" {
 		t.Errorf("the client has heard of %q", name)
 	}

@@ -3,6 +3,7 @@ package postgres
 import (
 	"slices"
 
+	"aergo/server/postgres/command"
 	"aergo/sql/sqledit"
 )
 
@@ -24,11 +25,17 @@ type heldAnswer struct {
 // runPortal calls answer, which runs a portal to its end and sends what it returns. It may call it again,
 // now or at the end of the implicit transaction.
 func (s *session) runPortal(p *portal, answer func() error) error {
+	if c, ok := p.command.(command.Execute); ok {
+		if err := s.bindExecute(p, c); err != nil {
+			return err
+		}
+	}
+
 	b := &s.block
 	isSole := !b.isExplicit && b.statements == 0
 	b.statements++
 	s.held = nil
-	if p.command != nil || !p.changes && !p.locksRows() {
+	if p.command != nil || !p.changes && p.lock == nil {
 		if err := answer(); err != nil {
 			return err
 		}
@@ -38,7 +45,7 @@ func (s *session) runPortal(p *portal, answer func() error) error {
 	s.startCursors()
 	s.held = &heldAnswer{portal: p, answer: answer, from: len(s.out)}
 	var err error
-	if p.locksRows() {
+	if p.lock != nil {
 		err = s.runLocking(p, answer)
 	} else {
 		err = answer()
@@ -53,6 +60,17 @@ func (s *session) runPortal(p *portal, answer func() error) error {
 		return err
 	}
 	return s.catchUp()
+}
+
+// forbidRerun is for a statement with an effect that outlasts its transaction.
+func (s *session) forbidRerun() { s.held = nil }
+
+// dropHeldAnswer takes the answer of the running statement out of the buffer, if it is still there.
+func (s *session) dropHeldAnswer() {
+	if h := s.held; h != nil {
+		s.out = s.out[:h.from]
+		h.to = h.from
+	}
 }
 
 // rerun replaces the held answer by running its statement again.
@@ -78,7 +96,6 @@ func (s *session) redo() func() error {
 	}
 	return func() error {
 		s.held.isFinal = true
-		s.block.lockAnswers.rewind()
 		return s.rerun()
 	}
 }

@@ -11,6 +11,7 @@ import (
 	"unicode/utf8"
 
 	"aergo/server/postgres/command"
+	"aergo/sql/pgtype"
 )
 
 // What a connection may set.
@@ -36,8 +37,6 @@ var known = [...]setting{
 	{name: "server_version_num", value: "150000", isFixed: true},
 	{name: "server_encoding", value: "UTF8", isReported: true, isFixed: true},
 	{name: "client_encoding", value: "UTF8", isReported: true, isFixed: true, also: []string{"utf-8", "'utf-8'", "unicode", "sql_ascii"}},
-	{name: "DateStyle", value: "ISO, MDY", isReported: true, isFixed: true, also: []string{"iso", "iso,mdy", "iso, dmy", "iso, ymd"}},
-	{name: "TimeZone", value: "UTC", isReported: true, isFixed: true, also: []string{"etc/utc", "gmt", "z", "0", "+00:00"}},
 	{name: "integer_datetimes", value: "on", isReported: true, isFixed: true},
 	{name: "standard_conforming_strings", value: "on", isReported: true, isFixed: true},
 	{name: "is_superuser", value: "off", isReported: true, isFixed: true},
@@ -51,6 +50,9 @@ var known = [...]setting{
 	{name: "max_index_keys", value: "32", isFixed: true},
 
 	{name: "application_name", isReported: true},
+	{name: "DateStyle", value: "ISO, MDY", isReported: true},
+	{name: "IntervalStyle", value: "postgres", isReported: true},
+	{name: "TimeZone", value: "UTC", isReported: true},
 	{name: "client_min_messages", value: "notice"},
 	{name: "statement_timeout", value: "0"},
 	{name: "lock_timeout", value: "0"},
@@ -62,7 +64,6 @@ var known = [...]setting{
 	{name: messageSetting},
 
 	// Tools set these as a matter of course, and nothing here depends on them.
-	{name: "IntervalStyle", value: "postgres", isReported: true},
 	{name: "search_path", value: `"$user", public`},
 	{name: "extra_float_digits", value: "1"},
 	{name: "synchronous_commit", value: "on"},
@@ -101,6 +102,16 @@ type settingValues struct {
 	local   map[string]string // until the transaction ends
 }
 
+// sizeBytes is about what the values take.
+func (v settingValues) sizeBytes() (n int) {
+	for _, values := range [...]map[string]string{v.session, v.local} {
+		for name, value := range values {
+			n += valueBytes + len(name) + len(value)
+		}
+	}
+	return n
+}
+
 // settings are those of a connection.
 type settings struct {
 	settingValues
@@ -109,6 +120,9 @@ type settings struct {
 	reported  map[string]string
 	user      string
 	onlyReads bool // whatever the client sets
+
+	zoneName string // for which zone was loaded
+	zone     *time.Location
 }
 
 // start takes the settings that a client has connected with.
@@ -210,7 +224,7 @@ func (s *settings) set(c command.Set) (warning, err error) {
 	}
 	k := lookupSetting(c.Name)
 	if k != nil && k.isFixed {
-		return s.setFixed(k, c)
+		return nil, s.setFixed(k, c)
 	}
 	if k == nil && !strings.Contains(c.Name, ".") && !c.IsDefault {
 		warning = errorf(codeDone, "", "setting %.40s has no effect in aergo", c.Name)
@@ -230,7 +244,7 @@ func (s *settings) set(c command.Set) (warning, err error) {
 		(*into)[c.Name] = value
 	} else if c.IsDefault {
 		delete(*into, c.Name)
-	} else if (*into)[c.Name], err = normalizeSetting(c.Name, c.Value); err != nil {
+	} else if (*into)[c.Name], err = s.normalize(c.Name, c.Value); err != nil {
 		return nil, err
 	}
 	if len(*into) > maxSettings {
@@ -240,19 +254,18 @@ func (s *settings) set(c command.Set) (warning, err error) {
 	return warning, nil
 }
 
-func (s *settings) setFixed(k *setting, c command.Set) (warning, err error) {
+func (s *settings) setFixed(k *setting, c command.Set) error {
 	is, _ := s.get(k.name)
 	switch {
 	case c.IsDefault, strings.EqualFold(c.Value, is), slices.Contains(k.also, strings.ToLower(c.Value)), k.name == "role" && c.Value == s.user:
-		return nil, nil
-	case k.name == "TimeZone": // drivers name that of their machine, and read the offset of each moment
-		return errorf(codeDone, "", "the time zone stays UTC"), nil
+		return nil
 	}
-	return nil, errorf(codeFixed, "", "%s is %s, and cannot be changed", k.name, is)
+	return errorf(codeFixed, "", "%s is %s, and cannot be changed", k.name, is)
 }
 
-// normalizeSetting returns a value as its setting has it.
-func normalizeSetting(name, value string) (string, error) {
+// normalize returns a value as its setting has it. It refuses a value with which Postgres would give other
+// answers than aergo does.
+func (s *settings) normalize(name, value string) (string, error) {
 	lower := strings.ToLower(value)
 	ok := len(name)+len(value) <= maxSettingBytes && utf8.ValidString(name+value) && !strings.Contains(value, "\x00")
 	switch strings.TrimPrefix(name, "default_") {
@@ -268,7 +281,76 @@ func normalizeSetting(name, value string) (string, error) {
 	if !ok {
 		return "", errorf(codeBadValue, "", "%.40q is not a valid value for %.40s", lower, name)
 	}
+
+	switch name {
+	case "timezone":
+		zone, err := pgtype.LoadZone(value)
+		if err != nil {
+			return "", err
+		}
+		return zoneName(value, zone), nil
+	case "datestyle":
+		value, ok = s.dateStyle(lower)
+	case "intervalstyle":
+		value, ok = lower, lower == "postgres" || lower == "iso_8601"
+	case "extra_float_digits":
+		ok = value == "1" || value == "2" || value == "3"
+	case "array_nulls":
+		ok = lower == "on" || lower == "true"
+	case "transform_null_equals", "quote_all_identifiers":
+		ok = lower == "off" || lower == "false"
+	}
+	if !ok {
+		return "", errorf(codeUnsupported, "", "aergo does not support the value %.40q for %s", lower, canonicalName(name))
+	}
 	return value, nil
+}
+
+// zoneName returns the name that Postgres shows for a zone. For a number of hours east it makes a name in the
+// style of POSIX, which counts westwards.
+func zoneName(given string, zone *time.Location) string {
+	name := zone.String()
+	if _, err := strconv.ParseFloat(given, 64); err == nil {
+		return "<" + name + ">" + strings.NewReplacer("+", "-", "-", "+").Replace(name)
+	}
+	if strings.EqualFold(given, name) {
+		return name
+	}
+	return strings.ToUpper(given)
+}
+
+// dateStyle returns DateStyle after a SET, which may name the format, the order of the fields, or both.
+func (s *settings) dateStyle(given string) (style string, ok bool) {
+	style, _ = s.clientValue("datestyle")
+	for word := range strings.SplitSeq(given, ",") {
+		switch strings.TrimSpace(word) {
+		case "iso":
+		case "mdy", "us", "noneuro", "noneuropean":
+			style = "ISO, MDY"
+		case "dmy", "euro", "european":
+			style = "ISO, DMY"
+		case "ymd":
+			style = "ISO, YMD"
+		default:
+			return "", false
+		}
+	}
+	return style, true
+}
+
+// formatValues makes an environment read and write values as the settings say.
+func (s *settings) formatValues(env *pgtype.Env) {
+	name, _ := s.clientValue("timezone")
+	if name != s.zoneName {
+		s.zoneName = name
+		s.zone, _ = pgtype.LoadZone(name) // as it has in normalize
+	}
+	dates, _ := s.clientValue("datestyle")
+	intervals, _ := s.clientValue("intervalstyle")
+
+	env.Zone = s.zone
+	env.IsDayFirst = dates == "ISO, DMY"
+	env.IsISOInterval = intervals == "iso_8601"
 }
 
 // parseDuration reads a number with ms, s, min or h after it, or milliseconds.

@@ -3,10 +3,10 @@ package pgtype
 import (
 	"bytes"
 	"crypto/md5"
-	"crypto/rand"
 	"crypto/sha256"
 	"crypto/sha512"
 	"encoding/base64"
+	"encoding/binary"
 	"encoding/hex"
 	"fmt"
 	"hash"
@@ -61,9 +61,10 @@ func convertText(text, encoding string) string {
 	return checkEncoding(text)
 }
 
-func randomUUID(*Call, []Value) string {
+func randomUUID(c *Call, _ []Value) string {
 	var b [16]byte
-	rand.Read(b[:])
+	binary.BigEndian.PutUint64(b[:], c.Env.randomBits())
+	binary.BigEndian.PutUint64(b[8:], c.Env.randomBits())
 	b[6] = b[6]&0x0f | 0x40 // version 4
 	b[8] = b[8]&0x3f | 0x80
 	return formatUUID(b[:])

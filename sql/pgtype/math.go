@@ -3,7 +3,6 @@ package pgtype
 import (
 	"math"
 	"math/big"
-	"math/rand/v2"
 
 	"aergo/sql/pgparse"
 	"aergo/sql/pgtype/numeric"
@@ -213,7 +212,7 @@ func (l library) addFloats() {
 	l.add("^ power pow", Float8, dyadic(floatPower), Float8, Float8)
 	l.add("atan2", Float8, dyadic(math.Atan2), Float8, Float8)
 	l.add("pi", Float8, general(func(*Call, []Value) float64 { return math.Pi }))
-	l.add("random", Float8, general(func(*Call, []Value) float64 { return rand.Float64() })).IsVolatile = true
+	l.add("random", Float8, general(func(c *Call, _ []Value) float64 { return float64(c.Env.randomBits()>>11) / (1 << 53) })).IsVolatile = true
 }
 
 const codePower = "2201F"

@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"encoding/binary"
 	"math"
+	"math/rand/v2"
 	"slices"
 	"strings"
 	"time"
@@ -63,6 +64,14 @@ type Env struct {
 	Catalog                Catalog        // may be nil
 	IsISOInterval          bool           // IntervalStyle is iso_8601
 	IsDayFirst             bool           // DateStyle is DMY
+	Random                 *rand.ChaCha8  // for random and gen_random_uuid; nil for a source that cannot be repeated
+}
+
+func (e *Env) randomBits() uint64 {
+	if e == nil || e.Random == nil {
+		return rand.Uint64()
+	}
+	return e.Random.Uint64()
 }
 
 // Catalog names the objects that values of the reg* types refer to.

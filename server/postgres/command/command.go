@@ -36,6 +36,16 @@ type (
 	Show struct{ Name string }
 	// Discard forgets what a session has: ALL, PLANS, SEQUENCES or TEMP.
 	Discard struct{ What string }
+	// Prepare prepares a query or a change under a name.
+	Prepare struct {
+		Name, Statement string
+		Types           []string // of the first parameters, as they are written
+	}
+	// Execute runs a prepared statement.
+	Execute struct {
+		Name      string
+		Arguments []string // expressions, as they are written
+	}
 	// Deallocate drops a prepared statement, or all if Name is empty.
 	Deallocate struct{ Name string }
 	// Nothing is a statement that has no effect here, such as UNLISTEN.
@@ -91,6 +101,8 @@ func (Set) isCommand()         {}
 func (SetModes) isCommand()    {}
 func (Show) isCommand()        {}
 func (Discard) isCommand()     {}
+func (Prepare) isCommand()     {}
+func (Execute) isCommand()     {}
 func (Deallocate) isCommand()  {}
 func (Nothing) isCommand()     {}
 func (Constraints) isCommand() {}

@@ -148,8 +148,10 @@ func (p *parser) command() Command {
 		return p.lock()
 	case "listen", "notify":
 		p.unsupported(strings.ToUpper(verb), "query aergo_log to see the changes")
-	case "prepare", "execute":
-		p.unsupported(strings.ToUpper(verb)+" as a statement", `let the driver prepare statements; psql has \bind`)
+	case "prepare":
+		return p.prepare()
+	case "execute":
+		return Execute{Name: p.name(), Arguments: p.bracketedList()}
 	case "declare":
 		return p.declare()
 	case "fetch", "move":
@@ -346,6 +348,36 @@ func (p *parser) value() string {
 	return v
 }
 
+func (p *parser) prepare() Command {
+	if p.Is("transaction") && p.Peek(1).Kind == lexer.String {
+		p.unsupported("two-phase commit", "use COMMIT")
+	}
+	c := Prepare{Name: p.name(), Types: p.bracketedList()}
+	p.expect("as")
+	if !p.Is("select", "values", "table", "with", "insert", "update", "delete", "merge", "(") {
+		p.unexpected()
+	}
+	c.Statement = p.rest()
+	return c
+}
+
+// rest takes all that is left of the statement, and returns it as it is written.
+func (p *parser) rest() string {
+	text := strings.Clone(p.Source[p.Next().At:])
+	p.Pos = len(p.Tokens) - 1
+	return text
+}
+
+// bracketedList returns the items of a list in brackets as they are written, or nil if no list follows.
+func (p *parser) bracketedList() []string {
+	if !p.Accept("(") {
+		return nil
+	}
+	items := lexer.List(&p.Cursor, func() string { return strings.Clone(p.balanced(",", ")")) })
+	p.expect(")")
+	return items
+}
+
 func (p *parser) declare() Command {
 	c := Declare{Name: p.name()}
 	if p.Accept("binary") {
@@ -360,7 +392,7 @@ func (p *parser) declare() Command {
 	p.Accept("without", "hold")
 	c.WithHold = p.Accept("with", "hold")
 	p.expect("for")
-	c.Query, p.Pos = strings.Clone(p.Source[p.Next().At:]), len(p.Tokens)-1
+	c.Query = p.rest()
 	return c
 }
 
@@ -416,12 +448,19 @@ func (p *parser) copy() Command {
 // brackets returns the text in brackets, as it is written.
 func (p *parser) brackets() string {
 	p.expect("(")
+	inside := p.balanced(")")
+	p.expect(")")
+	return inside
+}
+
+// balanced returns the text up to the first of some signs that stands outside of brackets.
+func (p *parser) balanced(ends ...string) string {
 	from := p.Pos
-	for depth := 0; p.Next().Kind != lexer.End && (depth > 0 || !p.Is(")")); p.Take() {
+	for depth := 0; p.Next().Kind != lexer.End && (depth > 0 || !p.Is(ends...)); p.Take() {
 		switch p.Next().Word {
-		case "(":
+		case "(", "[":
 			depth++
-		case ")":
+		case ")", "]":
 			depth--
 		}
 	}
@@ -429,7 +468,6 @@ func (p *parser) brackets() string {
 	if inside == "" {
 		p.unexpected()
 	}
-	p.expect(")")
 	return inside
 }
 

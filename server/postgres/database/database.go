@@ -200,6 +200,9 @@ func (t *Transaction) IsWrittenSince(keys [][]byte) bool {
 	return t.db.Log.isWrittenSince(t.began, t.Scope(), keys)
 }
 
+// IsBehind reports whether any transaction of the server has committed since this transaction's state.
+func (t *Transaction) IsBehind() bool { return t.db.Log.now() != t.began }
+
 // MayRead fails if the user has lost the right to read since the transaction began.
 func (t *Transaction) MayRead(ctx context.Context) error {
 	if t.db.Allow == nil {

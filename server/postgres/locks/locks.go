@@ -1,4 +1,4 @@
-// Package locks is the lock manager of a server: shared and exclusive locks by name, which their owners may
+// Package locks is the lock manager of a server: locks by name, which their owners may
 // take repeatedly, with detection of deadlocks. Locks live in memory, and bind only those who ask for them.
 package locks
 
@@ -18,10 +18,21 @@ var (
 // Owner identifies the holder of locks. It waits for at most one lock at a time.
 type Owner uint32
 
+// Mode says who else may hold a lock. Owners can hold a lock together if they have the same mode, and that is
+// not Exclusive.
+type Mode uint8
+
+// The modes of a lock.
+const (
+	Exclusive Mode = iota
+	Shared         // of an owner who relies on a thing staying as it is
+	Commit         // of an owner who is changing the thing, and sorts it out with others who do
+)
+
 // Request names a lock, and the mode in which it is wanted.
 type Request struct {
-	Name     string
-	IsShared bool
+	Name string
+	Mode Mode
 }
 
 // Manager grants locks. The zero Manager is ready to use, and safe for concurrent use.
@@ -37,8 +48,8 @@ type lock struct {
 }
 
 type hold struct {
-	owner    Owner
-	isShared bool
+	owner Owner
+	mode  Mode
 }
 
 type waiter struct {
@@ -49,18 +60,11 @@ type waiter struct {
 // blockers returns the other owners whose holds conflict with h.
 func (l *lock) blockers(h hold) (owners []Owner) {
 	for other := range l.holds {
-		if other.owner != h.owner && (!other.isShared || !h.isShared) {
+		if other.owner != h.owner && (other.mode != h.mode || h.mode == Exclusive) {
 			owners = append(owners, other.owner)
 		}
 	}
 	return owners
-}
-
-// IsEmpty reports whether nobody holds a lock.
-func (m *Manager) IsEmpty() bool {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	return len(m.locks) == 0
 }
 
 // IsHeld reports whether somebody holds a lock.
@@ -106,7 +110,7 @@ func (m *Manager) enqueue(owner Owner, req Request, waits bool) (*waiter, error)
 		m.locks[req.Name] = l
 	}
 
-	h := hold{owner, req.IsShared}
+	h := hold{owner, req.Mode}
 	blockers := l.blockers(h)
 	switch {
 	case blockers == nil:
@@ -137,7 +141,7 @@ func (m *Manager) anyWaitsFor(owners []Owner, target Owner) bool {
 		req, ok := m.waiting[o]
 		if ok && !seen[o] {
 			seen[o] = true
-			owners = append(owners, m.locks[req.Name].blockers(hold{o, req.IsShared})...)
+			owners = append(owners, m.locks[req.Name].blockers(hold{o, req.Mode})...)
 		}
 	}
 	return false
@@ -147,7 +151,7 @@ func (m *Manager) anyWaitsFor(owners []Owner, target Owner) bool {
 func (m *Manager) Release(owner Owner, req Request) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	l, h := m.locks[req.Name], hold{owner, req.IsShared}
+	l, h := m.locks[req.Name], hold{owner, req.Mode}
 	l.holds[h]--
 	if l.holds[h] == 0 {
 		delete(l.holds, h)

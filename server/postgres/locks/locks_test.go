@@ -14,7 +14,7 @@ func want(t *testing.T, got, want error) {
 
 func TestModesAndCounts(t *testing.T) {
 	var m Manager
-	ctx, shared, exclusive := t.Context(), Request{"a", true}, Request{"a", false}
+	ctx, shared, exclusive := t.Context(), Request{"a", Shared}, Request{"a", Exclusive}
 	want(t, m.Acquire(ctx, 1, shared, false), nil)
 	want(t, m.Acquire(ctx, 2, shared, false), nil)
 	want(t, m.Acquire(ctx, 1, exclusive, false), ErrBusy)
@@ -25,9 +25,14 @@ func TestModesAndCounts(t *testing.T) {
 	want(t, m.Acquire(ctx, 2, shared, false), ErrBusy)
 	m.Release(1, exclusive)
 	m.Release(1, shared)
-	if !m.IsEmpty() {
+	if m.IsHeld("a") {
 		t.Error("a lock is left")
 	}
+
+	commit := Request{"a", Commit}
+	want(t, m.Acquire(ctx, 1, commit, false), nil)
+	want(t, m.Acquire(ctx, 2, commit, false), nil)
+	want(t, m.Acquire(ctx, 3, shared, false), ErrBusy)
 }
 
 func TestWaitersAreServedInOrder(t *testing.T) {

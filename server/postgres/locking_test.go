@@ -1,0 +1,127 @@
+package postgres
+
+import (
+	"fmt"
+	"strconv"
+	"sync"
+	"testing"
+)
+
+// together runs fn at once for some new connections.
+func (w *world) together(clients int, fn func(c *client)) {
+	var all sync.WaitGroup
+	for range clients {
+		c := w.connect("shop")
+		all.Go(func() { fn(c) })
+	}
+	all.Wait()
+}
+
+// TestLocksMakeClientsTakeTurns has clients read a number and write back the next, which fails with 40001
+// without a lock.
+func TestLocksMakeClientsTakeTurns(t *testing.T) {
+	const read = "SELECT balance FROM accounts WHERE id = 1"
+	for _, lock := range []string{
+		read + " FOR UPDATE",
+		"SAVEPOINT s; SELECT 1 FROM accounts WHERE id = 1 FOR UPDATE",
+		"SELECT 1 FROM accounts WHERE id = 2 FOR UPDATE; " + read + " FOR NO KEY UPDATE",
+		"SELECT pg_advisory_xact_lock(1, 2)",
+		"LOCK TABLE accounts",
+	} {
+		w := newWorld(t)
+		w.together(3, func(c *client) {
+			for range 5 {
+				c.succeed("BEGIN; " + lock)
+				n, _ := strconv.Atoi(c.ask(read))
+				c.check(fmt.Sprintf("UPDATE accounts SET balance = %d WHERE id = 1; COMMIT", n+1), "UPDATE 1; COMMIT")
+			}
+		})
+		w.connect("shop").check(read, "25")
+	}
+}
+
+func TestRowLocks(t *testing.T) {
+	w := newWorld(t)
+	a, b := w.connect("shop"), w.connect("shop")
+	const first = "SELECT id FROM accounts ORDER BY id LIMIT 1"
+	a.check("BEGIN; "+first+" FOR UPDATE SKIP LOCKED", "BEGIN; 1")
+	b.check(
+		first+" FOR UPDATE SKIP LOCKED", "2",
+		first+" FOR SHARE NOWAIT", "55P03",
+		"SET lock_timeout = 1", "SET",
+		"UPDATE accounts SET balance = 0 WHERE id = 1", "55P03",
+		"UPDATE accounts SET balance = 0 WHERE id = 2", "UPDATE 1",
+	)
+	a.check("COMMIT; BEGIN; "+first+" FOR SHARE", "COMMIT; BEGIN; 1")
+	b.check(first+" FOR SHARE NOWAIT", "1")
+
+	// A client that has asked for one state keeps it.
+	a.check("ROLLBACK; BEGIN ISOLATION LEVEL REPEATABLE READ; "+first, "ROLLBACK; BEGIN; 1")
+	b.check("UPDATE accounts SET balance = 1 WHERE id = 1", "UPDATE 1")
+	a.check("SELECT balance FROM accounts WHERE id = 1 FOR UPDATE", "40001")
+}
+
+func TestAdvisoryLocks(t *testing.T) {
+	w := newWorld(t)
+	a, b := w.connect("shop"), w.connect("shop")
+	a.check("SELECT pg_advisory_lock(7), pg_try_advisory_lock(7), pg_try_advisory_lock_shared(8)", "|t|t")
+	b.check("SELECT pg_try_advisory_lock(7), pg_try_advisory_lock(0, 7), pg_try_advisory_xact_lock_shared(8), pg_advisory_unlock(7)", "f|t|t|f")
+	a.check("SELECT pg_advisory_unlock(7)", "t")
+	b.check("SELECT pg_try_advisory_lock(7)", "f")
+	a.check("SELECT pg_advisory_unlock(7), pg_advisory_unlock(7), pg_try_advisory_lock(8)", "t|f|t", "DISCARD ALL", "DISCARD ALL")
+	b.check("SELECT pg_try_advisory_lock(7), pg_try_advisory_lock(8), pg_advisory_unlock_all()", "t|t|")
+
+	// A commit that runs the statements again takes no second lock.
+	a.check("BEGIN; UPDATE accounts SET balance = balance + 1; SELECT pg_try_advisory_lock(9)", "BEGIN; UPDATE 2; t")
+	b.check("UPDATE accounts SET balance = 0", "UPDATE 2")
+	a.check("COMMIT; SELECT pg_advisory_unlock(9), pg_advisory_unlock(9)", "COMMIT; t|f")
+
+	a.check("SELECT count(pg_try_advisory_lock(n)) FROM generate_series(1, 5000) n", "53200")
+	a.Close(t.Context())
+	b.check("SELECT pg_advisory_lock(1)", "")
+}
+
+func TestSettingsShapeValues(t *testing.T) {
+	const evening = "SELECT timestamptz '2026-02-01 02:30+00'"
+	newWorld(t).connect("shop").check(
+		"SET TIME ZONE 'america/new_york'; SHOW timezone; "+evening+"::date", "SET; America/New_York; 2026-01-31",
+		"SET TIME ZONE INTERVAL '+05:30' HOUR TO MINUTE; SHOW TIME ZONE; "+evening, "SET; <+05:30>-05:30; 2026-02-01 08:00:00+05:30",
+		"SET TIME ZONE -2; SHOW timezone; "+evening, "SET; <-02>+02; 2026-02-01 00:30:00-02",
+		"BEGIN; SET LOCAL timezone = 'utc+3'; "+evening+"; COMMIT; RESET timezone; "+evening,
+		"BEGIN; SET; 2026-01-31 23:30:00-03; COMMIT; RESET; 2026-02-01 02:30:00+00",
+		"SET TIME ZONE 'Nowhere'", "22023",
+		"SET datestyle = dmy; SET datestyle = iso; SHOW datestyle; SELECT date '01/02/2026'", "SET; SET; ISO, DMY; 2026-02-01",
+		"SET intervalstyle = iso_8601; SELECT interval '1 day'", "SET; P1D",
+		"SET datestyle = german", "0A000",
+		"SET intervalstyle = sql_standard", "0A000",
+		"SET extra_float_digits = 0", "0A000",
+		"SET transform_null_equals = on", "0A000",
+	)
+}
+
+func TestReplayHasTheInputsOfTheFirstRun(t *testing.T) {
+	w := newWorld(t)
+	a, b := w.connect("shop"), w.connect("shop")
+	a.succeed(`BEGIN; SET TIME ZONE 'Asia/Tokyo';
+		UPDATE accounts SET balance = balance + 1 WHERE id = 1 RETURNING gen_random_uuid(), random(), statement_timestamp()::text,
+			set_config('a.b', 'first', false), pg_try_advisory_lock(1);
+		SET TIME ZONE 'UTC'; SET a.b = 'second'`)
+	b.check("UPDATE accounts SET balance = 20 WHERE id = 1", "UPDATE 1")
+	a.check("COMMIT; SHOW a.b; SELECT balance, pg_advisory_unlock(1), pg_advisory_unlock(1) FROM accounts WHERE id = 1", "COMMIT; second; 21|t|f")
+}
+
+func TestWorkersShareAQueue(t *testing.T) {
+	w := newWorld(t)
+	w.connect("shop").succeed("INSERT INTO accounts SELECT n, n::text, 0 FROM generate_series(3, 17) n")
+	var taken sync.Map
+	w.together(3, func(c *client) {
+		for range 5 {
+			c.succeed("BEGIN")
+			id := c.ask("SELECT id FROM accounts WHERE balance = 0 ORDER BY id LIMIT 1 FOR UPDATE SKIP LOCKED")
+			if _, twice := taken.LoadOrStore(id, true); twice {
+				t.Errorf("two workers have got %s", id)
+			}
+			c.check("UPDATE accounts SET balance = 1 WHERE id = "+id+"; COMMIT", "UPDATE 1; COMMIT")
+		}
+	})
+}

@@ -1,0 +1,83 @@
+package postgres
+
+import (
+	"context"
+	cryptorand "crypto/rand"
+	"math/rand/v2"
+	"time"
+
+	"aergo/sql/sqledit"
+)
+
+// stepInputs is all that a statement depends on beside the repository. A commit that has been overtaken
+// replays the transaction's statements, and each has to give the answer that the client has seen. So a replay
+// gets the settings, the time, the random numbers and the locks of the first run.
+type stepInputs struct {
+	settings settingValues
+	began    time.Time
+	seed     [32]byte
+	random   *rand.ChaCha8 // of the present run
+
+	lockCalls []lockCall
+	isReplay  bool
+	replayed  int // of lockCalls
+}
+
+// lockCall is the result of an attempt to take or release a lock.
+type lockCall struct {
+	name      string
+	succeeded bool
+}
+
+// maxLockCalls bounds the results that a transaction keeps. With more it cannot be replayed.
+const maxLockCalls = 1 << 14
+
+type stepInputsKey struct{}
+
+// runStep runs a step of the block's transaction, and records it with its inputs.
+func (s *session) runStep(ctx context.Context, step sqledit.Step) error {
+	in := &stepInputs{settings: s.settings.settingValues, began: time.Now()}
+	_, _ = cryptorand.Read(in.seed[:]) // never fails
+	step.SizeBytes += in.settings.sizeBytes()
+
+	run := step.Run
+	step.Run = func(ctx context.Context, w *sqledit.Workspace) error {
+		in.random, in.isReplay, in.replayed = rand.NewChaCha8(in.seed), w.IsReplay, 0
+		defer func() { in.random = nil }()
+		if w.IsReplay {
+			defer func(now settingValues) { s.settings.settingValues = now }(s.settings.settingValues)
+			s.settings.settingValues = in.settings
+		}
+		return run(context.WithValue(ctx, stepInputsKey{}, in), w)
+	}
+	return s.block.tx.RunStep(ctx, step)
+}
+
+// inputsOf returns the inputs of the step that a context belongs to. Work that is no step gets new ones.
+func inputsOf(ctx context.Context) *stepInputs {
+	in, ok := ctx.Value(stepInputsKey{}).(*stepInputs)
+	if !ok {
+		return &stepInputs{began: time.Now()}
+	}
+	return in
+}
+
+// callLockOnce calls fn, which takes or releases a lock, and records whether it has succeeded. A replay gets
+// the recorded result instead.
+func (s *session) callLockOnce(ctx context.Context, name string, fn func() (bool, error)) (bool, error) {
+	in := inputsOf(ctx)
+	if in.isReplay {
+		if in.replayed == len(in.lockCalls) || in.lockCalls[in.replayed].name != name {
+			return false, sqledit.ErrOvertaken
+		}
+		in.replayed++
+		return in.lockCalls[in.replayed-1].succeeded, nil
+	}
+
+	succeeded, err := fn()
+	if err == nil && s.block.lockCalls < maxLockCalls {
+		s.block.lockCalls++
+		in.lockCalls = append(in.lockCalls, lockCall{name, succeeded})
+	}
+	return succeeded, err
+}
