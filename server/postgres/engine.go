@@ -94,13 +94,17 @@ func (s *session) runTrees(
 	db := pgtable.Open(ctx, w, opts)
 	defer db.Close()
 
+	wide := rowShare{session: s}
+	defer wide.release()
 	var seen []byte
 	observe := func(row []pgtype.Value) error {
-		seen = seen[:0]
-		for i, v := range row {
-			seen = pgtype.AppendKey(seen, st.columns[i].Type, v)
+		if err := wide.cover(row); err != nil {
+			return err
 		}
-		w.Observe(seen)
+		for i, v := range row {
+			seen = pgtype.AppendKey(seen[:0], st.columns[i].Type, v)
+			w.Observe(seen)
+		}
 		return fn(row)
 	}
 	for tree, err := range st.trees() {

@@ -158,8 +158,8 @@ func (s *session) isRowLocked(ctx context.Context, key []byte, how *pgparse.Lock
 }
 
 // lockForCommit waits for the connections that have locked rows which the transaction writes, and keeps
-// others from locking them until the commit has ended. It holds none of these locks while it waits: the client
-// has not chosen their order, and must not get a deadlock from it.
+// others from locking them until the commit has ended. It holds none of these locks while it waits: the
+// client has not chosen their order, and must not get a deadlock from it.
 func (s *session) lockForCommit(ctx context.Context) error {
 	b := &s.block
 	keys := b.tx.WrittenKeys()

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"aergo/sql/lexer"
+	"aergo/sql/pgtype"
 )
 
 // memoryLimits bound what all connections of a server take together. Small amounts are not
@@ -38,6 +39,9 @@ const (
 	freeMessageBytes = 64 << 10
 	freeTokens       = 1 << 12
 	freeKeptBytes    = 1 << 20
+
+	maxRowBytes = 80 << 20 // which holds the longest value that a table can have
+	rowCopies   = 3        // its hash, its cells and its message
 
 	tokenBytes        = 256 // in the tree of a statement, approximately
 	minBytesPerSecond = 32 << 10
@@ -180,6 +184,36 @@ func (s *session) reserveQuery(moreBytes int64) error {
 	}
 	w.beyondBytes += moreBytes
 	return nil
+}
+
+// rowShare is the memory for sending the rows of an answer. A row can name one long value many times, so it
+// may take far more on the wire than the query does.
+type rowShare struct {
+	session       *session
+	reservedBytes int64
+}
+
+// cover reserves what it takes to send a row, unless an earlier row has taken as much.
+func (r *rowShare) cover(row []pgtype.Value) error {
+	size := int64(valuesBytes(row))
+	if size > maxRowBytes {
+		return errorf(codeLimit, "select fewer long values at a time", "a row of an answer can have at most %d MiB", maxRowBytes>>20)
+	}
+	more := rowCopies*size - r.reservedBytes
+	if more <= freeKeptBytes {
+		return nil
+	}
+	if err := r.session.reserveQuery(more); err != nil {
+		return err
+	}
+	r.reservedBytes += more
+	return nil
+}
+
+func (r *rowShare) release() {
+	if r.reservedBytes > 0 {
+		_ = r.session.reserveQuery(-r.reservedBytes) // returning cannot fail
+	}
 }
 
 // releaseMemory returns all that a session has taken from the server's limits.

@@ -11,6 +11,7 @@ import (
 	"github.com/jackc/pgx/v5/pgproto3"
 
 	"aergo/internal/test/must"
+	"aergo/server/postgres/database"
 	"aergo/sql/lexer"
 	"aergo/sql/pgparse"
 )
@@ -142,4 +143,25 @@ func TestQueriesAndChangesShareMemory(t *testing.T) {
 	if ok, _ := limits.work.tryAcquire(allWorkBytes); !ok {
 		t.Error("memory has not been returned")
 	}
+}
+
+func TestLongValuesCountTowardsMemory(t *testing.T) {
+	w := newWorld(t, func(o *Options) {
+		connect := o.Connect
+		o.Connect = func(ctx context.Context, login Login) (*database.Database, error) {
+			db, err := connect(ctx, login)
+			db.MemoryBytes = 8 << 20
+			return db, err
+		}
+	})
+	const long = "repeat('a', 1000000)"
+	const from = " FROM (SELECT " + long + " AS a OFFSET 0) t"
+	w.connect("shop").check(
+		"SELECT 0"+strings.Repeat(", "+long, 20), codeNoMemory,
+		"SELECT length(ARRAY[a"+strings.Repeat(", a", 20)+"]::text)"+from, codeNoMemory,
+		"SELECT a"+strings.Repeat(", a", 100)+from, codeLimit,
+		"PREPARE p AS SELECT length($1); EXECUTE p(repeat('a', 3000000))", "PREPARE; 3000000",
+		"SELECT length("+long+" || n) FROM generate_series(1, 20) n ORDER BY n DESC LIMIT 1", "1000002",
+	)
+	must.Do(t, w.server.limits.work.acquire(t.Context(), allWorkBytes, time.Minute)) // all has been returned
 }

@@ -77,6 +77,11 @@ func (s *session) runNative(ctx context.Context, p *portal, fn rowFunc) (count u
 	if p.verb == verbSelect || !strings.Contains(p.verb, " ") {
 		s.notice(levelNotice, errorf(codeDone, "", "Postgres has no such statement, so it follows the rules of aergo sql"))
 	}
+	if err := s.reserveQuery(pgtable.NativeQueryBytes); err != nil {
+		return 0, err
+	}
+	defer func() { _ = s.reserveQuery(-pgtable.NativeQueryBytes) }() // returning cannot fail
+
 	effect, err := s.block.tx.Run(ctx, p.sql, params, func(row repo.QueryRow) error {
 		switch {
 		case row.LeftOut != nil || row.Stale != nil:

@@ -333,7 +333,7 @@ func (s *setCalls) add(c *compiler, r *relation) *expr {
 	if len(members) == 1 {
 		return members[0]
 	}
-	return recordOf(fields, members)
+	return c.recordOf(fields, members)
 }
 
 // expand returns a loop that also runs the calls for each round of input.

@@ -64,8 +64,9 @@ func (x *expr) column(name string) Column {
 	return Column{Name: name, Type: x.typ, Mod: x.mod, fields: x.fields, IgnoresCase: x.ignoresCase}
 }
 
-// fold makes a stable expression compute its value only once.
+// fold finishes an expression that computes values. A stable one computes its value only once.
 func (c *compiler) fold(x *expr) *expr {
+	x = c.chargeResults(x)
 	if !x.isStable() {
 		return x
 	}
@@ -347,15 +348,15 @@ func (c *compiler) row(e *pgparse.Expr, sc *scope) *expr {
 		members[i] = c.resolveUnknown(x)
 		fields[i] = pgtype.Field{Name: "f" + strconv.Itoa(i+1), Type: members[i].typ}
 	}
-	return recordOf(fields, members)
+	return c.recordOf(fields, members)
 }
 
-func recordOf(fields []pgtype.Field, members []*expr) *expr {
+func (c *compiler) recordOf(fields []pgtype.Field, members []*expr) *expr {
 	x := derive(pgtype.RecordType, func() value {
 		return pgtype.Record{Fields: fields, Values: evalAll(make([]value, 0, len(members)), members)}
 	}, members...)
 	x.fields = fields
-	return x
+	return c.chargeResults(x)
 }
 
 // wholeRow compiles the name of a table as a value. It is NULL where an outer join has found no row.
@@ -371,7 +372,7 @@ func (c *compiler) wholeRow(e *pgparse.Expr, sc *scope) *expr {
 	}
 
 	t, _ := sc.findTable(e.Names[len(e.Names)-1])
-	x := recordOf(fields, members)
+	x := c.recordOf(fields, members)
 	if t.frame == nil || t.frame.width == 0 {
 		return x
 	}

@@ -13,12 +13,14 @@ const (
 	reserveStepBytes   = 1 << 20 // taken from the server at a time; the first step is free
 	sliceBytes         = 24
 	valueBytes         = 16
-	entryBytes         = 64 // of a map, beside its key
+	nodeBytes          = 128 // of a compiled statement
+	entryBytes         = 64  // of a map, beside its key
 )
 
 // memory is the budget of a statement.
 type memory struct {
 	usedBytes, maxBytes, reservedBytes int64
+	extraBytes                         int64                       // of usedBytes: see takeExtra
 	reserve                            func(moreBytes int64) error // may be nil
 }
 
@@ -28,7 +30,7 @@ func newMemory(maxBytes int64, reserve func(int64) error) memory {
 
 func (m *memory) take(n int64) {
 	m.usedBytes += n
-	if m.usedBytes > m.maxBytes {
+	if m.usedBytes-m.extraBytes > m.maxBytes {
 		err := pgparse.Errorf(codeNoMemory, "the statement needs more than %d MiB of memory", m.maxBytes>>20)
 		panic(failure{err.WithHint("sort, group or join fewer rows: narrow the query with WHERE or LIMIT")})
 	}
@@ -36,6 +38,31 @@ func (m *memory) take(n int64) {
 		check(m.reserve(missing + reserveStepBytes))
 		m.reservedBytes += missing + reserveStepBytes
 	}
+}
+
+// takeExtra takes memory that has a limit of its own, and so counts only towards the server's.
+func (m *memory) takeExtra(n int64) {
+	m.extraBytes += n
+	m.take(n)
+}
+
+// chargeResults makes an expression charge the largest value that it has computed. Each operation keeps at
+// most its last value, but a statement of a kilobyte can have a hundred that make 16 MiB each.
+func (c *compiler) chargeResults(x *expr) *expr {
+	if x.typ.Info().Bytes > 0 {
+		return x
+	}
+	eval, largest := x.eval, 0
+	x.eval = func() value {
+		v := eval()
+		size := pgtype.Size(v)
+		if size > largest {
+			c.memory.take(int64(size - largest))
+			largest = size
+		}
+		return v
+	}
+	return x
 }
 
 // close returns all that was reserved.

@@ -216,6 +216,7 @@ const maxNodes = 1 << 21
 func (c *compiler) countNode() {
 	c.tick()
 	c.nodes++
+	c.memory.takeExtra(nodeBytes)
 	if c.nodes > maxNodes {
 		panic(errorf(pgparse.CodeLimit, "the statement has more than %d parts, counting those of its views", maxNodes))
 	}

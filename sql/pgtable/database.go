@@ -49,6 +49,8 @@ type Database struct {
 	tables    []*storedTable // that have been named
 	isUsed    bool           // by a call of a contract
 	leftSteps int64          // for the functions of contracts
+
+	reservedBytes int64
 }
 
 // Open returns the database of a workspace. ctx is that of the workspace's step.
@@ -58,10 +60,24 @@ func Open(ctx context.Context, w *sqledit.Workspace, opts Options) *Database {
 
 // Close frees what the statement has opened.
 func (db *Database) Close() {
+	if db.reservedBytes > 0 { // by plans that have not run, and by expressions
+		_ = db.reserve(-db.reservedBytes) // returning cannot fail
+	}
 	db.indexes.Close()
 	if db.session != nil {
 		db.session.Close()
 	}
+}
+
+func (db *Database) reserve(moreBytes int64) error {
+	if db.opts.Reserve == nil {
+		return nil
+	}
+	err := db.opts.Reserve(moreBytes)
+	if err == nil {
+		db.reservedBytes += moreBytes
+	}
+	return err
 }
 
 // IsUsed reports whether a statement has named anything in the repository.
@@ -77,7 +93,7 @@ func (db *Database) builtins() *sqlquery.Session {
 func (db *Database) queryOptions(params []pgtype.Type) pgquery.Options {
 	return pgquery.Options{
 		Env: db.opts.Env, Catalogs: db.opts.Catalogs, Store: store{db}, Params: params, Values: db.opts.Values,
-		MemoryBytes: db.workspace.MemoryBytes, Reserve: db.opts.Reserve,
+		MemoryBytes: db.workspace.MemoryBytes, Reserve: db.reserve,
 	}
 }
 

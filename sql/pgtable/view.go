@@ -10,6 +10,10 @@ import (
 	"aergo/table/value"
 )
 
+// NativeQueryBytes is reserved for a query in aergo's own SQL, whose engine does not ask as it grows. That
+// bounds how many run at once, and each has a limit of its own.
+const NativeQueryBytes = 32 << 20
+
 // errEnough ends an answer of which no more rows are wanted.
 var errEnough = errors.New("enough rows")
 
@@ -45,6 +49,10 @@ func (db *Database) nativeView(name, revision string) (*pgquery.Relation, error)
 	})
 
 	r.Each = func(yield func([]pgtype.Value) bool) error {
+		if err := db.reserve(NativeQueryBytes); err != nil {
+			return err
+		}
+		defer func() { _ = db.reserve(-NativeQueryBytes) }() // returning cannot fail
 		return ignoreEnough(db.workspace.Query(db.ctx, sql, func(row sqlquery.Row) error {
 			if row.Values == nil {
 				return nil

@@ -36,7 +36,7 @@ func (d *Database) systemRows(name string, add func(row)) {
 		addRows(ofKind(d.relations(), tableKind), add, d.tableRow)
 	case "pg_views":
 		addRows(ofKind(d.relations(), viewKind), add, d.tableRow)
-	case "pg_stat_user_tables", "pg_stat_all_tables":
+	case "pg_stat_user_tables", "pg_stat_all_tables", "pg_statio_all_tables":
 		addRows(ofKind(d.userTables(), tableKind), add, d.tableRow)
 	case "pg_sequence", "pg_sequences":
 		addRows(ofKind(d.userTables(), sequenceKind), add, d.sequenceRow)
