@@ -3,7 +3,11 @@ package cellwise
 import (
 	"bytes"
 
+	"aergo/branch"
 	"aergo/repo/object"
+	"aergo/repo/state/key"
+	"aergo/table/cellmerge"
+	"aergo/table/execution"
 	"aergo/table/operation"
 	"aergo/table/value"
 )
@@ -20,6 +24,10 @@ import (
 // or leave b alone. So from edition 3 on such a revert is marked, and merges exactly like a call: it has no
 // cell operations, runs again in its place by its preconditions, applies whole or waits, cannot be forced,
 // and stays where it has run. Every rule that keeps a call whole thus covers its revert too.
+//
+// If the call is incoming too, as t2 is, there is a better answer than waiting: the merge knows the rows from
+// before the call ran on the target, and the revert puts those back. The call then might as well not have
+// run, whatever the contract does. That needs its rows to be as it left them.
 
 // overtakenRevert is the text of the exclusion for the revert of a call.
 const overtakenRevert = "it reverts a call whose rows have changed since; drop it, and reverse the call by another call"
@@ -44,9 +52,12 @@ func (h *history) withOperations(tx *object.Transaction, dict any, fn func([]ope
 	h.ledger.Runtime.Operations(tx, dict, fn)
 }
 
-// recordRevertedTables adds the tables of an incoming revert to those that calls may change. The contract
-// that wrote them may be gone.
-func (p *planner) recordRevertedTables(in *incomingTx) {
+// recordRevert notes the call that an incoming revert names, and adds the revert's tables to those that calls
+// may change. The contract that wrote them may be gone.
+func (p *planner) recordRevert(in *incomingTx) {
+	if call, ok := revertedCall(in); ok {
+		p.revertedCalls[call] = true
+	}
 	p.ledger.Runtime.Operations(in.tx, in.dict, func(ops []operation.Op) {
 		for i := range ops {
 			p.revertedTables[ops[i].Table] = true
@@ -54,10 +65,89 @@ func (p *planner) recordRevertedTables(in *incomingTx) {
 	})
 }
 
+// revertedCall returns the call that in has taken back on the source, if any.
+func revertedCall(in *incomingTx) (cellmerge.Tx, bool) {
+	batch, index, ok := in.tx.RevertedCall()
+	return cellmerge.Tx{Batch: batch, Index: index}, ok && in.span.Merged && in.span.Verdict == object.VerdictApplied
+}
+
+// calledRow is a row that a call has changed in a trial. A row that does not exist is nil.
+type calledRow struct {
+	key, before, after []byte
+}
+
+// readCalledRows returns the rows of tables that effects are about to change.
+func (t *trial) readCalledRows(effects []execution.Effect) (rows []calledRow) {
+	for _, e := range effects {
+		if key.Kind(e.Key[0]) != key.KindSystem { // the rules maintain their own records from the rows
+			rows = append(rows, calledRow{key: bytes.Clone(e.Key), before: t.copyRow(e.Key)})
+		}
+	}
+	return rows
+}
+
+// copyRow returns a copy of a row of the overlay, or nil.
+func (t *trial) copyRow(k []byte) []byte {
+	row, exists, err := t.overlay.Row(k)
+	if t.fail(err) || !exists {
+		return nil
+	}
+	return append([]byte{}, row...)
+}
+
+// runAndRecord runs a transaction on the overlay. If an incoming revert names it, it records its rows.
+func (t *trial) runAndRecord(span *branch.Span, in *incomingTx, keep bool) (*execution.Outcome, error) {
+	overlay := t.overlay.WithAuthor(span.Batch.Author.Key, t.Directory)
+	if !keep || !in.isCall || !t.revertedCalls[in.Tx] {
+		return overlay.Run(span, in.Index, in.tx, in.dict, keep)
+	}
+	out, err := overlay.Run(span, in.Index, in.tx, in.dict, false)
+	if err != nil || out.Exclusion != nil {
+		return out, err
+	}
+	rows := t.readCalledRows(out.Effects)
+	out, err = overlay.Run(span, in.Index, in.tx, in.dict, true)
+	for i := range rows {
+		rows[i].after = t.copyRow(rows[i].key)
+	}
+	t.calledRows[in.Tx] = rows
+	return out, err
+}
+
+// findRestoration returns the ruling by which a revert puts back the rows from before its call, or nil if the
+// call has not run in this trial, or has changed a row that the revert does not name or that has changed
+// since.
+func (t *trial) findRestoration(in *incomingTx) (ruling *execution.Ruling) {
+	call, ok := revertedCall(in)
+	rows, hasRun := t.calledRows[call]
+	if !ok || !hasRun {
+		return nil
+	}
+	t.ledger.Runtime.Operations(in.tx, in.dict, func(ops []operation.Op) {
+		opOf := make(map[string]int, len(ops))
+		for i := range ops {
+			opOf[string(ops[i].Key)] = i
+		}
+		effects := make([]execution.Effect, len(rows))
+		for i, row := range rows {
+			op, isNamed := opOf[string(row.key)]
+			if now := t.copyRow(row.key); !isNamed || !bytes.Equal(now, row.after) || (now == nil) != (row.after == nil) {
+				return
+			}
+			effects[i] = execution.Effect{Key: row.key, Kind: execution.EffectPut, Row: row.before, Op: uint64(op)}
+			if row.before == nil {
+				effects[i].Kind = execution.EffectDelete
+			}
+		}
+		ruling = &execution.Ruling{Effects: effects, Wide: true}
+	})
+	return ruling
+}
+
 // checkWholeRevert returns an exclusion if the revert of a call would restore only some fields of its row.
 // Execution sees to that for several operations, but lets a single put skip the values that are there.
 func (t *trial) checkWholeRevert(in *incomingTx) (x *object.Exclusion) {
-	if !t.revertsCall(in.tx) {
+	if !t.revertsCall(in.tx) || t.found.Rulings[in.Tx] != nil {
 		return nil
 	}
 	t.ledger.Runtime.Operations(in.tx, in.dict, func(ops []operation.Op) {

@@ -142,7 +142,7 @@ func (p *planner) readIncoming(spans []branch.Span) {
 			t.followsCall = p.hasCalls && p.rules.WritesAfterCalls
 			p.hasCalls = p.hasCalls || t.isCall && !t.isOut
 			if p.revertsCall(tx) {
-				p.recordRevertedTables(&t)
+				p.recordRevert(&t)
 			}
 			p.withOperations(tx, dict, func(ops []operation.Op) {
 				t.rows = allocate(&lists, len(ops))

@@ -75,7 +75,7 @@ func (b *bank) play(step string) (balances [3]int) {
 	case "put":
 		err = b.commit(fmt.Sprintf(`{"op":"put","table":"accounts","key":%q,"fields":{"balance":%s}}`, args[0], args[1]))
 	case "revert":
-		_, err = b.r.Revert(ctx, "HEAD", "")
+		_, err = b.r.Revert(ctx, append(args, "HEAD")[0], "")
 	case "merge":
 		_, err = b.r.Merge(ctx, repo.MergeRequest{Source: args[0]})
 	case "ours":
@@ -119,12 +119,12 @@ func TestPutsKeepTheirPlaceAmongCalls(t *testing.T) {
 		{
 			"a revert behind a call that waits",
 			"ann pay c b 52; ann pay b c 54; ann pay c a 56; ann revert; ben move c b 50; ben merge ann",
-			[3]int{156, 96, 48},
+			[3]int{100, 148, 52},
 		},
 		{
 			"a revert of a call that gives another result",
 			"ann pay a b 50; ann revert; ben pay c b 52; ann merge ben; ben pay a c 1; ben merge ann",
-			[3]int{49, 202, 49},
+			[3]int{99, 152, 49},
 		},
 		{
 			"a put that a call takes back by chance",
@@ -179,6 +179,26 @@ func TestPutsKeepTheirPlaceAmongCalls(t *testing.T) {
 		{
 			"a revert beside additions",
 			"ann pay a b 20; ann revert; ben move a c 5; ben merge ann",
+			[3]int{95, 100, 105},
+		},
+		{
+			"a revert beside additions, of a call that the target has",
+			"ann pay a b 20; ben merge ann; ann revert; ben move a c 5; ben merge ann",
+			[3]int{75, 120, 105},
+		},
+		{
+			"a revert of a call whose amount is another on the target",
+			"ann tithe a b 60; ann revert; ben move a c 5; ben merge ann",
+			[3]int{95, 100, 105},
+		},
+		{
+			"a revert of a revert beside additions",
+			"ann pay a b 20; ann revert; ann revert; ben move a c 5; ben merge ann",
+			[3]int{75, 120, 105},
+		},
+		{
+			"a revert of a call whose row a later call changes on the target only",
+			"ann pay a b 20; ann tithe b c 60; ann revert HEAD~1; ben move a b 5; ben merge ann",
 			[3]int{75, 120, 105},
 		},
 		{

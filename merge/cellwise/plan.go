@@ -68,6 +68,7 @@ type planner struct {
 	hasCalls       bool
 	callable       *callableTables // computed on demand
 	revertedTables map[string]bool // by incoming reverts of calls
+	revertedCalls  map[cellmerge.Tx]bool
 	touched        map[string]*touchedRow
 	sortedRows     []*touchedRow
 	contested      map[string]bool
@@ -132,7 +133,7 @@ func newPlanner(ctx context.Context, l *branch.Ledger, rules editions.Rules, m b
 	p := &planner{
 		history: newHistory(ctx, l, rules, m), Sides: m, contested: map[string]bool{}, kept: map[cellmerge.Tx]bool{},
 		found:   &branch.Reconciliation{Source: m.Source, Rulings: map[branch.TxID]*execution.Ruling{}},
-		clashes: map[branch.TxID]*execution.Ruling{}, revertedTables: map[string]bool{},
+		clashes: map[branch.TxID]*execution.Ruling{}, revertedTables: map[string]bool{}, revertedCalls: map[cellmerge.Tx]bool{},
 	}
 	p.ours, p.theirs = p.view(m.Target.ID), p.view(m.Source.ID)
 	var err error

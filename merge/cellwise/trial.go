@@ -32,6 +32,8 @@ type trial struct {
 	refusals map[cellmerge.Tx]*object.Exclusion
 	late     []*incomingTx // transactions that run after all others
 	order    callOrder
+	// calledRows has the rows of each call that has run and that an incoming revert names.
+	calledRows map[cellmerge.Tx][]calledRow
 	// mustRestart is set if the trial has found another contested row, or a change that a rule forbids, so
 	// that the rows have to be merged again.
 	mustRestart bool
@@ -44,7 +46,7 @@ func (t *trial) All() (refused []cellmerge.Tx) {
 	}
 	t.overlay = branch.NewOverlay(t.ctx, t.ledger.Runtime, t.ours.state).WithBlock(t.Next)
 	clear(t.found.Rulings)
-	t.order = t.findCallOrder()
+	t.order, t.calledRows = t.findCallOrder(), map[cellmerge.Tx][]calledRow{}
 	t.refreshDependents()
 	if t.runRest(t.makeRulings()); t.mustRestart {
 		return nil
@@ -187,6 +189,12 @@ func (t *trial) keepUndone(row string) bool {
 
 // run runs a transaction on the overlay, and reports whether it applies. If not, it records the reason.
 func (t *trial) run(in *incomingTx, keep bool) bool {
+	if t.revertsCall(in.tx) {
+		delete(t.found.Rulings, in.Tx)
+		if ruling := t.findRestoration(in); ruling != nil {
+			t.found.Rulings[in.Tx] = ruling
+		}
+	}
 	checks := [...]func(*incomingTx) *object.Exclusion{t.checkColumnDrop, t.checkRowsOfCalls, t.checkCalledPuts, t.checkWholeRevert}
 	for _, check := range checks {
 		if x := check(in); x != nil {
@@ -200,7 +208,7 @@ func (t *trial) run(in *incomingTx, keep bool) bool {
 	}
 	span := *in.span
 	span.Reconciled, span.Resolving = t.found, t.Resolving
-	out, err := t.overlay.WithAuthor(span.Batch.Author.Key, t.Directory).Run(&span, in.Index, in.tx, in.dict, keep)
+	out, err := t.runAndRecord(&span, in, keep)
 	switch {
 	case errors.Is(err, table.ErrNoRow):
 		t.refusals[in.Tx] = &object.Exclusion{Reason: object.ReasonRowGone, Key: in.ops[0].Key}

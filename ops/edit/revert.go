@@ -261,7 +261,7 @@ func (u *reverter) revert(t *branch.TxTrace) error {
 	}
 	// Additions alone keep the sums of a contract in any merge, and one cell cannot be restored by half.
 	if t.IsOfContract && overwrites && cells > 1 && editions.Of(u.ledger.Edition).WritesAfterCalls {
-		tx.Extensions = append(tx.Extensions, object.Extension{ID: object.ExtensionCallRevert})
+		tx.Extensions = append(tx.Extensions, object.CallRevertExtension(t.Batch.ID, t.Index))
 	}
 	_, excluded, err := u.overlay.Try(&tx, u.ledger.Runtime.Prepare(u.pending.Open.Names()))
 	if err != nil {

@@ -4,7 +4,7 @@ package object
 const (
 	// ExtensionRevert marks a transaction that takes back the additions of another one.
 	ExtensionRevert = 1
-	// ExtensionCallRevert marks the revert of a call, or of such a revert. It has no data.
+	// ExtensionCallRevert marks the revert of a call, or of such a revert. Its data names that transaction.
 	ExtensionCallRevert = 2
 )
 
@@ -12,6 +12,23 @@ const (
 func (t *Transaction) RevertsCall() bool {
 	_, found := FindExtension(t.Extensions, ExtensionCallRevert)
 	return found && t.Kind == TransactionOperations
+}
+
+// CallRevertExtension returns the extension that marks a transaction as the revert of a call.
+func CallRevertExtension(batch Hash, index uint64) Extension {
+	return Extension{ID: ExtensionCallRevert, Data: AppendUint(AppendHash(AppendArray(nil, 2), batch), index)}
+}
+
+// RevertedCall reports whether t has an ExtensionCallRevert that names a transaction, and returns that.
+func (t *Transaction) RevertedCall() (batch Hash, index uint64, ok bool) {
+	data, found := FindExtension(t.Extensions, ExtensionCallRevert)
+	if !found || t.Kind != TransactionOperations {
+		return Hash{}, 0, false
+	}
+	r := NewReader(data)
+	r.ArrayOf(2)
+	batch, index = r.Hash(), r.UintMax(MaxBatchItems)
+	return batch, index, r.End() == nil
 }
 
 // Revert says which transaction a revert is about. Reverts of reverts name the same transaction as the first.
