@@ -78,30 +78,39 @@ func updateCount(ctx context.Context, before, after state.Tree, n uint64) (uint6
 	return n, nil
 }
 
-// countAll counts the listed transactions of all rows. The records of a row are adjacent.
+// countAll counts the listed transactions of all rows.
 func countAll(ctx context.Context, tree state.Tree) (n uint64, err error) {
-	row, open := "", map[string]cellmerge.Cell{}
-	err = each(ctx, tree, cellPrefix, func(_, record []byte) error {
-		a, err := decodeAlternative(record)
-		if a.row != row {
-			n += countListed(open)
-			row = a.row
-			clear(open)
+	var current string
+	var listed []cellmerge.Tx // by the current row
+	err = EachCell(ctx, tree, func(row, _ string, cell cellmerge.Cell) {
+		if row != current {
+			n += countDistinct(listed)
+			current, listed = row, listed[:0]
 		}
-		open[a.field] = append(open[a.field], a.Alternative)
-		return err
+		listed = appendListed(listed, cell)
 	})
-	return n + countListed(open), err
+	return n + countDistinct(listed), err
 }
 
 // countListed counts the distinct transactions whose values the open cells of one row list.
 func countListed(open map[string]cellmerge.Cell) uint64 {
-	listed := map[cellmerge.Tx]bool{}
+	var listed []cellmerge.Tx
 	for _, cell := range open {
-		for _, a := range cell.Listed() {
-			listed[a.By] = true
+		listed = appendListed(listed, cell)
+	}
+	return countDistinct(listed)
+}
+
+func appendListed(txs []cellmerge.Tx, cell cellmerge.Cell) []cellmerge.Tx {
+	for _, a := range cell.Listed() {
+		if a.By != (cellmerge.Tx{}) {
+			txs = append(txs, a.By)
 		}
 	}
-	delete(listed, cellmerge.Tx{})
-	return uint64(len(listed))
+	return txs
+}
+
+func countDistinct(txs []cellmerge.Tx) uint64 {
+	slices.SortFunc(txs, cellmerge.Tx.Compare)
+	return uint64(len(slices.Compact(txs)))
 }

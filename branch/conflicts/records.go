@@ -16,7 +16,6 @@ import (
 	"context"
 	"encoding/binary"
 	"fmt"
-	"maps"
 	"slices"
 
 	"aergo/repo/object"
@@ -53,8 +52,12 @@ func rowID(row string) string {
 	return string(id[:])
 }
 
-func cellKey(row string, number int) []byte {
-	return binary.BigEndian.AppendUint32([]byte(cellPrefix+rowID(row)), uint32(number))
+func cellKey(row string, number int) []byte { return numberedKey(value.Seen([]byte(row)), number) }
+
+// numberedKey is cellKey for a row whose ID is known.
+func numberedKey(id [value.HashSize]byte, number int) []byte {
+	k := append(make([]byte, 0, len(cellPrefix)+len(id)+4), cellPrefix...)
+	return binary.BigEndian.AppendUint32(append(k, id[:]...), uint32(number))
 }
 
 // alternative is the record of one value of an open cell.
@@ -63,11 +66,20 @@ type alternative struct {
 	cellmerge.Alternative
 }
 
+// usualRecordBytes is enough for most records, so that they can be built on the stack.
+const usualRecordBytes = 256
+
 func (a *alternative) encode() []byte {
-	about := object.AppendText(object.AppendBytes(object.AppendArray(nil, 4), []byte(a.row)), a.field)
+	var buf [usualRecordBytes]byte
+	return bytes.Clone(a.appendRecord(buf[:0]))
+}
+
+func (a *alternative) appendRecord(b []byte) []byte {
+	var buf [usualRecordBytes]byte
+	about := object.AppendText(object.AppendBytes(object.AppendArray(buf[:0], 4), []byte(a.row)), a.field)
 	about = object.AppendUint(object.AppendHash(about, a.By.Batch), a.By.Index)
 	if a.field == cellmerge.Existence && cellmerge.IsRivalRow(a.Value) {
-		b := value.AppendBytes(object.AppendText(object.AppendArray(nil, 2+2*rowcodec.Count(a.Value)), rivalField), about)
+		b = value.AppendBytes(object.AppendText(object.AppendArray(b, 2+2*rowcodec.Count(a.Value)), rivalField), about)
 		return appendEntries(b, rowcodec.CursorOf(a.Value))
 	}
 
@@ -75,7 +87,7 @@ func (a *alternative) encode() []byte {
 	if a.Value != nil {
 		fields++
 	}
-	b := value.AppendBytes(object.AppendText(object.AppendArray(nil, 2*fields), aboutField), about)
+	b = value.AppendBytes(object.AppendText(object.AppendArray(b, 2*fields), aboutField), about)
 	if a.Value != nil {
 		b = append(object.AppendText(b, valueField), a.Value...)
 	}
@@ -103,7 +115,8 @@ func decodeAlternative(record []byte) (a alternative, err error) {
 	r.ArrayOf(4)
 	a.row, a.field = string(r.Bytes(object.MaxStateKeyBytes)), r.Text(object.MaxNameBytes)
 	a.By = cellmerge.Tx{Batch: r.Hash(), Index: r.UintMax(object.MaxBatchItems)}
-	if !bytes.Equal(a.encode(), record) { // otherwise a truncated value would read as absent
+	var buf [usualRecordBytes]byte
+	if !bytes.Equal(a.appendRecord(buf[:0]), record) { // otherwise a truncated value would read as absent
 		r.Fail("its encoding is not canonical")
 	}
 	if err := r.End(); err != nil {
@@ -113,17 +126,48 @@ func decodeAlternative(record []byte) (a alternative, err error) {
 }
 
 // Records returns the records for the open cells of a row, in key order.
-func Records(row string, r cellmerge.Row) []state.Edit {
-	var out []state.Edit
-	for _, field := range slices.Sorted(maps.Keys(r.Open)) {
+func Records(row string, r cellmerge.Row) []state.Edit { return appendRecords(nil, row, r) }
+
+func appendRecords(out []state.Edit, row string, r cellmerge.Row) []state.Edit {
+	if len(r.Open) == 0 {
+		return out
+	}
+	fields := make([]string, 0, 8)
+	for field := range r.Open {
+		fields = append(fields, field)
+	}
+	slices.Sort(fields)
+
+	id, first := value.Seen([]byte(row)), len(out)
+	for _, field := range fields {
 		for _, a := range r.Open[field] {
-			out = append(out, state.Edit{Key: cellKey(row, len(out)), Value: (&alternative{row, field, a}).encode()})
+			out = append(out, state.Edit{Key: numberedKey(id, len(out)-first), Value: (&alternative{row, field, a}).encode()})
 		}
 	}
 	if r.IsHidden() {
 		out = append(out, state.Edit{Key: []byte(hidePrefix + rowID(row)), Value: r.Fields})
 	}
 	return out
+}
+
+// EachCell calls fn for each open cell of a state. The cells of a row are adjacent, but the rows come in no
+// useful order. The slice cell is valid only during the call.
+func EachCell(ctx context.Context, tree state.Tree, fn func(row, field string, cell cellmerge.Cell)) error {
+	var last alternative
+	var cell cellmerge.Cell
+	err := each(ctx, tree, cellPrefix, func(_, record []byte) error {
+		a, err := decodeAlternative(record)
+		if len(cell) > 0 && (a.row != last.row || a.field != last.field) {
+			fn(last.row, last.field, cell)
+			cell = cell[:0]
+		}
+		last, cell = a, append(cell, a.Alternative)
+		return err
+	})
+	if err == nil && len(cell) > 0 {
+		fn(last.row, last.field, cell)
+	}
+	return err
 }
 
 // Cells returns the open cells of a row as they are recorded, by field; nil if it has none.
@@ -173,6 +217,12 @@ func AnyOpen(ctx context.Context, tree state.Tree) (bool, error) {
 	c := tree.Cursor(ctx)
 	found := c.Seek([]byte(cellPrefix)) && bytes.HasPrefix(c.Key(), []byte(cellPrefix))
 	return found, c.Err()
+}
+
+// AnyStatus reports whether a state has the status of any transaction.
+func AnyStatus(ctx context.Context, tree state.Tree) (bool, error) {
+	n, err := countRecords(ctx, tree, waitPrefix)
+	return n > 0, err
 }
 
 // Differing returns the rows whose records differ between two states, perhaps with duplicates.

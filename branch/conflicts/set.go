@@ -281,8 +281,12 @@ func (k *Set) ApplyCall(e *execution.Effect) {
 
 // Edits returns the changes to the records since the last call, in key order.
 func (k *Set) Edits() []state.Edit {
-	var edits []state.Edit
+	edits := slices.Grow([]state.Edit(nil), 2*len(k.stored))
 	for row, was := range k.stored {
+		if len(was) == 0 {
+			edits = appendRecords(edits, row, k.rows[row])
+			continue
+		}
 		gone := make(map[string][]byte, len(was))
 		for _, e := range was {
 			gone[string(e.Key)] = e.Value
@@ -309,6 +313,9 @@ func (k *Set) Edits() []state.Edit {
 	}
 	clear(k.stored)
 	clear(k.changed)
+	if len(edits) == 0 {
+		return nil
+	}
 	slices.SortFunc(edits, func(a, b state.Edit) int { return bytes.Compare(a.Key, b.Key) })
 	return edits
 }

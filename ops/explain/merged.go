@@ -32,6 +32,18 @@ type MergeBlocks struct{ Before, Source, After branch.Block }
 // Report adds to the report of a merge what is open because of it, and what it has taken back. It reads no
 // open cells but those that the merge has changed, and those of the exclusions in m.
 func (g MergeBlocks) Report(ctx context.Context, l *branch.Ledger, m *exchange.MergeResult) (UndecidedCounts, error) {
+	first, err := g.findFirstConflicts(ctx, l)
+	if err != nil {
+		return UndecidedCounts{}, err
+	}
+	if first != nil {
+		return first.report(ctx, l, g.After, m)
+	}
+	return g.compareRecords(ctx, l, m)
+}
+
+// compareRecords is Report for any merge: it compares the records of the three blocks.
+func (g MergeBlocks) compareRecords(ctx context.Context, l *branch.Ledger, m *exchange.MergeResult) (UndecidedCounts, error) {
 	var u UndecidedCounts
 	rows, err := conflicts.Differing(ctx, l.State(g.Before), l.State(g.After))
 	if err != nil {
@@ -61,11 +73,7 @@ func (g MergeBlocks) Report(ctx context.Context, l *branch.Ledger, m *exchange.M
 	if err != nil {
 		return u, err
 	}
-	isOpen := func(x exchange.Exclusion) bool { return x.Table == "" || after.Against(x.Transaction) != nil }
-	m.Overruled = slices.DeleteFunc(m.Overruled, func(x exchange.Exclusion) bool { return !isOpen(x) })
-	for i := range m.Excluded {
-		m.Excluded[i].Decided = !isOpen(m.Excluded[i])
-	}
+	markDecided(m, func(tx exchange.TxID) bool { return after.Against(tx) != nil })
 	if len(after.Cells)+len(after.Standings)+len(changed) == 0 {
 		return u, nil
 	}
@@ -103,6 +111,15 @@ func (g MergeBlocks) Report(ctx context.Context, l *branch.Ledger, m *exchange.M
 		return u, err
 	}
 	return u, g.reportGivenUp(ctx, l, changed, m)
+}
+
+// markDecided marks the exclusions of m whose transactions are not open, and removes such overruled ones.
+func markDecided(m *exchange.MergeResult, isOpen func(exchange.TxID) bool) {
+	isDecided := func(x exchange.Exclusion) bool { return x.Table != "" && !isOpen(x.Transaction) }
+	m.Overruled = slices.DeleteFunc(m.Overruled, isDecided)
+	for i := range m.Excluded {
+		m.Excluded[i].Decided = isDecided(m.Excluded[i])
+	}
 }
 
 // describeWithRows is Describe for cells that were read without their rows.

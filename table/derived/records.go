@@ -41,7 +41,8 @@ func (all *Records) IsResult(row []byte, field string, enc []byte) bool {
 	if err != nil || kind != key.KindRow {
 		return false
 	}
-	return all.of(tableID).IsResult(Row{Tuple: tuple, Values: map[string][]byte{field: enc}}, field) && all.failed == nil
+	record := all.of(tableID)
+	return len(record.formulas[field]) > 0 && record.IsResult(Row{Tuple: tuple, Values: map[string][]byte{field: enc}}, field) && all.failed == nil
 }
 
 // Observe adds the rows of Table that a transaction writes, as if the state had them.

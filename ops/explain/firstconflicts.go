@@ -1,0 +1,77 @@
+package explain
+
+import (
+	"cmp"
+	"context"
+	"slices"
+
+	"aergo/branch"
+	"aergo/branch/conflicts"
+	"aergo/branch/conflictsv1"
+	"aergo/ops/exchange"
+	rowkey "aergo/repo/state/key"
+	"aergo/table/cellmerge"
+)
+
+// firstConflicts sums up the open cells after a merge of two branches that had no conflicts, if nothing waits
+// and no schema is in conflict. Every cell is then the merge's own, so there is nothing to compare, and one
+// pass over the records finds all that the report needs without keeping them.
+type firstConflicts struct {
+	listed  map[exchange.TxID]bool
+	count   uint64
+	leading []*OpenRecord // the first cells in the order of rows and fields, without their values
+}
+
+// findFirstConflicts returns nil if the merge is of another kind.
+func (g MergeBlocks) findFirstConflicts(ctx context.Context, l *branch.Ledger) (*firstConflicts, error) {
+	for i, b := range [...]branch.Block{g.Before, g.Source, g.After} {
+		tree := l.State(b)
+		anyOpen, errOpen := conflicts.AnyOpen(ctx, tree)
+		anyStatus, errStatus := conflicts.AnyStatus(ctx, tree)
+		if err := cmp.Or(errOpen, errStatus); err != nil || anyStatus || anyOpen && i < 2 {
+			return nil, err
+		}
+		if disputes, err := conflictsv1.List(ctx, tree); err != nil || len(disputes) > 0 {
+			return nil, err
+		}
+	}
+
+	c, hasSchema := &firstConflicts{listed: map[exchange.TxID]bool{}}, false
+	err := conflicts.EachCell(ctx, l.State(g.After), func(row, field string, cell cellmerge.Cell) {
+		hasSchema = hasSchema || row == "" || rowkey.Kind(row[0]) != rowkey.KindRow
+		c.add(row, field, cell.Listed())
+	})
+	if err != nil || hasSchema {
+		return nil, err
+	}
+	return c, nil
+}
+
+func (c *firstConflicts) add(row, field string, listed []cellmerge.Alternative) {
+	if len(listed) == 0 {
+		return
+	}
+	for _, a := range listed {
+		c.listed[exchange.TxID(a.By)] = true
+	}
+	c.count++
+
+	at, _ := slices.BinarySearchFunc(c.leading, row, func(o *OpenRecord, row string) int {
+		return cmp.Or(cmp.Compare(o.Row, row), cmp.Compare(o.Field, field))
+	})
+	if at < maxMergedCells {
+		c.leading = slices.Insert(c.leading, at, &OpenRecord{Row: row, Field: field})
+		c.leading = c.leading[:min(len(c.leading), maxMergedCells)]
+	}
+}
+
+func (c *firstConflicts) report(
+	ctx context.Context, l *branch.Ledger, after branch.Block, m *exchange.MergeResult,
+) (u UndecidedCounts, err error) {
+	markDecided(m, func(tx exchange.TxID) bool { return c.listed[tx] })
+	if c.count > 0 {
+		m.CellCount = c.count
+		m.Cells, err = describeWithRows(ctx, l, after, c.leading)
+	}
+	return UndecidedCounts{Fresh: uint64(len(c.listed))}, err
+}
