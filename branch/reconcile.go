@@ -71,6 +71,8 @@ type Reconciliation struct {
 	Edits []state.Edit
 	// HorizonMillis is the value for Horizon.
 	HorizonMillis uint64
+	// Adoption is set if the maker of the block need not run Spans; see Executor.Adopt.
+	Adoption *Adoption
 
 	// Only in edition 1:
 

@@ -126,7 +126,13 @@ func (m *orderBuilder) checkScopes(spans []branch.Span) error {
 func (m *orderBuilder) run(ctx context.Context, found *branch.Reconciliation, spans []branch.Span) error {
 	x := m.draft.Run
 	x.SetReconciliation(found)
-	if err := x.Propose(ctx, spans); err != nil {
+	var err error
+	if found != nil && found.Adoption != nil {
+		err = x.Adopt(ctx, spans, found.Adoption)
+	} else {
+		err = x.Propose(ctx, spans)
+	}
+	if err != nil {
 		return err
 	}
 	m.result = summarize(x.Entries())

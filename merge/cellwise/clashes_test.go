@@ -19,7 +19,7 @@ func (p *product) sides(target, source branch.Block) branch.Sides {
 	return branch.Sides{Target: target, Source: source, Nodes: p.ledger.Objects, Directory: p.ledger.Directory}
 }
 
-// comparePaths checks that a merge has the same result with the short path for conflicts and without.
+// comparePaths checks that a merge has the same result with the short paths and without.
 func (p *product) comparePaths(target, source branch.Block) {
 	p.t.Helper()
 	rules := editions.Of(p.ledger.Edition)
@@ -30,6 +30,7 @@ func (p *product) comparePaths(target, source branch.Block) {
 		for i := range r.Spans {
 			r.Spans[i].Reconciled = nil
 		}
+		r.Adoption = nil
 		found = append(found, *r)
 	}
 	if !reflect.DeepEqual(found[0], found[1]) {

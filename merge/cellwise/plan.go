@@ -20,12 +20,13 @@ import (
 type Merger struct {
 	Rules editions.Rules
 
-	hasNoShortPath bool // for tests: cellmerge merges the clashes too
+	hasNoShortPath bool // for tests: nothing is adopted, and cellmerge merges the clashes too
 }
 
 // planner computes one merge. The target is called ours and the source theirs. It works in five steps:
 //
-//  1. Find the incoming transactions, which the source has and the target lacks (incoming.go).
+//  1. Find the incoming transactions, which the source has and the target lacks (incoming.go). If
+//     the sides have worked on separate spans of keys, that is all (adoption.go).
 //  2. Classify their rows. On a plain row each transaction finds the values that its author saw, and needs no
 //     special treatment. All other rows are contested (plain.go). From edition 3 on, so are the rows
 //     that a change of a schema conflicts with (schemareview.go). The simplest conflicts are recorded at
@@ -97,18 +98,23 @@ func (merger Merger) Reconcile(ctx context.Context, l *branch.Ledger, m branch.S
 	if err := l.CheckForeign(ctx, p.common, p.sourceOnly); err != nil {
 		return nil, err
 	}
+	p.hasNoShortPath = merger.hasNoShortPath
 	if p.isReplay() {
 		p.readIncoming(slices.Clone(m.Spans))
 		p.contestWaiting()
 	} else {
-		p.readIncoming(p.findIncoming())
+		spans := p.findIncoming()
+		if p.adopt(spans) {
+			p.found.HorizonMillis = p.horizonMillis
+			return p.found, p.err
+		}
+		p.readIncoming(spans)
 		p.findContested()
 		p.findDecided()
 		if p.rules.SchemaCells {
 			p.contestRowsOfCalls()
 			p.reviewSchemas()
 		}
-		p.hasNoShortPath = merger.hasNoShortPath
 		p.findClashes()
 	}
 

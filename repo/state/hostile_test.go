@@ -141,7 +141,7 @@ func TestManyEditsOfGroundKeys(t *testing.T) {
 					edits := sortEdits(byKey)
 					u := updater{tree: tree, w: store, workers: 2, windowEdits: 1 + r.IntN(100), chunkEdits: 1 + r.IntN(50)}
 					var err error
-					if tree, err = u.update(t.Context(), edits); err != nil {
+					if tree, err = u.update(t.Context(), 0, edits); err != nil {
 						t.Fatal(err)
 					}
 					m.apply(edits)

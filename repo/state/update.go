@@ -63,14 +63,18 @@ func (t Tree) Update(ctx context.Context, w NodeWriter, edits []Edit, workers in
 	if err := checkEdits(edits); err != nil {
 		return Tree{}, err
 	}
-	u := updater{tree: t, w: w, workers: max(1, workers), windowEdits: windowEdits, chunkEdits: chunkEdits}
+	return newUpdater(t, w, workers).update(ctx, 0, edits)
+}
+
+func newUpdater(t Tree, w NodeWriter, workers int) *updater {
+	u := &updater{tree: t, w: w, workers: max(1, workers), windowEdits: windowEdits, chunkEdits: chunkEdits}
 	if through, ok := w.(throughWriter); ok {
 		u.w, u.cache = through.next, through.cache
 	}
-	return u.update(ctx, edits)
+	return u
 }
 
-// update applies validated edits bottom-up, one level per pass.
+// update applies validated edits of the given level, and goes on upwards, one level per pass.
 //
 // A pass groups its edits into regions, rechunks each region and writes the new nodes. An inner item maps the
 // last key of a child to the child's hash, so replacing nodes is again a sorted list of edits, which is the
@@ -80,7 +84,7 @@ func (t Tree) Update(ctx context.Context, w NodeWriter, edits []Edit, workers in
 //
 // In the example of boundary.go, inserting h turns the leaf [e f g] into [e f] and [g h]. The edits for level
 // 1 are then: set f, delete g, set h. The leaf [a b c d] is not rewritten.
-func (u *updater) update(ctx context.Context, edits []Edit) (Tree, error) {
+func (u *updater) update(ctx context.Context, level int, edits []Edit) (Tree, error) {
 	t := u.tree
 	root, err := t.rootNode(ctx)
 	if err != nil {
@@ -88,7 +92,7 @@ func (u *updater) update(ctx context.Context, edits []Edit) (Tree, error) {
 	}
 	top := &nodePath{n: root}
 	child := item{key: root.lastKey(), val: t.root[:], rows: root.rows}
-	for level := 0; len(edits) > 0; level++ {
+	for ; len(edits) > 0; level++ {
 		if level > maxLevel {
 			return Tree{}, fmt.Errorf("%w: more than %d levels", ErrCorrupt, maxLevel)
 		}

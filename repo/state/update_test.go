@@ -146,7 +146,7 @@ func TestSmallWindows(t *testing.T) {
 				edits := s.randomEdits(r, m, []int{3, 30, 300}[r.IntN(3)], []float64{0, 0.3, 1}[r.IntN(3)])
 				u := updater{tree: tree, w: store, workers: 1 + round%3, windowEdits: 1 + r.IntN(20), chunkEdits: 1 + r.IntN(5)}
 				var err error
-				if tree, err = u.update(t.Context(), edits); err != nil {
+				if tree, err = u.update(t.Context(), 0, edits); err != nil {
 					t.Fatal(err)
 				}
 				m.apply(edits)

@@ -1,0 +1,49 @@
+package branch
+
+import (
+	"context"
+
+	"aergo/dtt"
+	"aergo/repo/object"
+	"aergo/repo/state"
+)
+
+// Adoption is a Merger's finding that the transactions of a merge would do on the target exactly what they
+// have done on the source. They all apply, each to another row, and these rows lie in a span of keys that the
+// target has left alone.
+type Adoption struct {
+	Base, Source object.Hash // states, which differ only within Span
+	Span         state.Span
+	Receipts     object.Receipts
+	HasDeltas    bool // some transaction adds to a number
+}
+
+// Adopt gives the result of Propose for the spans of a merge, without running them: it takes the source's
+// rows as whole subtrees. It must be the executor's first step. Validators run the transactions as always.
+func (x *Executor) Adopt(ctx context.Context, spans []Span, a *Adoption) (err error) {
+	if err := x.loadConflicts(ctx); err != nil {
+		return err
+	}
+	for i := range spans {
+		s := &spans[i]
+		x.marks[s.Batch.ID] = s.Batch.Mark.Height
+		e := x.entryFor(s.Batch.ID, s.Order)
+		e.Runs = append(e.Runs, object.Run{First: s.First, Count: s.Count, Verdict: object.VerdictApplied})
+	}
+	x.receipts, x.isOpaque, x.count = a.Receipts, a.HasDeltas, CountTransactions(spans)
+
+	for left := x.count; left > 0; left -= x.stageTransactions {
+		var builder dtt.ListBuilder // transactions on distinct rows have empty access lists
+		for range min(left, x.stageTransactions) {
+			builder.Begin()
+		}
+		lists, err := builder.Lists()
+		if err != nil {
+			return err
+		}
+		x.stageTrees = append(x.stageTrees, x.planner.Build(lists, nil, x.options))
+	}
+
+	x.tree, err = x.tree.Graft(ctx, x.writer, state.New(x.nodes, a.Base), state.New(x.nodes, a.Source), a.Span, x.pool.Workers())
+	return err
+}

@@ -1,0 +1,234 @@
+package cellwise
+
+import (
+	"bytes"
+	"errors"
+	"hash/maphash"
+	"slices"
+	"strings"
+
+	"aergo/branch"
+	"aergo/branch/ancestry"
+	"aergo/branch/conflictsv1"
+	"aergo/consensus/directory"
+	"aergo/repo/object"
+	"aergo/repo/state"
+	"aergo/repo/state/key"
+	"aergo/table"
+	"aergo/table/execution"
+	"aergo/table/operation"
+)
+
+// The short path for sides that work apart. If the source has changed only a span of keys in which the target
+// still equals the merge base, its transactions find on the target what they found on the source. So all rows
+// are plain, and the result is known: the target's state, with that span taken from the source.
+//
+// The span is that of the rows which the transactions name, and not of those whose values differ, since a
+// value that was set and set back counts too. Anything that plain.go would look at more closely leaves the
+// merge to the general path. The invariant is that both paths give the same Reconciliation, apart from its
+// Adoption; the tests compare them.
+
+// errNotApart ends the search for an adoption.
+var errNotApart = errors.New("the sides do not work apart")
+
+// adopter examines the incoming transactions for an adoption.
+type adopter struct {
+	*planner
+	base   *blockView
+	tables execution.PlainDeclarer
+	branch.Adoption
+
+	first, last []byte   // the least and the greatest key so far
+	hashes      []uint64 // of all keys
+	seed        maphash.Seed
+	isUnordered bool
+	table       string // the last table that was found to be plain
+	doubtful    []doubtfulTx
+}
+
+// doubtfulTx is a transaction whose verdict on the source does not prove that it found what its author saw.
+type doubtfulTx struct {
+	row  touchedRow
+	tx   *object.Transaction
+	dict any
+}
+
+// adopt completes p.found if the merge can adopt the source's rows, and reports whether it can.
+func (p *planner) adopt(spans []branch.Span) bool {
+	if !p.mayAdopt(spans) {
+		return false
+	}
+	a := adopter{planner: p, base: p.view(p.common[0].ID), seed: maphash.MakeSeed()}
+	a.tables, _ = branch.NewDeclarer(p.ctx, p.ledger.Runtime, p.ours.state, p.Directory).(execution.PlainDeclarer)
+	if a.tables == nil {
+		return false
+	}
+	if err := a.examine(spans); errors.Is(err, errNotApart) || p.fail(err) {
+		return false
+	}
+
+	a.Base, a.Adoption.Source, a.Span = a.base.state.Root(), p.theirs.state.Root(), a.span()
+	p.found.Adoption = &a.Adoption
+	for i := range spans {
+		p.addSpan(branch.Span{Batch: spans[i].Batch, First: spans[i].First, Count: spans[i].Count, Merged: true})
+	}
+	return true
+}
+
+// mayAdopt reports whether the source is a line of applied transactions on top of the merge base, and no side
+// has a conflict or a change that values would not show.
+func (p *planner) mayAdopt(spans []branch.Span) bool {
+	if p.hasNoShortPath || len(spans) == 0 || p.Mode != object.ModeExclude || len(p.common) != 1 || p.err != nil ||
+		len(p.ledger.Erased.Now().Replaced()) > 0 {
+		return false
+	}
+	for _, b := range [...]*blockView{p.ours, p.theirs, p.view(p.common[0].ID)} {
+		if b.anyOpen || b.hasIndex || len(b.statuses)+len(b.converted) > 0 {
+			return false
+		}
+	}
+	for id, b := range p.sourceOnly {
+		if edition, err := branch.EditionOf(p.header(id)); err != nil || edition != p.ledger.Edition || !b.Absorbed.IsZero() {
+			return false
+		}
+	}
+	sawBase := p.descendantsOfBase()
+	if slices.ContainsFunc(spans, func(s branch.Span) bool {
+		return s.Verdict != object.VerdictApplied || !sawBase[s.Batch.Mark.Block] || p.Directory.KeyState(s.Batch.Author.Key) == directory.Revoked
+	}) {
+		return false
+	}
+	earlier, err := conflictsv1.Removal(p.ctx, p.ours.state)
+	return !p.fail(err) && len(earlier) == 0
+}
+
+// examine returns errNotApart unless the transactions of spans can be adopted.
+func (a *adopter) examine(spans []branch.Span) error {
+	schemas := state.Span{From: []byte{byte(key.KindSchema)}, To: []byte{byte(key.KindSchema) + 1}}
+	if err := a.checkUnchanged(a.ours, schemas); err != nil {
+		return err
+	}
+	chunks := &branch.ChunkReader{Chain: a.ledger.Chain}
+	for i := range spans {
+		s := &spans[i]
+		if err := chunks.Transactions(a.ctx, s.Batch, s.First, s.Count, branch.WithNames(a.ledger.Runtime, a.addTx)); err != nil {
+			return err
+		}
+	}
+	if a.isUnordered {
+		if slices.Sort(a.hashes); len(slices.Compact(a.hashes)) < len(a.hashes) {
+			return errNotApart
+		}
+	}
+
+	span := a.span()
+	checks := [...]func() error{
+		func() error { return a.checkUnchanged(a.ours, span) },
+		func() error { return a.checkUnchanged(a.theirs, state.Span{To: span.From}) },
+		func() error { return a.checkUnchanged(a.theirs, state.Span{From: span.To}) },
+		a.checkTransparent,
+		a.checkDoubtful,
+	}
+	for _, check := range checks {
+		if err := check(); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// span returns the span of the rows so far.
+func (a *adopter) span() state.Span {
+	return state.Span{From: a.first, To: append(slices.Clip(a.last), 0)}
+}
+
+// checkUnchanged returns errNotApart if a side differs from the merge base within span.
+func (a *adopter) checkUnchanged(side *blockView, span state.Span) error {
+	return state.DiffWithin(a.ctx, a.base.state, side.state, span, func(_, _, _ []byte) error { return errNotApart })
+}
+
+func (a *adopter) addTx(_ uint64, tx *object.Transaction, dict any) error {
+	isPlain := false
+	if tx.Kind == object.TransactionOperations && len(tx.Extensions) == 0 {
+		a.ledger.Runtime.Operations(tx, dict, func(ops []operation.Op) {
+			if isPlain = len(ops) == 1 && a.isPlainEdit(&ops[0]); isPlain {
+				a.addEdit(ops, tx, dict)
+			}
+		})
+	}
+	if !isPlain {
+		return errNotApart
+	}
+	// Sides that work in the same span usually show it early, so look whenever the count has doubled.
+	if n := len(a.hashes); n >= 64 && n&(n-1) == 0 {
+		return a.checkUnchanged(a.ours, a.span())
+	}
+	return nil
+}
+
+// isPlainEdit reports whether op does nothing but set or increment fields of a table without rules.
+func (a *adopter) isPlainEdit(op *operation.Op) bool {
+	if op.Flags != 0 || op.Code != operation.Put && op.Code != operation.Insert && op.Code != operation.Incr {
+		return false
+	}
+	if op.Table == a.table {
+		return true
+	}
+	schemaKey, err := key.Schema(op.Table)
+	if err != nil || op.Table == table.ContractTable || !a.tables.IsPlainTable(schemaKey) {
+		return false
+	}
+	row := a.schemaRow(a.ours, op.Table)
+	schema, err := table.ParseSchema(row)
+	a.table = op.Table
+	return row == nil || err == nil && !schema.HasRules()
+}
+
+// addEdit records a transaction of one operation.
+func (a *adopter) addEdit(ops []operation.Op, tx *object.Transaction, dict any) {
+	op := &ops[0]
+	if bytes.Compare(op.Key, a.last) > 0 {
+		a.last = append(a.last[:0], op.Key...)
+	} else {
+		a.isUnordered = true
+	}
+	if a.first == nil || a.isUnordered && bytes.Compare(op.Key, a.first) < 0 {
+		a.first = bytes.Clone(op.Key)
+	}
+	a.hashes = append(a.hashes, maphash.Bytes(a.seed, op.Key))
+	a.HasDeltas = a.HasDeltas || op.Code.IsDelta()
+	a.Receipts.Add(1, object.Receipt{Verdict: object.VerdictApplied, Cost: table.Cost(ops)})
+
+	// A put applies even if some of its fields have their new values already, but not if all have.
+	if op.Code != operation.Put || !op.SawRow || len(op.Fields) != 1 {
+		a.doubtful = append(a.doubtful, doubtfulTx{row: touchedRow{key: string(op.Key), ops: 1}, tx: tx, dict: dict})
+	}
+}
+
+// checkTransparent returns errNotApart if the target has additions, deletions or choices, which may have
+// cancelled out within the span.
+func (a *adopter) checkTransparent() error {
+	opaque, err := ancestry.Opaque(a.ctx, a.ledger.Node, a.Target.Node(), a.Sides.Source.Node(), ancestry.AnyRow)
+	if err == nil && len(opaque) > 0 {
+		return errNotApart
+	}
+	return err
+}
+
+// checkDoubtful returns errNotApart unless the doubtful transactions find what their authors saw.
+func (a *adopter) checkDoubtful() error {
+	slices.SortFunc(a.doubtful, func(x, y doubtfulTx) int { return strings.Compare(x.row.key, y.row.key) })
+	rows := make([]*touchedRow, len(a.doubtful))
+	for i := range rows {
+		rows[i] = &a.doubtful[i].row
+	}
+	for i, now := range a.rowsAt(a.ours, rows) {
+		d, isPlain := &a.doubtful[i], false
+		d.row.now = now
+		a.ledger.Runtime.Operations(d.tx, d.dict, func(ops []operation.Op) { isPlain = d.row.applyIfPlain(&ops[0]) })
+		if !isPlain {
+			return errNotApart
+		}
+	}
+	return a.err
+}
