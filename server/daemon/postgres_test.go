@@ -228,7 +228,7 @@ func TestPostgresInANetwork(t *testing.T) {
 	c.check(t, create, "CREATE TABLE")
 	c.check(t, insert, "INSERT 0 1")
 	c.check(t, "UPDATE notes SET n = n * 2", "UPDATE 1")
-	c.check(t, "SELECT n, (SELECT author FROM aergo_log) FROM notes", "[2 bob]")
+	c.check(t, "SELECT n, (SELECT author FROM aergo_log LIMIT 1) FROM notes", "[2 bob]")
 
 	// Each transaction sets both rows, and changes one. They commit at two delegates at the same time.
 	c.check(t, "INSERT INTO notes VALUES (2, 2)", "INSERT 0 1")

@@ -1,9 +1,12 @@
 package postgres
 
 import (
+	"bytes"
+	"fmt"
 	"testing"
 
 	"aergo/internal/test/must"
+	"aergo/repo"
 )
 
 // BenchmarkStatements times what a client waits for, on a table of 20,000 rows.
@@ -21,6 +24,43 @@ func BenchmarkStatements(b *testing.B) {
 		b.Run(each[0], func(b *testing.B) {
 			for i := 0; b.Loop(); i++ {
 				_, err := c.Exec(b.Context(), each[1], 1+i*7919%rows)
+				must.Do(b, err)
+			}
+		})
+	}
+}
+
+// BenchmarkQueries times queries that read all of 200,000 orders.
+func BenchmarkQueries(b *testing.B) {
+	w := newWorld(b)
+	orders, customers := []byte("id,customer,amount,day,status,qty\n"), []byte("id,name,city\n")
+	for i := range 200_000 {
+		n := i * 7919
+		status := [...]string{"open", "paid", "sent", "void"}[n%7%4]
+		orders = fmt.Appendf(orders, "%d,%d,%d.%02d,2026-%02d-%02d,%s,%d\n", i, n%9973, n%997, n%100, 1+n%12, 1+n%23, status, n%499)
+	}
+	for i := range 10_000 {
+		customers = fmt.Appendf(customers, "%d,name %d,city %d\n", i, i, i%50)
+	}
+	for name, rows := range map[string][]byte{"orders": orders, "customers": customers} {
+		_, err := w.repo.Import(b.Context(), bytes.NewReader(rows), repo.ImportRequest{Table: name, Format: "csv", Key: []string{"id"}})
+		must.Do(b, err)
+	}
+	w.commit()
+
+	c := w.connect("shop")
+	for _, each := range [][2]string{
+		{"scan", "SELECT * FROM orders"},
+		{"group", "SELECT status, count(*), sum(amount), avg(qty) FROM orders GROUP BY status"},
+		{"join", "SELECT o.id, c.name FROM orders o JOIN customers c ON c.id = o.customer"},
+		{"grouped join", "SELECT city, sum(amount * qty) FROM orders JOIN customers c ON c.id = customer GROUP BY city"},
+		{"first ten", "SELECT * FROM orders ORDER BY amount DESC LIMIT 10"},
+		{"sort", "SELECT id FROM orders ORDER BY amount"},
+		{"window", "SELECT max(s) FROM (SELECT sum(amount) OVER (PARTITION BY customer ORDER BY id) s FROM orders) t"},
+	} {
+		b.Run(each[0], func(b *testing.B) {
+			for b.Loop() {
+				_, err := c.PgConn().ExecParams(b.Context(), each[1], nil, nil, nil, nil).Close()
 				must.Do(b, err)
 			}
 		})

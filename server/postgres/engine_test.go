@@ -71,6 +71,33 @@ func TestSearchesUseKeysAndIndexes(t *testing.T) {
 	}
 }
 
+// A volatile condition keeps a table from adding up its rows, so each query is its own reference.
+func TestSummariesGiveTheAnswersOfSingleRows(t *testing.T) {
+	w := newWorld(t)
+	c := w.connect("shop")
+	c.check(
+		"CREATE TABLE t (id bigint PRIMARY KEY, account bigint, n bigint, price numeric, code text)", "CREATE TABLE",
+		"INSERT INTO t SELECT i, nullif(i % 4, 0), nullif(i % 7, 3), nullif(i % 5, 4) * 1.25, 'c' || i % 3 FROM generate_series(1, 9000) i",
+		"INSERT 0 9000",
+	)
+	for _, sql := range []string{
+		"SELECT count(*), count(n), sum(n), avg(n), min(code), max(price), avg(price * n - 0.5) FROM t WHERE @",
+		"SELECT sum(n), avg(price), count(n), max(n) FROM t WHERE n = 3 AND @",
+		"SELECT code, sum(price) FILTER (WHERE n > 2), count(DISTINCT n) FROM t WHERE id > 50 AND @ GROUP BY ROLLUP (code) ORDER BY 1",
+		"SELECT n % 2, count(*) FROM t WHERE (account = 1 AND code = 'c0' OR account = 2) AND price >= 1.250 AND @ GROUP BY 1 ORDER BY 1",
+		"SELECT owner, sum(price), max(balance) FROM t LEFT JOIN accounts a ON a.id = account AND n < 5 WHERE @ GROUP BY 1 ORDER BY 1",
+		"SELECT sum(balance), count(*) FROM t JOIN accounts a ON a.id = account WHERE @",
+		"SELECT count(*) FROM t WHERE EXISTS (SELECT FROM accounts a WHERE a.id = t.n) AND @",
+	} {
+		want := c.ask(strings.Replace(sql, "@", "random() < 1", 1))
+		if !strings.ContainsAny(want, "|;") && len(want) == len(codeDone) {
+			t.Fatalf("%s: %s", sql, want)
+		}
+		c.check(strings.Replace(sql, "@", "true", 1), want)
+	}
+	c.check("SELECT sum(n * 9223372036854775807) FROM t", "22003")
+}
+
 func TestAdditionsStayAdditions(t *testing.T) {
 	c := newWorld(t).connect("shop")
 	c.check(

@@ -74,11 +74,16 @@ func (p *parser) arguments(e *Expr) {
 		return
 	}
 	from := &Expr{Op: Number, Text: "1"}
-	if p.Accept("from") {
+	hasFrom := p.Accept("from")
+	if hasFrom {
 		from = p.value()
 	}
-	if e.Args = append(e.Args, from); p.Accept("for") {
+	e.Args = append(e.Args, from)
+	if p.Accept("for") {
 		e.Args = append(e.Args, p.value())
+		if !hasFrom && p.Accept("from") { // it may also come after FOR
+			e.Args[1] = p.value()
+		}
 	}
 }
 

@@ -86,7 +86,11 @@ func (p *parser) expression(above int) *Expr {
 	e := p.unary()
 	for n := 0; p.level() > above; n++ {
 		p.checkChain(n)
+		level := p.level()
 		e = p.infix(e)
+		if level == levelCompare && e.Op == Operator && p.level() == level {
+			panic(p.errorHere("comparisons cannot be chained; put one in brackets"))
+		}
 	}
 	return e
 }
@@ -175,7 +179,9 @@ func (p *parser) infix(left *Expr) *Expr {
 	case "between":
 		return negateIf(not, p.between(left))
 	case "similar":
-		p.expect("to")
+		if !p.Accept("to") {
+			panic(Unsupported("SIMILAR without TO"))
+		}
 		pattern := callOf("similar_to_escape", p.expression(level))
 		if p.Accept("escape") {
 			pattern.Args = append(pattern.Args, p.expression(level))
@@ -287,7 +293,7 @@ func (p *parser) bracketed() (list []*Expr, q *Query) {
 	p.expect("(")
 	if p.isQuery() {
 		q = p.query()
-	} else if list = p.expressions(); len(list) == 1 && list[0].Op == Subquery && p.continuesQuery() {
+	} else if list = p.expressions(); len(list) == 1 && list[0].Op == Subquery { // x IN ((SELECT ...)) has no list
 		list, q = nil, p.queryFrom(list[0].Query)
 	}
 	p.expect(")")
@@ -432,6 +438,8 @@ func (p *parser) isTypedLiteral() bool {
 	}
 	if p.Peek(n).Word == "(" && p.Peek(n+1).Kind == lexer.Number && p.Peek(n+2).Word == ")" {
 		n += 3
+	} else if p.Is("numeric", "decimal") && p.Peek(n+2).Word == "," && p.Peek(n+4).Word == ")" {
+		n += 5
 	}
 	if p.Is("time", "timestamp") && p.Peek(n+1).Word == "time" && p.Peek(n+2).Word == "zone" {
 		n += 3

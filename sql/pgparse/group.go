@@ -18,7 +18,9 @@ func checkGroupingSets(n int) {
 // groupBy reads what follows GROUP BY, and returns the grouping sets: each combination of one set from each
 // element.
 func (p *parser) groupBy() [][]*Expr {
-	p.refuse("distinct")
+	if p.Is("distinct") {
+		panic(Unsupported("GROUP BY DISTINCT"))
+	}
 	p.Accept("all")
 	all := [][]*Expr{nil}
 	for more := true; more; more = p.Accept(",") {

@@ -48,6 +48,7 @@ type parser struct {
 	common   []*CommonTable // names that WITH has given, and that hold here
 	found    *Statement
 	defining []*CommonTable // those whose queries are being read
+	sourced  []*Source      // the tables that have been named without a schema
 
 	// height is at least that of the tallest tree made at this depth. A chain is read in a loop, but makes a
 	// tree as tall as it is long, which other packages walk by recursion.

@@ -64,11 +64,25 @@ func TestErrorsHaveCodes(t *testing.T) {
 		"SELECT $a$": CodeSyntax, "SELECT 1; SELECT 2": CodeSyntax,
 		`SELECT E'\xff'`: CodeInvalidText, `SELECT E'\0'`: CodeInvalidText, "SELECT $0": CodeNoParameter, "SELECT $65536": CodeNoParameter,
 		"SELECT ARRAY[[1]]": CodeUnsupported, "SELECT 1" + strings.Repeat(", 1", maxColumns): CodeLimit,
+		"SELECT 1 = 1 = true": CodeSyntax, "(SELECT 1 ORDER BY 1) ORDER BY 1": CodeSyntax, "SELECT FROM a JOIN b USING": CodeSyntax,
+		"WITH a AS (SELECT) (WITH b AS (SELECT) SELECT)": CodeSyntax, "SELECT FROM a JOIN b USING (c) AS d": CodeUnsupported,
 		"SELECT 1" + strings.Repeat(" UNION SELECT 1", maxChain+2): CodeLimit,
 	} {
 		_, err := Parse(text)
 		if e := new(Error); !errors.As(err, &e) || e.Code != code {
 			t.Errorf("%.40s: %v", text, err)
+		}
+	}
+}
+
+func TestDeepStatementsAreRefused(t *testing.T) {
+	for _, level := range []string{
+		"(", "NOT ", "- ", "f(", "a[", "ARRAY[", "CASE WHEN ", "CAST(", "(SELECT ", "1 + ", "a::int + ", "1 IN (", "1 BETWEEN 1 AND (",
+		"f() OVER (ORDER BY ", "1 FROM (SELECT ", "1 UNION (SELECT ", "(WITH a AS (SELECT ", "1 FROM a JOIN b ON (SELECT ",
+	} {
+		_, err := Parse("SELECT " + strings.Repeat(level, 2000) + "1")
+		if e := new(Error); !errors.As(err, &e) || e.Code != CodeLimit {
+			t.Errorf("%s: %v", level, err)
 		}
 	}
 }

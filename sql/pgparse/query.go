@@ -20,8 +20,9 @@ func (p *parser) query() *Query {
 	p.enter()
 	defer p.leave()
 
-	outer := len(p.common)
+	outer, start := len(p.common), p.Pos
 	q := p.queryWith(p.with())
+	q.source = p.Since(start)
 	p.common = p.common[:outer]
 	return q
 }
@@ -41,19 +42,15 @@ func (p *parser) queryWith(common []*CommonTable) *Query {
 		return q
 	}
 	if q.With != nil {
-		q = wrapInSelect(q)
+		panic(p.errorHere("multiple WITH clauses not allowed"))
 	}
 	q.With = common
 	return q
 }
 
-// wrapInSelect returns SELECT * FROM (q), to which clauses can be added that q has itself.
-func wrapInSelect(q *Query) *Query {
-	return &Query{Select: &Select{Items: []Item{{Value: &Expr{Op: Star}}}, From: []*Source{{Query: q}}}}
-}
-
 // queryFrom reads the rest of a query that begins with an operand.
 func (p *parser) queryFrom(first *Query) *Query {
+	first.source = "" // clauses may be added to it
 	q := p.intersections(first)
 	for n := 0; p.Is("union", "except"); n++ {
 		p.checkChain(n)
@@ -61,8 +58,9 @@ func (p *parser) queryFrom(first *Query) *Query {
 		q.Right = p.intersections(p.operand())
 	}
 
-	if p.continuesQuery() && (q.Limit != nil || q.Offset != nil || q.Order != nil && p.Is("order")) {
-		q = wrapInSelect(q)
+	// Clauses after a query in brackets become its own: (SELECT a FROM t LIMIT 2) ORDER BY a sorts first.
+	if q.Order != nil && p.Is("order") {
+		panic(p.errorHere("multiple ORDER BY clauses not allowed"))
 	}
 	if order := p.ordering(); order != nil {
 		q.Order = order
@@ -119,7 +117,8 @@ func (p *parser) limits(q *Query) {
 	rows := func() bool { return p.Accept("row") || p.Accept("rows") }
 	for {
 		switch {
-		case p.Accept("limit", "all"):
+		case q.Limit == nil && p.Accept("limit", "all"):
+			q.Limit = &Expr{Op: Null}
 		case q.Limit == nil && p.Accept("limit"):
 			q.Limit = p.value()
 		case q.Offset == nil && p.Accept("offset"):
@@ -145,7 +144,7 @@ func (p *parser) with() []*CommonTable {
 	if !p.Accept("with") {
 		return nil
 	}
-	recursive := p.Accept("recursive")
+	recursive, before := p.Accept("recursive"), len(p.sourced)
 
 	var all []*CommonTable
 	for more := true; more; more = p.Accept(",") {
@@ -159,6 +158,9 @@ func (p *parser) with() []*CommonTable {
 		p.Accept("not", "materialized")
 		p.expect("(")
 		if recursive {
+			if slices.ContainsFunc(p.sourced[before:], func(s *Source) bool { return s.Name == c.Name }) {
+				panic(Unsupported("naming the query %q of WITH RECURSIVE before its definition", c.Name))
+			}
 			p.common = append(p.common, c)
 		}
 		p.defining = append(p.defining, c)
@@ -353,6 +355,12 @@ func (p *parser) joins() *Source {
 		}
 		if s.Right = p.joins(); p.Accept("using") { // a JOIN b JOIN c ON ... ON ...
 			s.Using = p.names()
+			if s.Using == nil {
+				p.fail("(")
+			}
+			if p.Is("as") {
+				panic(Unsupported("an alias after USING"))
+			}
 		} else {
 			p.expect("on")
 			s.On = p.value()
@@ -410,8 +418,12 @@ func (p *parser) tableOrCall(s *Source) {
 		s.Ordinality = p.Accept("with", "ordinality")
 		return
 	}
+	if s.Schema != "" {
+		return
+	}
+	p.sourced = append(p.sourced, s)
 	for _, c := range slices.Backward(p.common) {
-		if c.Name != s.Name || s.Schema != "" {
+		if c.Name != s.Name {
 			continue
 		}
 		s.Common = c

@@ -75,6 +75,8 @@ type Query struct {
 	Limit, Offset *Expr
 	WithTies      bool
 	Lock          *Lock
+
+	source string // as it was written, if it is a subquery
 }
 
 // CommonTable is a query that WITH names.
@@ -228,9 +230,9 @@ const (
 )
 
 // IsLike reports whether two nodes do the same. same decides that for the expressions inside them. Queries
-// and windows are alike only if they are the same node.
+// are alike only if they are written alike.
 func (e *Expr) IsLike(other *Expr, same func(a, b *Expr) bool) bool {
-	if e.Op != other.Op || e.Text != other.Text || e.N != other.N || e.Query != other.Query || !slices.Equal(e.Names, other.Names) ||
+	if e.Op != other.Op || e.Text != other.Text || e.N != other.N || !e.Query.isLike(other.Query) || !slices.Equal(e.Names, other.Names) ||
 		!reflect.DeepEqual(e.Type, other.Type) || !slices.EqualFunc(e.Args, other.Args, same) {
 		return false
 	}
@@ -238,11 +240,26 @@ func (e *Expr) IsLike(other *Expr, same func(a, b *Expr) bool) bool {
 	if a == nil || b == nil {
 		return a == b
 	}
-	sameTerm := func(a, b Term) bool {
-		return a.Descending == b.Descending && a.NullsFirst == b.NullsFirst && same(a.Value, b.Value)
+	return a.Star == b.Star && a.Distinct == b.Distinct && slices.Equal(a.Names, b.Names) && same(a.Filter, b.Filter) &&
+		a.Over.isLike(b.Over, same) && areTermsAlike(a.Order, b.Order, same) && areTermsAlike(a.Within, b.Within, same)
+}
+
+func (q *Query) isLike(other *Query) bool {
+	return q == other || q != nil && other != nil && q.source != "" && q.source == other.source
+}
+
+func (w *Window) isLike(other *Window, same func(a, b *Expr) bool) bool {
+	if w == nil || other == nil {
+		return w == other
 	}
-	return a.Star == b.Star && a.Distinct == b.Distinct && a.Over == b.Over && slices.Equal(a.Names, b.Names) && same(a.Filter, b.Filter) &&
-		slices.EqualFunc(a.Order, b.Order, sameTerm) && slices.EqualFunc(a.Within, b.Within, sameTerm)
+	return w.Base == other.Base && w.IsReference == other.IsReference && reflect.DeepEqual(w.Frame, other.Frame) &&
+		slices.EqualFunc(w.Partition, other.Partition, same) && areTermsAlike(w.Order, other.Order, same)
+}
+
+func areTermsAlike(a, b []Term, same func(a, b *Expr) bool) bool {
+	return slices.EqualFunc(a, b, func(a, b Term) bool {
+		return a.Descending == b.Descending && a.NullsFirst == b.NullsFirst && same(a.Value, b.Value)
+	})
 }
 
 // Type is a type as a statement names it.

@@ -2,6 +2,7 @@ package pgquery
 
 import (
 	"aergo/sql/pgtype"
+	"aergo/sql/pgtype/numeric"
 )
 
 // Column is a column of a table or of an answer.
@@ -104,6 +105,39 @@ type Request struct {
 // Search calls yield with the rows that may satisfy the terms, given their values, until yield returns false.
 // It may find too many rows, but never too few. A row is valid until yield returns.
 type Search func(revision string, values []pgtype.Value, yield func(row []pgtype.Value) bool) error
+
+// Summarizer is a Table that can add up its rows faster than they can be read one by one.
+type Summarizer interface {
+	Table
+	// Decides reports whether a summary has only the rows that satisfy a term.
+	Decides(term Term) bool
+	CanMeasure(m Measure) bool
+	// Summarize is like a Search, but calls yield once for each set of rows that agree in some columns, with
+	// the first of them and their measures. It reports whether it could; if not, it has not called yield.
+	Summarize(s Summary, values []pgtype.Value, yield func(row, measures []pgtype.Value)) (bool, error)
+}
+
+// Summary says how rows are added up.
+type Summary struct {
+	Request
+	By       []int // the columns in which the rows of a set agree
+	Measures []Measure
+	MaxBytes int
+}
+
+// Measure is an aggregate of a set of rows: count, an int64; sum, a numeric; or min or max of a column.
+type Measure struct {
+	Function string
+	Of       *Formula // nil for count(*)
+}
+
+// Formula is a column, a number, or exact arithmetic on two formulas.
+type Formula struct {
+	Operator    byte // '+', '-' or '*'; 0 for none
+	Left, Right *Formula
+	Column      int // -1 for the number
+	Number      numeric.Number
+}
 
 // Target is a table that a statement changes.
 type Target struct {

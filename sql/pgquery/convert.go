@@ -33,6 +33,9 @@ func (c *compiler) convert(x *expr, t pgtype.Type, mod pgtype.Mod, context pgtyp
 	if x.frame != nil && isInteger(x.typ) && isInteger(t) && t.Info().Bytes >= x.typ.Info().Bytes {
 		out.frame, out.at = x.frame, x.at // the values stay, so the column can still be searched
 	}
+	if isInteger(x.typ) && t == pgtype.Numeric && mod == pgtype.NoMod {
+		out.operator = widening
+	}
 	out.mod = mod
 	return out
 }

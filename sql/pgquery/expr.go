@@ -26,15 +26,22 @@ type expr struct {
 	frame *frame
 	at    int
 
+	args     []*expr // that it is computed from; nil for a literal, a value of a frame or a subquery
+	operator string  // that it applies to args, or widening; empty for anything else
+
 	conjuncts  []*expr     // if it is an AND
 	comparison *comparison // if it can serve a search or a hash join
 }
+
+// widening is the operator of a conversion from an integer to a numeric.
+const widening = "::numeric"
 
 // comparison is a condition of the form left operator right, with the operands converted.
 type comparison struct {
 	operator    string // as in a Term
 	left, right *expr
 	element     pgtype.Type // of right, for "in"
+	isImplied   bool        // it follows from the condition, which may ask for more
 }
 
 func constant(t pgtype.Type, v value) *expr {
@@ -43,7 +50,7 @@ func constant(t pgtype.Type, v value) *expr {
 
 // derive returns an expression that is computed from others.
 func derive(t pgtype.Type, eval func() value, args ...*expr) *expr {
-	x := &expr{typ: t, mod: pgtype.NoMod, eval: eval, isLiteral: len(args) > 0}
+	x := &expr{typ: t, mod: pgtype.NoMod, eval: eval, args: args, isLiteral: len(args) > 0}
 	for _, a := range args {
 		x.uses = x.uses.union(a.uses)
 		x.isVolatile = x.isVolatile || a.isVolatile

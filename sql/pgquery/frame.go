@@ -9,6 +9,8 @@ type frame struct {
 	read  []int // the positions that expressions read
 	table Table // if the rows are those of a stored table
 
+	isRound bool // it stands for the last round of a recursive query that is being compiled
+
 	own, nulls []value // rows that belong to the frame
 	// tracksPresence says that an expression asks whether the row is the NULLs of an outer join.
 	tracksPresence bool

@@ -292,6 +292,9 @@ func isCostly(x *expr) bool { return x.size > 64 }
 func (c *compiler) addRows(j *join, r *relation, s *pgparse.Source, at place) names {
 	name := cmp.Or(s.Alias, s.Name)
 	columns := rename(r.columns, s.Columns, name)
+	if at.isNullable {
+		checkRecursion(r, "an outer join")
+	}
 	inner := r.simple
 	if inner == nil || r.isVolatile || at.isNullable && !inner.canBeNulled() || slices.ContainsFunc(r.outputs, isCostly) {
 		f := newFrame(len(columns))

@@ -1,6 +1,7 @@
 package pgquery
 
 import (
+	"cmp"
 	"slices"
 
 	"aergo/sql/pgparse"
@@ -14,6 +15,7 @@ type grouping struct {
 	sets       [][]int // the indexes of the keys that each set of groups has; nil without GROUP BY
 	aggregates []*aggregate
 	having     *expr
+	expanded   *setCalls // the set-returning functions among the keys
 
 	saved     frames // whose first row in a group is kept, since its key is among the keys
 	ungrouped string // the first column that was read although it has no value for a group
@@ -42,6 +44,7 @@ func (g *grouping) isGrouped() bool { return g.sets != nil || g.aggregates != ni
 // groupBy compiles the keys. A name there is a column of FROM if possible, and else that of an item.
 func (c *compiler) groupBy(s *selection, q *pgparse.Select) {
 	g, sc := s.grouping, s.input.in("GROUP BY")
+	sc.sets = g.expanded
 	var items []pgparse.Item
 	if q.Group != nil {
 		items = c.expandItems(q.Items, sc)
@@ -153,7 +156,41 @@ func (c *compiler) groupingCall(e *pgparse.Expr, sc *scope) *expr {
 	return derive(pgtype.Int4, func() value { return bits[number.eval().(int64)] }, number)
 }
 
+// aggregateScope returns the scope of the query that computes an aggregate: the innermost whose columns it
+// reads. In HAVING EXISTS (SELECT FROM b WHERE b.n = max(a.n)), that is the outer query.
+func (c *compiler) aggregateScope(e *pgparse.Expr, sc *scope) *scope {
+	if sc.parent == nil || sc.parent.parent == nil {
+		return sc
+	}
+	read := map[*scope]bool{}
+	var visit func(e *pgparse.Expr)
+	visit = func(e *pgparse.Expr) {
+		switch {
+		case e == nil:
+			return
+		case e.Op == pgparse.Column:
+			read[cmp.Or(c.findColumn(e, sc).scope, sc)] = true
+		case e.Query != nil || e.Op == pgparse.Star || e.Call != nil && (e.Call.Order != nil || e.Call.Within != nil):
+			read[sc] = true
+		case e.Call != nil:
+			visit(e.Call.Filter)
+		}
+		for _, arg := range e.Args {
+			visit(arg)
+		}
+	}
+	visit(e)
+
+	for at := sc; at != nil; at = at.parent {
+		if read[at] {
+			return at
+		}
+	}
+	return sc
+}
+
 func (c *compiler) aggregateCall(e *pgparse.Expr, sc *scope) *expr {
+	sc = c.aggregateScope(e, sc)
 	s := sc.output
 	if s == nil {
 		panic(errorf(pgparse.CodeGrouping, "aggregate functions are not allowed in %s", sc.clause))
@@ -166,10 +203,17 @@ func (c *compiler) aggregateCall(e *pgparse.Expr, sc *scope) *expr {
 		}
 	}
 
-	a := c.newAggregate(e, s.input.in("the arguments of an aggregate function"), sc.withoutSets("aggregate functions"))
+	var a *aggregate
+	c.record(func() frames { // the rows are read by the query of the aggregate, not by a subquery that names it
+		a = c.newAggregate(e, s.input.in("the arguments of an aggregate function"), sc.withoutSets("aggregate functions"))
+		return s.from.frames()
+	})
 	reads := derive(0, nil, a.args[a.direct:]...).uses
+	if a.filter != nil {
+		reads = reads.union(a.filter.uses)
+	}
 	if len(reads) > 0 && !reads.intersects(s.from.frames()) {
-		panic(unsupported("aggregates of an enclosing query inside a subquery"))
+		panic(unsupported("this aggregate of an enclosing query inside a subquery"))
 	}
 	described := Column{Type: a.call.Result, Mod: pgtype.NoMod}
 	if len(a.args) > 0 && a.call.Result.Element() == pgtype.RecordType {
@@ -227,6 +271,7 @@ type accumulator struct {
 	sizeBytes int       // that have been charged for the state
 	rows      [][]value // that wait to be sorted
 	seen      *rowSet
+	total     *total // instead of the state, if it was fed by a summary
 }
 
 func (acc *accumulator) add(args []value, kept *account) {
@@ -264,6 +309,9 @@ func (a *aggregate) feed(acc *accumulator, scratch []value, kept *account) {
 }
 
 func (a *aggregate) finish(c *compiler, acc *accumulator, kept *account) value {
+	if acc.total != nil {
+		return acc.total.result(a)
+	}
 	if acc.rows != nil {
 		direct := evalAll(nil, a.args[:a.direct])
 		for _, row := range c.sortRows(acc.rows, a.order) {
@@ -351,7 +399,9 @@ func (g *grouping) gather(c *compiler, from *join, isCounted bool, kept *account
 	}
 
 	var values []value
-	from.run(func() bool {
+	from.plan()
+	partial := g.summarize(c, from)
+	add := func(measures []value) { // nil for a single row
 		values = evalAll(values, keys)
 		for n, set := range g.sets {
 			each := totals[n]
@@ -368,11 +418,20 @@ func (g *grouping) gather(c *compiler, from *join, isCounted bool, kept *account
 				each = groups[at]
 			}
 			for i, a := range g.aggregates {
-				a.feed(&each.accumulators[i], scratch, kept)
+				if measures != nil && partial.measures[i] >= 0 {
+					partial.feed(i, a, &each.accumulators[i], measures, kept)
+				} else {
+					a.feed(&each.accumulators[i], scratch, kept)
+				}
 			}
 		}
-		return !from.isOrdered // see askForExtreme
-	})
+	}
+	if partial == nil || !partial.run(from, add) {
+		g.expanded.expand(c, from.run)(func() bool {
+			add(nil)
+			return !from.isOrdered // see askForExtreme
+		})
+	}
 	return groups
 }
 

@@ -175,6 +175,7 @@ func Insert(ctx context.Context, table *pgparse.Source, names []string, rows [][
 	defer catch(&err)
 
 	c := newCompiler(ctx, opts)
+	defer c.memory.close()
 	ch := &change{compiler: c, target: must(c.Store.Target(table.Schema, table.Name, names))}
 	ch.compileGenerated()
 	columns := ch.insertedColumns(names)

@@ -49,9 +49,10 @@ type step struct {
 
 // access is how a step finds its rows, given those of the steps before.
 type access struct {
-	tests []*expr // the conditions that can be decided once it has a row
-	terms []Term
-	args  []*expr // the values of the terms
+	tests   []*expr // the conditions that can be decided once it has a row
+	terms   []Term
+	args    []*expr // the values of the terms
+	sources []*expr // the tests that the terms come from
 	Access
 	isLookup    bool // the table finds the rows for a value that changes without reading others
 	isBackwards bool
@@ -252,6 +253,7 @@ func (a *access) addComparison(s *step, x *expr) {
 			t = k.element
 		}
 		a.terms, a.args = append(a.terms, Term{own.at, operator, t}), append(a.args, other)
+		a.sources = append(a.sources, x)
 	}
 	if operator == "=" && !other.isStable() && isHashable(own.typ, other.typ) {
 		a.keys, a.probes = append(a.keys, own), append(a.probes, other)

@@ -75,6 +75,7 @@ func (c *compiler) predicate(e *pgparse.Expr, sc *scope) *expr {
 func (c *compiler) operator(name string, left, right *expr) *expr {
 	args := []*expr{left, right}
 	x := c.apply(must(pgtype.FindOperator(name, left.typ, right.typ)), args)
+	x.operator = name
 	if mirrored(name) != "" || name == "<>" {
 		x.comparison = &comparison{operator: name, left: args[0], right: args[1]}
 	}
@@ -124,9 +125,9 @@ func equations(x *expr) (all []comparison) {
 		case k.operator == "in" && k.left.frame != nil:
 			all = append(all, *k)
 		case k.operator == "=" && k.left.frame != nil:
-			all = append(all, comparison{"=", k.left, k.right, k.right.typ})
+			all = append(all, comparison{operator: "=", left: k.left, right: k.right, element: k.right.typ})
 		case k.operator == "=" && k.right.frame != nil:
-			all = append(all, comparison{"=", k.right, k.left, k.left.typ})
+			all = append(all, comparison{operator: "=", left: k.right, right: k.left, element: k.left.typ})
 		}
 	}
 	return all
@@ -152,7 +153,7 @@ func impliedList(alternatives []*expr) *comparison {
 			continue
 		}
 
-		return &comparison{"in", first.left, derive(pgtype.Unknown, func() value {
+		list := derive(pgtype.Unknown, func() value {
 			var a pgtype.Array
 			for i, x := range lists {
 				if v := x.eval(); isList[i] {
@@ -162,7 +163,8 @@ func impliedList(alternatives []*expr) *comparison {
 				}
 			}
 			return a
-		}, lists...), first.element}
+		}, lists...)
+		return &comparison{operator: "in", left: first.left, right: list, element: first.element, isImplied: true}
 	}
 	return nil
 }

@@ -16,9 +16,10 @@ type relation struct {
 	columns []Column
 	// run calls yield with each row, which is valid until yield returns. It stops and returns false as soon
 	// as yield does.
-	run        func(yield func(row []value) bool) bool
-	uses       frames // of enclosing queries, and of the tables before a lateral one
-	isVolatile bool
+	run         func(yield func(row []value) bool) bool
+	uses        frames // of enclosing queries, and of the tables before a lateral one
+	isVolatile  bool
+	isLastRound bool // it is the rows that a recursive query reads from itself
 
 	outputs []*expr    // of a SELECT, whose literals and parameters may still lack a type: see settle
 	simple  *selection // if it only joins and filters

@@ -31,10 +31,11 @@ func TestMissingFeaturesAreRefused(t *testing.T) {
 	s := newStore(t)
 	for _, sql := range []string{
 		"SELECT x'00'", `SELECT 'a' COLLATE "de_DE"`, "SELECT ARRAY[ARRAY[1]]", "SELECT ('{}'::jsonb)['a']", "SELECT (ARRAY[1])[1:1][1]",
-		"SELECT (SELECT sum(p.id)) FROM people p", "SELECT generate_series(1, generate_series(1, 2))", "SELECT upper(a => 'b')",
+		"SELECT (SELECT sum((SELECT p.id))) FROM people p", "SELECT generate_series(1, generate_series(1, 2))", "SELECT upper(a => 'b')",
 		"SELECT rank(1) WITHIN GROUP (ORDER BY id) FROM people", "SELECT count(DISTINCT id) OVER () FROM people",
 		"SELECT sum(id) OVER (ORDER BY name RANGE 1 PRECEDING) FROM people", "SELECT 1 UNION SELECT 2 FOR UPDATE",
 		"WITH RECURSIVE t(n) AS (SELECT 1 UNION SELECT n FROM t LIMIT 1) TABLE t", "SELECT (1, 2) + (3, 4)",
+		"WITH RECURSIVE a AS (TABLE sales), sales AS (SELECT 1) TABLE a", "SELECT ctid FROM people",
 	} {
 		s.check(t, sql, "ERROR 0A000")
 	}
@@ -101,15 +102,17 @@ func TestMemoryIsBounded(t *testing.T) {
 	opts := newStore(t).options()
 	opts.MemoryBytes = 1 << 18
 	for sql, fits := range map[string]bool{
-		"SELECT n" + series + " ORDER BY -n":                             false,
-		"SELECT DISTINCT n" + series:                                     false,
-		"SELECT count(*)" + series + " GROUP BY n":                       false,
-		"SELECT array_agg(n)" + series:                                   false,
-		"SELECT rank() OVER ()" + series:                                 false,
-		"SELECT 1 IN (SELECT n" + series + ")":                           false,
-		"SELECT n" + series + " ORDER BY -n LIMIT 9":                     true,
-		"SELECT sum(n)" + series + " GROUP BY n % 9":                     true,
-		"SELECT max((SELECT 1 FROM people ORDER BY n LIMIT 1))" + series: true,
+		"SELECT n" + series + " ORDER BY -n":                                false,
+		"SELECT DISTINCT n" + series:                                        false,
+		"SELECT count(*)" + series + " GROUP BY n":                          false,
+		"SELECT array_agg(n)" + series:                                      false,
+		"SELECT rank() OVER ()" + series:                                    false,
+		"SELECT 1 IN (SELECT n" + series + ")":                              false,
+		"SELECT repeat('a', 99999), repeat('b', 99999), repeat('c', 99999)": false,
+		"SELECT max(length(repeat('a', n / 9)))" + series:                   true,
+		"SELECT n" + series + " ORDER BY -n LIMIT 9":                        true,
+		"SELECT sum(n)" + series + " GROUP BY n % 9":                        true,
+		"SELECT max((SELECT 1 FROM people ORDER BY n LIMIT 1))" + series:    true,
 	} {
 		if got := answer(t, sql, opts)[0]; got == "ERROR 53200" == fits {
 			t.Errorf("%s: %s", sql, got)

@@ -163,6 +163,9 @@ func (c *compiler) columnRef(e *pgparse.Expr, sc *scope) *expr {
 		return c.wholeRow(e, sc)
 	}
 
+	if name := e.Names[len(e.Names)-1]; slices.Contains([]string{"ctid", "xmin", "xmax", "cmin", "cmax", "tableoid"}, name) {
+		panic(unsupported("the system column %s", name))
+	}
 	err := pgparse.Errorf(pgparse.CodeUndefinedColumn, "column %q does not exist", e.Names[0])
 	if n := len(e.Names); n > 1 {
 		err.Message = "column " + strings.Join(e.Names, ".") + " does not exist"

@@ -28,10 +28,10 @@ func (c *compiler) selectQuery(q *pgparse.Query, outer *scope) (r *relation) {
 		if q.Select.Where != nil {
 			s.from.where(c.boolean(c.expr(q.Select.Where, s.input.in("WHERE")), "WHERE"))
 		}
-		s.grouping = &grouping{frame: newFrame(0)}
+		s.grouping = &grouping{frame: newFrame(0), expanded: newSetCalls()}
 		s.windows = &windows{frame: newFrame(0), named: q.Select.Windows}
 		r = c.project(s, q, outer)
-		return append(s.from.frames(), s.grouping.frame, s.windows.frame, s.sets.frame)
+		return append(s.from.frames(), s.grouping.frame, s.grouping.expanded.frame, s.windows.frame, s.sets.frame)
 	})
 	return r
 }
@@ -68,6 +68,13 @@ func (c *compiler) project(s *selection, q *pgparse.Query, outer *scope) *relati
 		r.columns = append(r.columns, s.outputs[i].column(item.Name()))
 	}
 	r.outputs = s.outputs
+	if s.grouping.aggregates != nil {
+		for _, step := range s.from.steps {
+			if step.rows != nil && step.rows.isLastRound {
+				panic(errorf(codeRecursion, "aggregate functions are not allowed in a recursive query's recursive term"))
+			}
+		}
+	}
 
 	window := c.rowWindow(q, outer, keys)
 	isPlain := !s.grouping.isGrouped() && s.windows.calls == nil && s.sets.count() == 0

@@ -13,6 +13,7 @@ func (c *compiler) subquery(q *pgparse.Query, sc *scope) *relation { return c.se
 // overRows returns an expression that eval computes from the rows of a query. If the query is not correlated,
 // eval runs once.
 func (c *compiler) overRows(t pgtype.Type, r *relation, eval func() value) *expr {
+	checkRecursion(r, "a subquery")
 	x := derive(t, eval)
 	x.uses = r.uses
 	x.isVolatile = r.isVolatile && len(r.uses) > 0
@@ -111,7 +112,7 @@ func (c *compiler) quantifiedSubquery(operator string, isAll bool, e *pgparse.Ex
 		left = []*expr{c.expr(e.Args[0], sc)}
 	}
 
-	r := *c.subquery(e.Query, sc)
+	r := *checkRecursion(c.subquery(e.Query, sc), "a subquery")
 	if len(r.columns) != len(left) {
 		panic(errorf(pgparse.CodeSyntax, "subquery has %d columns, but is compared with %d", len(r.columns), len(left)))
 	}

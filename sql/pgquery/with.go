@@ -11,6 +11,9 @@ import (
 type commonTable struct {
 	rows     *relation
 	isShared bool // its rows are kept, since it must run once however often it is read
+	// compile compiles the query again. It is nil for a change and for a recursive query.
+	compile func() *relation
+	isTaken bool // a join may have taken over the steps of rows
 
 	isKept  bool
 	kept    [][]value
@@ -56,7 +59,8 @@ func (c *compiler) with(list []*pgparse.CommonTable, outer *scope, isTop bool) (
 		case named.OwnUses > 0:
 			t.rows = c.recursive(named, outer)
 		default:
-			t.rows = c.settle(c.query(named.Query, outer))
+			t.compile = func() *relation { return c.settle(c.query(named.Query, outer)) }
+			t.rows = t.compile()
 		}
 		t.rows.columns = rename(t.rows.columns, named.Columns, named.Name)
 		t.isShared = t.isShared || t.rows.isVolatile
@@ -94,7 +98,13 @@ func (c *compiler) commonRows(named *pgparse.CommonTable) *relation {
 		panic(errorf(codeRecursion, "recursive reference to query %q must be in the part after UNION", named.Name))
 	}
 	c.use(t.rows.uses)
+	if !t.isShared && t.isTaken && t.compile != nil { // the place is compiled twice, as the operand of BETWEEN is
+		again := t.compile()
+		again.columns = t.rows.columns
+		return again
+	}
 	if !t.isShared {
+		t.isTaken = true
 		return t.rows
 	}
 	return &relation{columns: t.rows.columns, uses: t.rows.uses, run: func(yield func([]value) bool) bool {
@@ -104,6 +114,15 @@ func (c *compiler) commonRows(named *pgparse.CommonTable) *relation {
 		}
 		return c.each(t.kept, yield)
 	}}
+}
+
+// checkRecursion refuses rows that depend on the last round of a recursive query, in a place where more rows
+// in that round could mean fewer results.
+func checkRecursion(r *relation, place string) *relation {
+	if slices.ContainsFunc(r.uses, func(f *frame) bool { return f.isRound }) {
+		panic(errorf(codeRecursion, "recursive reference to a query must not appear within %s", place))
+	}
+	return r
 }
 
 // recursive compiles a query that reads itself. Each round reads the rows that the round before has added,
@@ -127,10 +146,12 @@ func (c *compiler) recursive(named *pgparse.CommonTable, outer *scope) *relation
 		delete(c.common, named)
 		first = c.settle(c.query(q.Left, outer))
 		c.common[named] = &commonTable{rows: &relation{
-			columns: rename(first.columns, named.Columns, named.Name), uses: round,
+			columns: rename(first.columns, named.Columns, named.Name), uses: round, isLastRound: true,
 			run: func(yield func([]value) bool) bool { return c.each(last, yield) },
 		}}
+		round[0].isRound = true
 		next = c.query(q.Right, outer)
+		round[0].isRound = false
 		return round
 	})
 

@@ -25,6 +25,7 @@ type search struct {
 	fields     []columnar.Field
 	decoded    int
 	exceptions []bool // for each decoded column, whether the text of an exception is wanted
+	memos      []memo // likewise
 	wantsID    bool
 	row        []pgtype.Value
 
@@ -34,7 +35,9 @@ type search struct {
 }
 
 // Open implements pgquery.Table.
-func (t *storedTable) Open(r pgquery.Request) pgquery.Search {
+func (t *storedTable) Open(r pgquery.Request) pgquery.Search { return t.newSearch(r).run }
+
+func (t *storedTable) newSearch(r pgquery.Request) *search {
 	n := len(t.columns)
 	s := &search{Request: r, table: t, row: make([]pgtype.Value, 2*n+1), wantsID: slices.Contains(r.Values, 2*n)}
 	if r.IsVarying { // the types may have been others then
@@ -58,10 +61,11 @@ func (t *storedTable) Open(r pgquery.Request) pgquery.Search {
 		}
 	}
 	s.decoded = len(s.columns)
+	s.memos = make([]memo, s.decoded)
 	for _, term := range s.Terms {
 		s.fieldOf(term.Column)
 	}
-	return s.run
+	return s
 }
 
 // fieldOf returns the index of the field that reads a column, and adds one if necessary.
@@ -314,7 +318,7 @@ func (s *search) decodeRow(b *columnar.Batch, i int) error {
 		enc := b.Columns[f].At(i)
 		if !value.IsLong(enc) {
 			var ok bool
-			if s.row[column], ok = pgtype.Decode(t.columns[column].Type, enc); ok {
+			if s.row[column], ok = s.memos[f].decode(t.columns[column].Type, enc); ok {
 				continue
 			}
 		}
