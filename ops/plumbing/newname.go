@@ -15,6 +15,9 @@ import (
 // CheckNewName validates the name of a new branch or tag. In addition to the rules of ref.ParseName, the name
 // must not look like a remote-tracking branch, and all delegates of a network must support it.
 func (r *Repository) CheckNewName(ctx context.Context, name ref.Name) error {
+	if err := r.CheckNotHash(ctx, name); err != nil {
+		return err
+	}
 	if err := name.Check(); err != nil {
 		return err
 	}

@@ -117,6 +117,13 @@ func (r *Repository) resolveBase(ctx context.Context, l *branch.Ledger, base str
 		return r.resolveHeight(ctx, l, name, height)
 	}
 
+	// A name can be older than the block, or come from another repository, so CheckNotHash is not enough.
+	if IsPrintedHash(base) {
+		if id, err := r.resolvePrefix(ctx, l, base); !errors.Is(err, ErrNoRevision) {
+			return id, err
+		}
+	}
+
 	remote, name, slash := strings.Cut(base, "/")
 	if slash {
 		if rb, err := r.RemoteBranch(ctx, remote, name); err == nil {
@@ -256,6 +263,24 @@ func (r *Repository) BatchByPrefix(ctx context.Context, prefix string) (object.H
 // IsHashPrefix reports whether s has the form of an abbreviated or full hash.
 func IsHashPrefix(s string) bool {
 	return len(s) >= minPrefix && len(s) <= 2*object.HashSize && strings.Trim(s, "0123456789abcdef") == ""
+}
+
+// IsPrintedHash reports whether s has the form of a hash with at least as many digits as aergo prints. Such a
+// revision means a block before it means a branch or tag.
+func IsPrintedHash(s string) bool { return len(s) >= len(object.Hash{}.Short()) && IsHashPrefix(s) }
+
+// CheckNotHash returns a *ref.NameError if a new branch or tag would hide a block whose hash begins with its
+// name.
+func (r *Repository) CheckNotHash(ctx context.Context, name ref.Name) error {
+	if !IsHashPrefix(string(name)) {
+		return nil
+	}
+	found, err := r.Store.Prefix(ctx, string(name), 1, object.KindHeader)
+	if err != nil || len(found) == 0 {
+		return err
+	}
+	return hint.With(&ref.NameError{Name: string(name), Rule: "must not be the beginning of a commit's hash"},
+		"choose a name with other characters too, such as v"+string(name))
 }
 
 // findByPrefix returns the only object of the given kind whose hash starts with prefix.

@@ -122,7 +122,18 @@ func recordPushed(ctx context.Context, c *plumbing.Change, rc *Receiver, req exc
 	if !plumbing.SupportsSlashes(rc.Ledger) { // a later push brings these tags
 		req.Tags = slices.DeleteFunc(slices.Clone(req.Tags), func(t ref.Tag) bool { return strings.Contains(string(t.Name), "/") })
 	}
-	out.Tags, out.Refused, err = rc.setTags(ctx, c, req.Tags)
+
+	var tags []ref.Tag
+	var hiding []exchange.TagConflict // new tags that are named like a block
+	for _, t := range req.Tags {
+		if _, err := r.Refs.Tag(ctx, t.Name); !errors.Is(err, ref.ErrNotFound) || r.CheckNotHash(ctx, t.Name) == nil {
+			tags = append(tags, t)
+		} else {
+			hiding = append(hiding, exchange.TagConflict{Name: t.Name, Theirs: t.Block})
+		}
+	}
+	out.Tags, out.Refused, err = rc.setTags(ctx, c, tags)
+	out.Refused = append(out.Refused, hiding...)
 	if err != nil {
 		return err
 	}

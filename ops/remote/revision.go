@@ -48,10 +48,13 @@ func (rc *Receiver) chain() branch.Chain { return rc.walker().Chain() }
 func (cl *cloneJob) resolveBase(ctx context.Context, rc *Receiver, base string) (ref.Branch, branch.Block, error) {
 	name, height, counted := strings.Cut(base, "@")
 	b, head, err := cl.findByName(name)
-	if err != nil && !counted && plumbing.IsHashPrefix(base) {
-		head, err = cl.findByPrefix(ctx, rc, base)
-		if err == nil {
+	if !counted && (err != nil && plumbing.IsHashPrefix(base) || plumbing.IsPrintedHash(base)) {
+		switch found, missing := cl.findByPrefix(ctx, rc, base); {
+		case missing == nil:
+			head = found
 			b, err = cl.chooseBranch()
+		case err != nil || !errors.Is(missing, plumbing.ErrNoRevision):
+			err = missing
 		}
 	}
 	if err != nil {

@@ -44,8 +44,8 @@ type Name string
 // control character, no character that turns the direction of text, no space of any kind,
 // none of \ : ~ ^ ? * [ ] { } @ " ' < > |; not beginning with "-"; no part between slashes that is
 // empty, begins with "." or ends in "." or ".lock"; no ".."; not "HEAD"; not 64 hex digits, which are a hash.
-// Shorter hex digits are a name ("cafe" is a fair name for a branch): where a name and a prefix of a hash are
-// equal, the name is meant. Names are compared byte by byte; they are not normalised. The error is a
+// Shorter hex digits are a name ("cafe" is a fair name for a branch): package plumbing keeps it from hiding a
+// block. Names are compared byte by byte; they are not normalised. The error is a
 // *NameError.
 func ParseName(s string) (Name, error) {
 	if rule := brokenRule(s); rule != "" {

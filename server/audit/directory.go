@@ -12,6 +12,7 @@ import (
 	"aergo/ops/admin"
 	"aergo/repo"
 	"aergo/repo/key"
+	"aergo/repo/state"
 	"aergo/repo/words"
 	"aergo/server/quota"
 )
@@ -23,27 +24,25 @@ func (l repoCollector) collectDirectory(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	viewAt := func(b repo.Block) (directory.View, error) {
-		block, err := chain.Block(ctx, b.ID)
-		if err != nil {
-			return directory.View{}, err
-		}
-		return directory.ReadView(ctx, chain.State(block))
-	}
 
 	// A block is emitted when the one before it has been read.
 	var later *Event
-	var after directory.View
+	var after state.Tree
 	err = l.repo.Log(ctx, chain.Directory.ID.String(), 0, func(b repo.Block) error {
 		if l.isTooNew(b.Time) {
 			return nil
 		}
-		before, err := viewAt(b)
+		block, err := chain.Block(ctx, b.ID)
 		if err != nil {
 			return err
 		}
+		before := chain.State(block)
 		if later != nil {
-			l.emitDifferences(*later, &before, &after)
+			was, now, err := directory.ReadDifference(ctx, before, after)
+			if err != nil {
+				return err
+			}
+			l.emitDifferences(*later, &was, &now)
 		}
 		if l.isTooOld(b.Time) {
 			return errReached
@@ -77,8 +76,9 @@ func (l repoCollector) emitDifferences(block Event, before, after *directory.Vie
 	}
 
 	for _, now := range after.Identities() {
-		identityDifferences(emit, before, after, now)
+		identityDifferences(emit, before.Identity(now.Name), now)
 	}
+	keyDifferences(emit, before, after)
 	grantDifferences(emit, before.Grants(), after.Grants())
 
 	for _, now := range after.Protections() {
@@ -101,13 +101,12 @@ func (l repoCollector) emitDifferences(block Event, before, after *directory.Vie
 // emitFunc emits an event. The formatted text follows the subject in the event's sentence.
 type emitFunc func(verb, subject, format string, args ...any)
 
-func identityDifferences(emit emitFunc, before, after *directory.View, now *directory.Identity) {
+func identityDifferences(emit emitFunc, was, now *directory.Identity) {
 	teams := "no team"
 	if len(now.Roles) > 0 {
 		teams = "@" + strings.Join(now.Roles, ", @")
 	}
 
-	was := before.Identity(now.Name)
 	switch {
 	case was == nil:
 		emit("add", now.Name, "was added with the key %s, in %s", key.Public(now.Key).Short(), teams)
@@ -121,14 +120,18 @@ func identityDifferences(emit emitFunc, before, after *directory.View, now *dire
 	if was.Since != now.Since || was.Until != now.Until {
 		emit("validity", now.Name, "has a new validity period")
 	}
+}
 
-	for _, k := range after.Keys(now.Name) {
-		switch was := before.KeyState(k.Key); {
-		case was == k.State:
+func keyDifferences(emit emitFunc, before, after *directory.View) {
+	for _, k := range after.KeyRecords() {
+		now := after.Identity(k.Identity)
+		switch {
+		case now != nil && (before.Identity(k.Identity) == nil || now.Key == directory.Key{}): // its event says all
+		case before.KeyState(k.Key) == k.State:
 		case k.State == directory.Current:
-			emit("add-key", now.Name, "was given the key %s", key.Public(k.Key).Short())
+			emit("add-key", k.Identity, "was given the key %s", key.Public(k.Key).Short())
 		default:
-			emit("remove-key", now.Name, "lost the key %s", key.Public(k.Key).Short())
+			emit("remove-key", k.Identity, "lost the key %s", key.Public(k.Key).Short())
 		}
 	}
 }

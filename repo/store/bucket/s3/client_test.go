@@ -182,3 +182,20 @@ func TestWhereRequestsGo(t *testing.T) {
 		}
 	}
 }
+
+func TestHintsForTheClockAndTheRegion(t *testing.T) {
+	for answer, want := range map[string]string{
+		"<Code>RequestTimeTooSkewed</Code>":                                               "clock",
+		"<Code>AuthorizationHeaderMalformed</Code><Region>eu-central-1</Region>":          "?region=eu-central-1",
+		"<Code>AuthorizationHeaderMalformed</Code><Message>the region is wrong</Message>": "?region=NAME",
+	} {
+		c := answering(t, func(w http.ResponseWriter, _ *http.Request) {
+			w.WriteHeader(http.StatusBadRequest)
+			fmt.Fprint(w, "<Error>"+answer+"</Error>")
+		})
+		var hinted interface{ Hint() string }
+		if _, _, err := c.Load(t.Context(), "o", ""); !errors.As(err, &hinted) || !strings.Contains(hinted.Hint(), want) {
+			t.Errorf("%s: error is %v", answer, err)
+		}
+	}
+}

@@ -182,13 +182,13 @@ func escape(s string) string { return strings.ReplaceAll(url.QueryEscape(s), "+"
 // statusError is an unsuccessful response of a server.
 type statusError struct {
 	Code, Message string
+	Region        string // of the bucket, if the server says it
 
 	status int
-	region string // of the bucket, if the server says it
 }
 
 func newStatusError(answer *http.Response) *statusError {
-	no := &statusError{status: answer.StatusCode, region: answer.Header.Get("X-Amz-Bucket-Region")}
+	no := &statusError{status: answer.StatusCode, Region: answer.Header.Get("X-Amz-Bucket-Region")}
 	if xml.NewDecoder(io.LimitReader(answer.Body, 64<<10)).Decode(no) != nil {
 		no.Code, no.Message = http.StatusText(no.status), "" // as a proxy answers
 	}
@@ -226,9 +226,15 @@ func (c *Client) translateError(r request, keys accessKeys, err error) error {
 			"create the bucket first, or correct its name in the address")
 	case no.status == http.StatusNotFound:
 		return fmt.Errorf("%s: %w", at, bucket.ErrNotExist)
-	case no.region != "" && no.region != c.region() && no.status <= http.StatusBadRequest:
-		return hint.With(fmt.Errorf("%s: %w: the bucket is in region %q, not %s", at, bucket.ErrRefused, no.region, c.region()),
-			"add ?region=REGION to the address")
+	case no.Code == "RequestTimeTooSkewed":
+		return hint.With(fmt.Errorf("%s: %w: %w", at, bucket.ErrRefused, no),
+			"set this machine's clock, which differs too much from the server's; for example, run timedatectl set-ntp true")
+	case no.Region != "" && no.Region != c.region() && no.status <= http.StatusBadRequest:
+		return hint.With(fmt.Errorf("%s: %w: the bucket is in region %q, not %s", at, bucket.ErrRefused, no.Region, c.region()),
+			"add ?region="+escape(no.Region)+" to the address")
+	case no.Code == "AuthorizationHeaderMalformed" && strings.Contains(no.Message, "region"), no.Code == "PermanentRedirect",
+		no.Code == "IllegalLocationConstraintException":
+		return hint.With(fmt.Errorf("%s: %w: %w", at, bucket.ErrRefused, no), "add ?region=NAME to the address, with the bucket's region")
 	case isDenied && keys.ID == "":
 		return hint.With(fmt.Errorf("%s: %w: no credentials are configured", at, bucket.ErrRefused),
 			"set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY; see aergo help object-stores")
