@@ -152,7 +152,7 @@ func (g *collector) trim() {
 }
 
 func (g *collector) collectPeople(registry *people.Registry) error {
-	if !g.wants(Access) || !g.covers("") {
+	if !g.wants(Access) {
 		return nil
 	}
 
@@ -162,7 +162,13 @@ func (g *collector) collectPeople(registry *people.Registry) error {
 		return nil
 	})
 	for _, e := range slices.Backward(all) { // their times are whole seconds, within which this order stays
-		g.add(Event{Time: e.Time, Who: e.By, Kind: Access, Verb: string(e.Verb), Subject: e.Person, What: e.Words()})
+		event := Event{Time: e.Time, Who: e.By, Kind: Access, Verb: string(e.Verb), Repository: e.Repository, Subject: e.Person, What: e.Words()}
+		if e.Repository != "" {
+			event.Verb, event.Subject = "webhook", ""
+		}
+		if g.covers(e.Repository) {
+			g.add(event)
+		}
 	}
 	return err
 }

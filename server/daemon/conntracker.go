@@ -2,12 +2,15 @@ package daemon
 
 import (
 	"context"
+	"errors"
 	"maps"
 	"net/http"
+	"slices"
 	"sync"
 	"time"
 
 	"aergo/net/peer"
+	"aergo/net/transfer"
 	"aergo/server/jobs"
 )
 
@@ -20,6 +23,8 @@ const recheckEvery = 100 * time.Millisecond
 type connTracker struct {
 	mu  sync.Mutex
 	all map[*trackedConn]func() bool // whether each may go on
+
+	reads map[*trackedConn][]Request // the rights that each relies on
 }
 
 // trackedConn is an open request, stream or connection.
@@ -42,6 +47,7 @@ func (p *connTracker) track(ctx context.Context, cut func()) (within context.Con
 		p.mu.Lock()
 		defer p.mu.Unlock()
 		delete(p.all, s)
+		delete(p.reads, s)
 	}
 }
 
@@ -121,12 +127,61 @@ func (d *Daemon) cutRevoked(ctx context.Context) {
 	// Each change is checked twice, to catch a caller that was admitted just before it and registered just
 	// after.
 	var seen [2]uint64
+	ticks := 0
 	jobs.Every(ctx, recheckEvery, func() {
+		ticks++
 		if last, _ := d.people.Registry().Last(); last != seen[0] {
 			d.present.cutInvalid()
 			d.dropTokensOfLeavers()
 			seen = [2]uint64{seen[1], last}
+		} else if ticks%5 == 0 { // tokens also expire, and the operator's are not in the registry
+			d.present.cutInvalid()
 		}
+	})
+}
 
+// watchRight notes that the connection of ctx has been allowed to read, and must be cut when it no longer is.
+func (d *Daemon) watchRight(ctx context.Context, req Request) {
+	s, entered := ctx.Value(trackedConnKey{}).(*trackedConn)
+	if !entered || req.Action != transfer.Read {
+		return
+	}
+
+	p := &d.present
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.reads == nil {
+		p.reads = map[*trackedConn][]Request{}
+	}
+	if s.cut != nil && !slices.Contains(p.reads[s], req) {
+		p.reads[s] = append(p.reads[s], req)
+	}
+}
+
+// cutDenied cuts the connections that have lost a right to read, until ctx ends. It runs beside cutRevoked,
+// because it may have to wait for a Directory.
+func (d *Daemon) cutDenied(ctx context.Context) {
+	jobs.Every(ctx, 2*recheckEvery, func() {
+		readers := map[Request][]*trackedConn{}
+		d.present.mu.Lock()
+		for s, rights := range d.present.reads {
+			for _, req := range rights {
+				readers[req] = append(readers[req], s)
+			}
+		}
+		d.present.mu.Unlock()
+
+		open := d.repositories.Open() // nothing is being sent from the others
+		for req, conns := range readers {
+			if !slices.Contains(open, req.Repository) || !errors.Is(d.allowByName(ctx, req), transfer.ErrDenied) {
+				continue
+			}
+			d.log.Warn("denied", "key", req.Who.Short(), "repository", req.Repository, "reason", "the right to read has ended")
+			for _, s := range conns {
+				s.end()
+			}
+		}
 	})
 }

@@ -72,6 +72,7 @@ type Daemon struct {
 	networks     *networkSet
 	status       *webServer
 	gateway      *webServer
+	routes       func() []string                  // of the gateway
 	postgres     atomic.Pointer[postgresListener] // which metrics may ask for while it starts
 	ethereum     *ethereumListener
 	hosting      *serviceHost
@@ -79,6 +80,7 @@ type Daemon struct {
 	people       *signin.Service
 	quotas       *quota.Service
 	present      connTracker
+	loggedReads  readLog
 	unlock       func()
 
 	ready               atomic.Bool
@@ -109,6 +111,7 @@ func Start(ctx context.Context, opts Options) (*Daemon, error) {
 	d.people = service.Find[*signin.Service](opts.Settings.Services)
 	d.quotas = service.Find[*quota.Service](opts.Settings.Services)
 	d.hosting.Go(d.cutRevoked)
+	d.hosting.Go(d.cutDenied)
 	var names []string
 	if err = ctx.Err(); err == nil {
 		err = d.start()

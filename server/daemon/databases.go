@@ -42,11 +42,12 @@ type pgClient struct {
 	token      string // empty for anybody
 	who        object.Identity
 	repository string
+	end        func(error) // cuts the connection
 }
 
 // connect finds the database of a login. A repository that the client may not read is reported as missing.
 func (all *pgDatabases) connect(ctx context.Context, login postgres.Login) (*database.Database, error) {
-	g := &pgClient{pgDatabases: all, token: login.Password}
+	g := &pgClient{pgDatabases: all, token: login.Password, end: login.End}
 	stay, leave := all.d.present.track(ctx, func() { login.End(errToken) })
 	context.AfterFunc(ctx, leave)
 	var err error
@@ -117,6 +118,15 @@ func (g *pgClient) open(ctx context.Context) (*repo.Repo, func(), error) {
 	r, release, err := g.d.repositories.hold(ctx, g.repository, func(r *repo.Repo) error { return g.checkRead(ctx, r) })
 	if err != nil {
 		return nil, nil, err
+	}
+
+	// Cursors and long answers go on reading without another check.
+	watched, leave := g.d.present.track(ctx, func() { g.end(errNoDatabase(g.repository)) })
+	g.d.watchRight(watched, Request{Who: g.who.Key, Repository: g.repository, Action: transfer.Read})
+	unhold := release
+	release = func() {
+		leave()
+		unhold()
 	}
 
 	opts, err := g.d.optionsAs(ctx, g.who, g.repository, "sql")

@@ -62,11 +62,12 @@ func (d *Daemon) identifyToken(token string) (object.Identity, error) {
 		return p.Identity(), nil
 	}
 
-	who, known, err := TokensOf(d.opts.Settings.Root).Find(token)
+	line, known, err := TokensOf(d.opts.Settings.Root).find(token)
+	who := line.identity
 	if err == nil && known {
 		p, err = registry.ByName(who.Name)
 	}
-	if err == nil && (!known || p != nil && p.Left || d.isRevoked(who.Key)) {
+	if err == nil && (!known || registry.IsTooOld(line.added) || p != nil && !p.IsActive() || d.isRevoked(who.Key)) {
 		err = gateway.ErrBadToken
 	}
 	return who, err

@@ -116,3 +116,43 @@ func BenchmarkRevoke(b *testing.B) {
 	b.ReportMetric(cut.Seconds()*1000, "cut-ms")
 	b.ReportMetric(followed.Seconds()*1000, "ledgers-ms")
 }
+
+// BenchmarkTenThousand takes a right away and revokes in each round, and then audits, on a host whose one
+// repository lists 10,000 people. Their Directory has a block for each of the last 100.
+func BenchmarkTenThousand(b *testing.B) {
+	c := newCompany(b, nil)
+	must.Do(b, c.d.Stop(b.Context()))
+	var staff []*visitor
+	for n := range 10_000 {
+		if n == 9900 {
+			c.open(nil)
+		}
+		if staff = append(staff, c.hire(fmt.Sprint("p", n), "finance")); n >= 9900 {
+			staff[n].Wants(200, "", shopAPI+"status", nil)
+		}
+	}
+	admin := c.hire("adam", people.Admins)
+	c.followed()
+
+	longest := map[string]time.Duration{}
+	measure := func(name string, fn func()) {
+		began := time.Now()
+		fn()
+		longest[name] = max(longest[name], time.Since(began))
+	}
+	for n := 0; b.Loop(); n += 2 {
+		measure("leave-ms", func() {
+			c.do(people.Request{Verb: people.Leave, Person: fmt.Sprint("p", n), Teams: []string{"finance"}})
+			staff[n].Wants(404, "", shopAPI+"status", nil)
+		})
+		measure("revoke-ms", func() {
+			c.do(people.Request{Verb: people.Revoke, Person: fmt.Sprint("p", n+1)})
+			staff[n+1].Wants(401, "", shopAPI+"status", nil)
+		})
+		measure("directory-ms", func() { c.followed() })
+		measure("audit-ms", func() { admin.Wants(200, "was revoked", "/api/v1/audit?who=p1", nil) })
+	}
+	for name, took := range longest {
+		b.ReportMetric(took.Seconds()*1000, name)
+	}
+}

@@ -10,7 +10,9 @@ import (
 	"net"
 	"os"
 	"path/filepath"
+	"slices"
 	"sync"
+	"time"
 
 	"aergo/internal/problem"
 	"aergo/repo/durable"
@@ -104,7 +106,9 @@ func (d *Daemon) reportStatement(r postgres.Report) {
 	switch {
 	case postgres.IsServerError(r.Code):
 		level = slog.LevelError
-	case r.Verb == postgres.VerbConnect:
+	case slices.Contains([]string{"28P01", "28000", "3D000", "42501", "25006"}, r.Code): // a token or a right is missing
+		level = slog.LevelWarn
+	case r.Verb == postgres.VerbConnect, d.loggedReads.isDue(r):
 		level = slog.LevelInfo
 	}
 	if r.Verb == postgres.VerbBug {
@@ -130,4 +134,25 @@ func (d *Daemon) postgresConnections() int {
 		return port.server.Connections()
 	}
 	return 0
+}
+
+// readLog limits the log to one statement a minute for each client, database and verb. The zero value is
+// ready.
+type readLog struct {
+	mu    sync.Mutex
+	since time.Time
+	seen  map[[4]string]bool
+}
+
+func (l *readLog) isDue(r postgres.Report) bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if time.Since(l.since) > time.Minute {
+		l.since, l.seen = time.Now(), map[[4]string]bool{}
+	}
+
+	key := [4]string{r.Client, r.User, r.Database, r.Verb}
+	isNew := !l.seen[key]
+	l.seen[key] = true
+	return isNew
 }

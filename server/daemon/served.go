@@ -78,6 +78,9 @@ func (h transferHost) Allow(ctx context.Context, from, name string, action trans
 		return nil
 	}
 	err = h.d.allowByName(ctx, Request{who, name, action, branch})
+	if err == nil {
+		h.d.watchRight(ctx, Request{who, name, action, branch})
+	}
 	if errors.Is(err, repo.ErrNoRepository) {
 		err = hint.With(fmt.Errorf("%w: there is no such repository", transfer.ErrDenied),
 			"check the repository's name in the address, or ask the host's operator to create it")

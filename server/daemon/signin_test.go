@@ -42,7 +42,7 @@ func TestSignInByOpenID(t *testing.T) {
 		"sub": "id of ben", "preferred_username": "benjamin", "groups": "sales", "email": "x@y", "email_verified": false,
 	}, nil)
 	other := c.visitor()
-	other.Wants(200, `"name":"ben","state":"active","email":"","teams":["sales"]`, "/signin-oidc?next="+accountAPI, nil)
+	other.Wants(200, `"name":"ben","state":"active","email":"ben@example.org","teams":["sales"]`, "/signin-oidc?next="+accountAPI, nil)
 	ben.Wants(404, "", shopAPI+"status", nil)
 
 	ben.Wants(200, "Sign in", "/people/sign-out", url.Values{})

@@ -10,6 +10,8 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"syscall"
+	"time"
 
 	"aergo/internal/hint"
 	"aergo/internal/problem"
@@ -26,13 +28,16 @@ import (
 //
 //	SHA-256 of the token, public key of the identity, its name
 //
-// The hash and the key are in lower-case hex.
+// The hash and the key are in lower-case hex. A comment in the line before says when the token was made.
 type Tokens struct {
 	path     string
 	maxBytes int // of the file
 }
 
-const tokensFile = "tokens"
+const (
+	tokensFile   = "tokens"
+	addedComment = "# added " + time.RFC3339 // a layout of package time
+)
 
 // ErrBadTokens means that the file of tokens is malformed.
 var ErrBadTokens = errors.New("invalid token file")
@@ -44,14 +49,19 @@ func TokensOf(root string) Tokens {
 
 // Find returns the identity that a token stands for, and false if it stands for none.
 func (t Tokens) Find(token string) (object.Identity, bool, error) {
+	line, known, err := t.find(token)
+	return line.identity, known, err
+}
+
+func (t Tokens) find(token string) (tokenLine, bool, error) {
 	want := people.HashToken(token)
 	all, err := t.read()
 	for _, line := range all {
 		if line.hash == want {
-			return line.identity, true, err
+			return line, true, err
 		}
 	}
-	return object.Identity{}, false, err
+	return tokenLine{}, false, err
 }
 
 // Add makes a new token for an identity. Only its hash is stored, so it cannot be shown again.
@@ -73,7 +83,7 @@ func (t Tokens) Add(identity object.Identity) (token string, err error) {
 		return "", err
 	}
 	token = people.NewToken()
-	line := tokenLine{people.HashToken(token), identity}.String()
+	line := tokenLine{people.HashToken(token), identity, time.Now().UTC()}.String()
 	if info, err := os.Stat(t.path); err == nil && info.Size()+int64(len(line)) > int64(t.maxBytes) {
 		err := fmt.Errorf("%s: %w: it has %d tokens", t.path, repo.ErrTooLarge, len(all))
 		return "", problem.WithHint("revoke unused tokens with aergo daemon token NAME --revoke", err)
@@ -118,7 +128,32 @@ func (t Tokens) remove(meant func(object.Identity) bool) (gone int, err error) {
 	if gone == 0 {
 		return 0, nil
 	}
-	return gone, durable.Replace(durable.Disk(filepath.Dir(t.path)), tokensFile, []byte(left.String()), 0o600)
+	err = durable.Replace(durable.Disk(filepath.Dir(t.path)), tokensFile, []byte(left.String()), 0o600)
+	if errors.Is(err, syscall.ENOSPC) {
+		err = t.commentOut(meant)
+	}
+	return gone, err
+}
+
+// commentOut turns the lines of tokens into comments, in place, which takes no space on a full disk.
+func (t Tokens) commentOut(meant func(object.Identity) bool) error {
+	text, err := os.ReadFile(t.path)
+	if err != nil {
+		return err
+	}
+	f, err := os.OpenFile(t.path, os.O_WRONLY, 0)
+	if err != nil {
+		return err
+	}
+
+	var offset int64
+	for line := range strings.Lines(string(text)) {
+		if token, bad := parseToken(strings.Fields(line)); bad == nil && meant(token.identity) && err == nil {
+			_, err = f.WriteAt([]byte("#"), offset)
+		}
+		offset += int64(len(line))
+	}
+	return errors.Join(err, f.Sync(), f.Close())
 }
 
 // lock keeps other writers out, in all processes. Without it, one revocation could bring back the tokens
@@ -130,10 +165,15 @@ func (t Tokens) lock() (unlock func(), err error) {
 type tokenLine struct {
 	hash     string
 	identity object.Identity
+	added    time.Time // zero if it is unknown
 }
 
 func (l tokenLine) String() string {
-	return fmt.Sprintf("%s %x %s\n", l.hash, l.identity.Key, l.identity.Name)
+	text := fmt.Sprintf("%s %x %s\n", l.hash, l.identity.Key, l.identity.Name)
+	if !l.added.IsZero() {
+		text = l.added.Format(addedComment) + "\n" + text
+	}
+	return text
 }
 
 // read reads the file, which need not be there.
@@ -155,7 +195,8 @@ func (t Tokens) read() ([]tokenLine, error) {
 			"remove lines that are no longer needed from that file")
 	}
 	var all []tokenLine
-	for i, line := range strings.Split(string(text), "\n") {
+	lines := strings.Split(string(text), "\n")
+	for i, line := range lines {
 		words := strings.Fields(line)
 		if len(words) == 0 || words[0][0] == '#' {
 			continue
@@ -165,6 +206,7 @@ func (t Tokens) read() ([]tokenLine, error) {
 			err = fmt.Errorf("%s: %w: line %d: %w", t.path, ErrBadTokens, i+1, err)
 			return nil, problem.WithHint("remove the line, and create a new token with aergo daemon token NAME", err)
 		}
+		line.added, _ = time.Parse(addedComment, lines[max(i-1, 0)]) // 0.3 wrote none
 		all = append(all, line)
 	}
 	return all, nil
@@ -178,5 +220,5 @@ func parseToken(words []string) (tokenLine, error) {
 	if err != nil {
 		return tokenLine{}, err
 	}
-	return tokenLine{words[0], object.Identity{Key: public, Name: words[2]}}, key.CheckName(words[2])
+	return tokenLine{hash: words[0], identity: object.Identity{Key: public, Name: words[2]}}, key.CheckName(words[2])
 }

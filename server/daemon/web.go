@@ -96,6 +96,7 @@ func (d *Daemon) startGateway(at string) (*webServer, error) {
 		return nil, err
 	}
 
+	d.routes = g.Routes
 	server := g.Server()
 	server.Handler = d.present.handler(server.Handler)
 	return d.startWeb("gateway", at, server)
@@ -117,11 +118,17 @@ func (d *Daemon) reportRequest(r gateway.Report) {
 	d.metrics.requests.WithLabelValues(r.Route, strconv.Itoa(r.Status)).Observe(r.Elapsed.Seconds())
 	d.reportRequestRefusal(r)
 
-	level := slog.LevelDebug
-	if r.Status >= http.StatusInternalServerError && mempool.RetryAfter(r.Err) == 0 { // the monitor logs a busy network once
+	level, message := slog.LevelInfo, "request"
+	switch {
+	case r.IsDenied:
+		level, message = slog.LevelWarn, "denied"
+	case mempool.RetryAfter(r.Err) > 0, strings.HasPrefix(r.Path, "/static/"): // the monitor logs a busy network once
+		level = slog.LevelDebug
+	case r.Status >= http.StatusInternalServerError:
 		level = slog.LevelError
 	}
-	d.log.Log(context.Background(), level, "request", "client", r.Client, "identity", r.Who.Name, "method", r.Method, "route", r.Route,
+	d.log.Log(context.Background(), level, message, "client", r.Client, "identity", r.Who.Name, "method", r.Method, "route", r.Route,
+		"path", fmt.Sprintf("%.200s", r.Path), "table", fmt.Sprintf("%.200s", r.Table),
 		"repository", r.Repository, "status", r.Status, "size_bytes", r.SizeBytes, "elapsed", r.Elapsed, "error", errorText(r.Err))
 }
 
@@ -169,6 +176,9 @@ func (s gatewayRepos) Allow(ctx context.Context, who object.Identity, name strin
 		req.Action = transfer.Write
 	}
 	err := s.d.allowByName(ctx, req)
+	if err == nil {
+		s.d.watchRight(ctx, req)
+	}
 	if !errors.Is(err, transfer.ErrDenied) && !errors.Is(err, repo.ErrNoRepository) {
 		return err
 	}

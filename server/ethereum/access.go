@@ -128,6 +128,7 @@ func (v *visit) checkWrite() error {
 
 	err := v.opts.Access.Allow(v.ctx, v.who, v.repository, gateway.Propose, v.branch)
 	if errors.Is(err, gateway.ErrDenied) {
+		v.opts.Log.Warn("denied", "entrance", "ethereum", "identity", v.who.Name, "repository", v.repository, "branch", string(v.branch))
 		hint := fmt.Sprintf("ask an administrator to run aergo directory grant %s write", v.who.Name)
 		return errRefused("%s has no write access to branch %s: %s", v.who.Name, v.branch, hint)
 	}

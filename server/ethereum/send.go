@@ -107,8 +107,8 @@ func (v *visit) send(from wire.Address, nonce wire.Uint, call *table.Call) error
 
 func commitMessage(from wire.Address) string { return "Send a transaction of " + from.String() }
 
-// submit has the branch accept calls, which the daemon signs. The message names the client, if it has a
-// token.
+// submit has the branch accept calls, signed as the client: an author cannot approve a proposal that has
+// them. On a development branch the daemon signs, and the message names the client, if it has a token.
 func (v *visit) submit(message string, calls ...*table.Call) (repo.SubmitResult, error) {
 	req := repo.SubmitRequest{Branch: v.branch, Message: message, Patience: networkPatience}
 	if v.who.Name != "" {
@@ -118,7 +118,16 @@ func (v *visit) submit(message string, calls ...*table.Call) (repo.SubmitResult,
 		req.Transactions = append(req.Transactions, []table.Spec{{Call: c}})
 	}
 
-	out, err := v.repo.SubmitLines(v.ctx, strings.NewReader(""), req)
+	var out repo.SubmittedLines
+	var err error
+	if v.isDeveloper {
+		out, err = v.repo.SubmitLines(v.ctx, strings.NewReader(""), req)
+	} else {
+		err = v.opts.UseAs(v.ctx, v.who, v.repository, "ethereum", func(r *repo.Repo) (err error) {
+			out, err = r.SubmitLines(v.ctx, strings.NewReader(""), req)
+			return err
+		})
+	}
 	return out.Submitted, toEthereumError(err)
 }
 

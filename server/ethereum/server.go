@@ -18,6 +18,8 @@ import (
 
 	"aergo/contract/evm/ipc"
 	"aergo/internal/problem"
+	"aergo/repo"
+	"aergo/repo/object"
 	"aergo/server/ethereum/jsonrpc"
 	"aergo/server/ethereum/receipts"
 	"aergo/server/gateway"
@@ -27,7 +29,9 @@ import (
 
 // Options are what a Server gets from outside.
 type Options struct {
-	// Repositories act as the identity that signs the calls around transactions.
+	// UseAs runs fn with a repository that signs as a client, as service.Host does.
+	UseAs func(ctx context.Context, who object.Identity, repository, operation string, fn func(*repo.Repo) error) error
+	// Repositories act as the identity that signs on development branches.
 	Repositories gateway.Repositories
 	Access       gateway.Access
 	// Hosts, Origins and Proxies are those of gateway.Options.
@@ -129,6 +133,8 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	at, err := s.admit(r)
 	switch {
 	case err != nil:
+		s.opts.Log.Warn("denied", "entrance", "ethereum", "client", throttle.Client(r, s.opts.Proxies), "identity", at.who.Name,
+			"reason", err.Error())
 	case websocket.IsWebSocketUpgrade(r):
 		if err = s.serveWebSocket(w, r); err == nil {
 			return
@@ -200,7 +206,7 @@ func (v visit) handle(name string, p jsonrpc.Params) (result any, err error) {
 		if bug := recover(); bug != nil {
 			err = fmt.Errorf("panic: %v\n%s", bug, debug.Stack())
 		}
-		v.opts.Log.Debug("ethereum", "identity", v.who.Name, "repository", v.repository, "branch", string(v.branch),
+		v.opts.Log.Info("ethereum", "identity", v.who.Name, "repository", v.repository, "branch", string(v.branch),
 			"method", fmt.Sprintf("%.60s", name), "elapsed", time.Since(began), "error", err)
 		if err != nil {
 			err = v.toRPCError(v.ctx, err)

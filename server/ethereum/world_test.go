@@ -49,7 +49,7 @@ func newWorld(t *testing.T, development string) *world {
 	t.Parallel()
 	w := &world{t: t, repo: repotest.New(t), accounts: wallet.Accounts(3)}
 	s, err := New(t.Context(), Options{
-		Repositories: w, Access: w, Hosts: []string{"127.0.0.1"}, Origins: cors.Origins{"https://app.example"},
+		UseAs: w.useAs, Repositories: w, Access: w, Hosts: []string{"127.0.0.1"}, Origins: cors.Origins{"https://app.example"},
 		Development: development, Index: t.TempDir(), Program: "aergo 1", Log: slog.New(slog.NewTextHandler(t.Output(), nil)),
 	})
 	must.Do(t, err)
@@ -61,6 +61,13 @@ func newWorld(t *testing.T, development string) *world {
 	})
 	w.url = web.URL
 	return w
+}
+
+func (w *world) useAs(_ context.Context, who object.Identity, _, _ string, fn func(*repo.Repo) error) error {
+	if who.Name != "ada" {
+		return repo.ErrNotPermitted
+	}
+	return fn(w.repo)
 }
 
 func (*world) Names(context.Context) ([]string, error) { return []string{"team/shop"}, nil }

@@ -70,6 +70,10 @@ type Report struct {
 	SizeBytes  int64 // of the answer
 	Elapsed    time.Duration
 	Err        error // why Status is not a success; nil if it is
+
+	Path     string // as it was asked for
+	Table    string // that was named, if one was
+	IsDenied bool   // the caller lacks a valid token or a right
 }
 
 func (o Options) withDefaults() Options {
@@ -171,7 +175,8 @@ func (g *Gateway) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	status, size, broken := v.write(w, a)
 	report := Report{
 		Who: v.who, Client: g.clientOf(r), Method: r.Method, Route: v.route.name, Repository: v.known, Status: status, SizeBytes: size,
-		Elapsed: time.Since(began),
+		Elapsed: time.Since(began), Path: r.URL.Path, Table: v.query["table"],
+		IsDenied: v.isDenied || status == http.StatusUnauthorized || status == http.StatusForbidden,
 	}
 	if v.route.page {
 		report.Route = "page " + report.Route
@@ -203,6 +208,7 @@ func (v *visit) answer(w http.ResponseWriter) (answer, error) {
 	}
 	v.route, v.rest = rt, rest
 	switch {
+	case rt.anyMethod:
 	case rt.post && r.Method != v.allowedMethods():
 		return answer{}, &requestError{http.StatusMethodNotAllowed, "method", "this address takes " + v.allowedMethods() + " only", ""}
 	case !rt.post && r.Method != http.MethodGet && r.Method != http.MethodHead:
@@ -226,7 +232,7 @@ func (v *visit) answer(w http.ResponseWriter) (answer, error) {
 			return answer{}, err
 		}
 	}
-	if rt.post {
+	if rt.post || rt.anyMethod {
 		r.Body = http.MaxBytesReader(w, r.Body, v.g.opts.MaxSubmitBytes)
 	}
 	return rt.handle(v)

@@ -40,6 +40,9 @@ type Route struct {
 	Rest   bool     // more of a path may follow the name
 	Params []string // no others are taken
 	Handle func(v Visit) (Answer, error)
+
+	AnyParams bool // Params is ignored, and the route reads the request's own
+	AnyMethod bool // the route tells methods apart itself, and must accept only bearer tokens
 }
 
 // Tab is a link in the navigation of each repository, or of the host. It replaces an earlier tab of the same
@@ -99,6 +102,18 @@ func (v Visit) Request() *http.Request { return v.v.req }
 
 // Who returns the caller. The zero identity is anonymous.
 func (v Visit) Who() object.Identity { return v.v.who }
+
+// Token returns the token that has identified the caller, and is empty for a session or an anonymous caller.
+func (v Visit) Token() string {
+	if token, isBearer := bearerToken(v.v.req.Header.Get("Authorization")); isBearer {
+		return token
+	}
+	_, password, _ := v.v.req.BasicAuth()
+	return password
+}
+
+// IsBearer reports whether the caller has sent a bearer token, which no other site can make a browser send.
+func (v Visit) IsBearer() bool { return v.v.bearer }
 
 // Param returns a parameter of the address, which is empty if it is not there.
 func (v Visit) Param(name string) string { return v.v.query[name] }
@@ -190,7 +205,10 @@ func partRoutes(parts []Part) []route {
 	var out []route
 	for _, p := range parts {
 		for _, r := range p.Routes {
-			out = append(out, route{name: r.Name, page: r.Page, repository: !r.Host, post: r.Post, rest: r.Rest, params: r.Params, handle: r.answer})
+			out = append(out, route{
+				name: r.Name, page: r.Page, repository: !r.Host, post: r.Post, rest: r.Rest, params: r.Params, handle: r.answer,
+				anyParams: r.AnyParams, anyMethod: r.AnyMethod,
+			})
 		}
 	}
 	return out

@@ -2,6 +2,7 @@ package gateway
 
 import (
 	"cmp"
+	"slices"
 	"strings"
 
 	"aergo/repo/ref"
@@ -26,6 +27,8 @@ type route struct {
 	rest       bool     // something stands behind the name
 	params     []string // that it takes
 	required   []string // those of them that must be given
+	anyParams  bool     // it reads its parameters itself
+	anyMethod  bool     // it tells methods apart itself
 	handle     handler
 }
 
@@ -94,6 +97,31 @@ func apiRoutes() []route {
 		put,
 		{name: "submission", repository: true, submission: true, handle: (*visit).showSubmission, params: []string{"branch", "batch", "wait"}},
 	}
+}
+
+// Routes returns the method and path of every route, sorted, with REPOSITORY for a repository's name.
+func (g *Gateway) Routes() []string {
+	var all []string
+	for _, rt := range g.routes {
+		method, prefix := "GET ", "/"
+		if rt.put {
+			method = "PUT "
+		} else if rt.post {
+			method = "POST "
+		}
+
+		switch {
+		case rt.page && rt.repository:
+			prefix = pagePrefix + "REPOSITORY/-/"
+		case rt.repository:
+			prefix = apiPrefix + "repositories/REPOSITORY/-/"
+		case !rt.page:
+			prefix = apiPrefix
+		}
+		all = append(all, method+prefix+rt.name)
+	}
+	slices.Sort(all)
+	return all
 }
 
 // findRoute returns the route of a path, the repository that it names, and what stands behind. Where a path

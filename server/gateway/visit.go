@@ -48,6 +48,8 @@ type visit struct {
 	who     object.Identity
 	bearer  bool
 
+	isDenied bool // the caller is told that the repository does not exist
+
 	// Of a repository:
 	name  string
 	known string // its name, once the caller is known to be allowed to see it
@@ -69,6 +71,9 @@ func (v *visit) close() {
 func (v *visit) readQuery() error {
 	if len(v.req.URL.Path) > maxPathBytes || len(v.req.URL.RawQuery) > maxQueryBytes {
 		return &requestError{http.StatusRequestURITooLong, "too-large", "the address is too long", "send fewer or shorter parameters"}
+	}
+	if v.route.anyParams {
+		return nil
 	}
 	values, err := url.ParseQuery(v.req.URL.RawQuery)
 	if err != nil {
@@ -105,6 +110,7 @@ func (v *visit) open(name string) error {
 	missing := err != nil
 	v.scope, err = v.g.scopeOf(v.ctx, v.who, name, v.repo)
 	if errors.Is(err, ErrDenied) || err == nil && missing {
+		v.isDenied = true
 		return errNoRepository(name)
 	}
 	if err != nil {

@@ -1,7 +1,9 @@
 package people
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -16,34 +18,99 @@ type Account struct {
 	Name   string // that a new person gets
 	Email  string // empty if there is none that was verified
 	Groups []string
+
+	GroupDNs      []string // of all groups, if the provider is an LDAP server
+	Ambiguous     []string // names that a group of the account shares with a group that does not have it
+	GroupsUnknown bool     // the provider has not said which groups there are, which is not the same as none
+}
+
+// Source is who has suspended a person. Each source lifts only its own suspension.
+type Source string
+
+// The sources.
+const (
+	ByProvider Source = "provider"    // the account is gone, or not in the required group
+	ByProfile  Source = "scim"        // the user is not active
+	ByGroup    Source = "scim-groups" // the user was removed from the required group
+)
+
+// suspension returns the entry that makes a source suspend the person for a reason, or lift its suspension if
+// the reason is empty. It returns none if that is so already.
+func (p *Person) suspension(source Source, reason string) []Entry {
+	switch isSuspended := slices.Contains(p.Suspensions, source); {
+	case isSuspended == (reason != ""):
+		return nil
+	case isSuspended:
+		return []Entry{{Verb: Resume, Person: p.Name, Source: source}}
+	}
+	return []Entry{{Verb: Suspend, Person: p.Name, Source: source, Label: reason}}
+}
+
+func (a Account) author() string {
+	provider, _, _ := strings.Cut(a.ID, " ")
+	return "provider:" + provider
+}
+
+// teamsFor returns the teams that the account gives its holder. What is unknown neither gives nor takes one.
+func (a Account) teamsFor(p *Person) []string {
+	if a.GroupsUnknown {
+		return p.Groups
+	}
+	return sortedSet(with(a.Groups, without(p.Groups, func(team string) bool { return !slices.Contains(a.Ambiguous, team) })...))
+}
+
+// Update applies what a provider says of an account, whether or not it may sign in. Groups and Ambiguous are
+// teams. A refusal that is not empty suspends the holder. It does nothing unless the account is the one with
+// which somebody has last signed in.
+func (r *Registry) Update(ctx context.Context, a Account, refusal string) error {
+	_, err := r.writeAll(ctx, a.author(), func() ([]Entry, error) {
+		p, err := viewState(r, func(s *state) *Person { return s.person(s.accounts[a.ID]) })
+		if p == nil || p.Left || p.Account != a.ID {
+			return nil, err
+		}
+
+		teams := a.teamsFor(p)
+		if !fitsTeams(p.Joined, p.Provisioned, teams) { // losses count all the same
+			teams = without(p.Groups, func(team string) bool { return !slices.Contains(teams, team) })
+		}
+		entries := p.suspension(ByProvider, refusal)
+		if !slices.Equal(teams, p.Groups) {
+			entries = slices.Insert(entries, 0, Entry{Verb: SetGroups, Person: p.Name, Teams: teams})
+		}
+		return entries, nil
+	})
+	return err
 }
 
 // Admit returns the person who holds an account, and sets their teams from its Groups. A new account gets a
 // new person, or the one who was invited under its name. The error wraps repo.ErrNotPermitted if the person
-// has left, or if the name is taken or invalid.
+// has left or is suspended, or if the name is taken or invalid.
 func (r *Registry) Admit(ctx context.Context, a Account) (*Person, error) {
-	provider, _, _ := strings.Cut(a.ID, " ")
 	name := a.Name
-
-	_, err := r.write(ctx, "provider:"+provider, func() (Entry, error) {
+	_, err := r.writeAll(ctx, a.author(), func() ([]Entry, error) {
 		p, err := r.findHolder(ctx, a)
 		if err != nil {
-			return Entry{}, err
+			return nil, err
 		}
-		e := Entry{Verb: SignIn, Person: p.Name, Account: a.ID, Email: a.Email, Teams: sortedSet(a.Groups)}
+		e := Entry{Verb: SignIn, Person: p.Name, Account: a.ID, Email: cmp.Or(a.Email, p.Email), Teams: a.teamsFor(p)}
 		name = p.Name
 
 		switch {
-		case len(sortedSet(with(p.Joined, e.Teams...))) > MaxTeams:
-			return e, errNotPermitted("ask the operator to select groups with the setting signin_groups",
+		case slices.Contains(p.Suspensions, ByProfile) || slices.Contains(p.Suspensions, ByGroup):
+			return nil, errNotPermitted("ask your account administrator for access to this host", "the access of %s is suspended", name)
+		case !fitsTeams(p.Joined, p.Provisioned, e.Teams):
+			return nil, errNotPermitted("ask the operator to select groups with the setting signin_groups",
 				"%s is in more than %d groups", name, MaxTeams)
 		case p.Key.IsZero():
-			return e, r.assignKey(ctx, &e, false)
-		case slices.Contains(p.Accounts, a.ID) && p.Email == a.Email && slices.Equal(p.Groups, e.Teams):
-			return Entry{}, nil
+			err = r.assignKey(ctx, &e, false)
+		case p.Account == a.ID && p.Email == e.Email && slices.Equal(p.Groups, e.Teams):
+			return p.suspension(ByProvider, ""), nil
 		}
-		return e, nil
+		return append([]Entry{e}, p.suspension(ByProvider, "")...), err
 	})
+	if errors.Is(err, repo.ErrNotPermitted) {
+		err = cmp.Or(r.Update(ctx, a, ""), err)
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -55,7 +122,7 @@ func (r *Registry) findHolder(ctx context.Context, a Account) (*Person, error) {
 	p, err := viewState(r, func(s *state) *Person { return s.person(s.accounts[a.ID]) })
 	isNew := p == nil
 	if isNew && err == nil {
-		p, err = r.ByName(a.Name)
+		p, err = r.ByUserName(a.Name)
 	}
 
 	switch {
@@ -64,7 +131,7 @@ func (r *Registry) findHolder(ctx context.Context, a Account) (*Person, error) {
 	case p != nil && p.Left:
 		return nil, errNotPermitted("ask an administrator to run aergo people restore "+p.Name,
 			"the access of %s to this host was revoked", p.Name)
-	case p != nil && isNew && !p.Invited:
+	case p != nil && isNew && (!p.Invited || !strings.EqualFold(p.UserName(), a.Name)):
 		return nil, errNotPermitted("if that is you, ask an administrator to run aergo people invite "+p.Name, "the name %s is already taken", p.Name)
 	case p != nil:
 		return p, nil

@@ -21,6 +21,7 @@ import (
 const (
 	maxLabelBytes = 200
 	maxTokenDays  = 3660
+	tokenIDDigits = 12
 )
 
 // Request asks for a change.
@@ -32,12 +33,14 @@ type Request struct {
 	Key    string     `json:"key"`    // with AddKey as NewKeyProof writes it; with RemoveKey a public key, or its first digits
 	Token  string     `json:"token"`  // with RemoveToken: its id
 	Email  string     `json:"email"`  // with SetMail
-	Days   int        `json:"days"`   // with AddToken: for how long it counts; 0 is for good
+	Days   int        `json:"days"`   // with AddToken: for how long it counts; 0 is the maximum age
 	Label  string     `json:"label"`  // of a key or token; else why the change is made
 
 	// ByOperator says that the request comes from the daemon's operator. Nobody else can add a key without
 	// its proof, or hand out one of the daemon's own.
 	ByOperator bool `json:"-"`
+	// WithToken is the token that has authenticated the request, if one has.
+	WithToken string `json:"-"`
 }
 
 // Result describes a change that was made.
@@ -75,6 +78,10 @@ func (r *Registry) Do(ctx context.Context, by string, req Request) (Result, erro
 		_ = os.Remove(filepath.Join(r.folder, "keys", before.Key.String()+".key"))
 	}
 
+	if err == nil && e.takesAway() {
+		err = r.RemoveOrphans(ctx)
+	}
+
 	e.Hash = ""
 	return Result{e, secret}, err
 }
@@ -89,7 +96,7 @@ func checkPresence(p *Person, req Request) error {
 		return checkName(req.Person)
 	case p == nil:
 		return UnknownError(req.Person)
-	case req.Verb == Restore && !p.Left:
+	case req.Verb == Restore && p.IsActive():
 		return errNoChange("%s is not revoked", p.Name)
 	case req.Verb != Restore && p.Left:
 		return problem.WithHint("if the same person is back, run aergo people restore "+p.Name,
@@ -134,6 +141,10 @@ func (r *Registry) complete(ctx context.Context, e *Entry, p *Person, req Reques
 		e.Invited = req.Invite
 		return "", r.assignKey(ctx, e, req.ByOperator)
 	case Restore:
+		if !p.Left {
+			e.Verb = Resume
+			return "", nil
+		}
 		return "", r.assignKey(ctx, e, req.ByOperator)
 	case Join:
 		if e.Teams, err = newTeams(p, req.Teams); err == nil && len(e.Teams) == 0 {
@@ -142,11 +153,15 @@ func (r *Registry) complete(ctx context.Context, e *Entry, p *Person, req Reques
 	case Leave:
 		e.Teams, err = ownTeams(p, req.Teams)
 	case AddKey:
-		e.Key, err = r.newMachine(p, req)
+		if e.Key, err = r.newMachine(p, req); err == nil {
+			err = r.inherit(e, req.WithToken)
+		}
 	case RemoveKey:
 		e.Key, err = ownMachine(p, req.Key)
 	case AddToken:
-		return r.newToken(e, p, req.Days)
+		if secret, err = r.newToken(e, p, req.Days); err == nil {
+			err = r.inherit(e, req.WithToken)
+		}
 	case RemoveToken:
 		if e.Token = req.Token; p.tokenIndex(req.Token) < 0 {
 			err = errNoChange("%s has no token with the ID %.20q", p.Name, req.Token)
@@ -163,7 +178,7 @@ func (r *Registry) complete(ctx context.Context, e *Entry, p *Person, req Reques
 	default:
 		err = problem.Usagef("docs/operating/hosting.md lists the actions", "unknown action %.40q", req.Verb)
 	}
-	return "", err
+	return secret, err
 }
 
 // assignKey finds the key with which the daemon is to sign for a person: the one that its user has under this
@@ -188,6 +203,11 @@ func (r *Registry) assignKey(ctx context.Context, e *Entry, byOperator bool) err
 	}
 	e.Key = private.Public()
 	return r.kept.Add(ctx, e.Key.String(), private)
+}
+
+func errForeignToken() error {
+	return problem.WithHint("sign in, or use a token from aergo people token",
+		fmt.Errorf("%w: a token from aergo daemon token cannot add tokens or keys", repo.ErrNotPermitted))
 }
 
 func errOperatorsKey(e *Entry) error {
@@ -227,7 +247,7 @@ func newTeams(p *Person, typed []string) ([]string, error) {
 		}
 	}
 
-	if len(sortedSet(with(p.Teams(), teams...))) > MaxTeams {
+	if !fitsTeams(p.Joined, p.Groups, p.Provisioned, teams) {
 		return nil, errTooMany(p.Name, "teams", MaxTeams, "aergo people leave "+p.Name+" TEAM")
 	}
 	return teams, nil
@@ -243,8 +263,8 @@ func ownTeams(p *Person, typed []string) ([]string, error) {
 	for _, team := range teams {
 		switch {
 		case slices.Contains(p.Joined, team):
-		case slices.Contains(p.Groups, team):
-			hint := "change the group at the provider where " + p.Name + " signs in; it takes effect at the next sign-in"
+		case slices.Contains(p.Groups, team), slices.Contains(p.Provisioned, team):
+			hint := "change the group at the provider where " + p.Name + " signs in"
 			return nil, problem.Usagef(hint, "%s is in @%s through a group of the sign-in provider", p.Name, team)
 		default:
 			return nil, errNoChange("%s is not a member of %.80q", p.Name, team)
@@ -280,21 +300,31 @@ func ownMachine(p *Person, digits string) (key.Public, error) {
 func (r *Registry) newToken(e *Entry, p *Person, days int) (string, error) {
 	switch {
 	case days < 0 || days > maxTokenDays:
-		return "", problem.Usagef("omit the days for a token that never expires", "a token must be valid for 1 to %d days", maxTokenDays)
-	case len(p.Tokens) >= MaxTokens:
+		return "", problem.Usagef("omit the days for a token that lasts as long as the host allows", "a token must be valid for 1 to %d days", maxTokenDays)
+	case len(p.unexpiredTokens(r.now())) >= MaxTokens:
 		return "", errTooMany(p.Name, "tokens", MaxTokens, "aergo people token "+p.Name+" --remove ID")
 	case days > 0:
 		e.Until = r.now().AddDate(0, 0, days)
 	}
 
+	if most := r.tokenLimit().Days; most > 0 {
+		e.Until = earlier(e.Until, r.now().AddDate(0, 0, most))
+	}
+
 	token := NewToken()
 	e.Hash = HashToken(token)
-	e.Token = e.Hash[:12]
+	e.Token = e.Hash[:tokenIDDigits]
 	return token, nil
 }
 
 // Record notes a change of permissions that was made outside the book. words follow the name in a sentence.
 func (r *Registry) Record(ctx context.Context, by, name, words string) error {
 	_, err := r.write(ctx, by, func() (Entry, error) { return Entry{Verb: Note, Person: name, Label: words}, nil })
+	return err
+}
+
+// RecordWebhook notes a change to a repository's webhooks. words follow the name of its author in a sentence.
+func (r *Registry) RecordWebhook(ctx context.Context, by, repository, words string) error {
+	_, err := r.write(ctx, by, func() (Entry, error) { return Entry{Verb: Note, Person: by, Repository: repository, Label: words}, nil })
 	return err
 }

@@ -1,6 +1,7 @@
 package people
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -32,6 +33,17 @@ const (
 const (
 	SignIn ChangeKind = "sign-in" // has brought a new person, account, address or groups
 	Note   ChangeKind = "note"    // of a change outside the registry
+
+	SetGroups ChangeKind = "groups" // as the provider has reported them, without a sign-in that succeeded
+	Suspend   ChangeKind = "suspend"
+	Resume    ChangeKind = "resume"
+
+	// By a SCIM client. Entry.Person of SetGroup and RemoveGroup is the group's name.
+	Provision   ChangeKind = "provision"
+	SetGroup    ChangeKind = "set-group"
+	RemoveGroup ChangeKind = "remove-group"
+	JoinGroup   ChangeKind = "join-group"
+	LeaveGroup  ChangeKind = "leave-group"
 )
 
 // Entry is a change as the journal has it.
@@ -52,6 +64,12 @@ type Entry struct {
 	Hash    string     `json:"hash,omitempty"`  // of the token; History leaves it out
 	Until   time.Time  `json:"until,omitzero"`
 	Label   string     `json:"label,omitempty"` // of a key or token; else why the change was made
+
+	Parent     Parent   `json:"parent,omitzero"`      // of a key or token
+	Source     Source   `json:"source,omitempty"`     // of a suspension
+	Profile    *Profile `json:"profile,omitempty"`    // History leaves it out
+	Group      Group    `json:"group,omitzero"`       // with JoinGroup and LeaveGroup only its ID
+	Repository string   `json:"repository,omitempty"` // whose webhook a note is about
 }
 
 // Words says what has happened, without who did it and when.
@@ -61,18 +79,50 @@ func (e Entry) Words() string {
 		teams = "@" + strings.Join(e.Teams, ", @")
 	}
 
-	what := map[ChangeKind]string{
-		Add: "was added, in " + teams, Invite: "was invited to sign in", SignIn: "signed in, in " + teams,
-		Join: "joined " + teams, Leave: "left " + teams,
-		AddKey: "was given the key " + e.Key.Short(), RemoveKey: "lost the key " + e.Key.Short(),
-		AddToken: "was given the token " + e.Token, RemoveToken: "lost the token " + e.Token,
-		SignOut: "was signed out", Revoke: "was revoked", Restore: "was restored", SetMail: "has the new mail address " + e.Email,
-	}[e.Verb]
-	switch {
-	case e.Verb == Note:
+	var what string
+	switch e.Verb {
+	case Note:
 		return e.Person + " " + e.Label
-	case e.Verb == Add && e.Invited:
-		what += ", and invited to sign in"
+	case Add:
+		if what = "was added, in " + teams; e.Invited {
+			what += ", and invited to sign in"
+		}
+	case Invite:
+		what = "was invited to sign in"
+	case SignIn:
+		what = "signed in, in " + teams
+	case SetGroups:
+		what = "has groups at the provider that stand for " + teams
+	case Join, JoinGroup:
+		what = "joined " + teams
+	case Leave, LeaveGroup:
+		what = "left " + teams
+	case AddKey:
+		what = "was given the key " + e.Key.Short()
+	case RemoveKey:
+		what = "lost the key " + e.Key.Short()
+	case AddToken:
+		what = "was given the token " + e.Token
+	case RemoveToken:
+		what = "lost the token " + e.Token
+	case SetMail:
+		what = "has the new mail address " + e.Email
+	case SignOut:
+		what = "was signed out"
+	case Revoke:
+		what = "was revoked"
+	case Restore:
+		what = "was restored"
+	case Suspend:
+		what = "was suspended"
+	case Resume:
+		what = "had a suspension lifted"
+	case Provision:
+		what = "was provisioned"
+	case SetGroup:
+		what = "is a group that stands for " + teams
+	case RemoveGroup:
+		what = "is no longer a group"
 	}
 
 	if e.Label != "" {
@@ -89,6 +139,10 @@ type state struct {
 	accounts map[string]string
 	tokens   map[string]tokenRef // by hash; those that were removed, too
 	teams    map[string]bool     // all that anybody has ever been in
+
+	groups    map[string]Group  // by ID
+	userNames map[string]string // names of people, by their SCIM userName in lower case
+	children  map[string]bool   // names of people who have had a key or token with a parent
 }
 
 // tokenRef says where a token is.
@@ -98,6 +152,7 @@ func newState() state {
 	return state{
 		people: map[string]*Person{}, keys: map[key.Public]string{}, accounts: map[string]string{},
 		tokens: map[string]tokenRef{}, teams: map[string]bool{Everyone: true},
+		groups: map[string]Group{}, userNames: map[string]string{}, children: map[string]bool{},
 	}
 }
 
@@ -114,6 +169,9 @@ func (s *state) apply(e Entry) error {
 	case e.Verb == Note:
 		s.last = e.N
 		return nil
+	case e.Verb == SetGroup, e.Verb == RemoveGroup:
+		s.applyGroup(e)
+		return nil
 	case known == nil && (e.Verb != Add && e.Verb != SignIn || e.Key.IsZero()):
 		return fmt.Errorf("it refers to %q, who was never added", e.Person)
 	case known == nil:
@@ -123,6 +181,19 @@ func (s *state) apply(e Entry) error {
 	p := *known
 	if !p.apply(e) {
 		return fmt.Errorf("this version of aergo does not support the action %q", e.Verb)
+	}
+
+	if e.Verb == JoinGroup || e.Verb == LeaveGroup {
+		p.Provisioned = s.teamsOfGroups(p.Memberships)
+	}
+	if known.Profile != nil {
+		delete(s.userNames, strings.ToLower(known.Profile.UserName))
+	}
+	if p.Profile != nil {
+		s.userNames[strings.ToLower(p.Profile.UserName)] = p.Name
+	}
+	if e.Parent != (Parent{}) {
+		s.children[p.Name] = true
 	}
 
 	s.last, s.people[strings.ToLower(p.Name)] = e.N, &p
@@ -151,20 +222,33 @@ func (p *Person) apply(e Entry) bool {
 	case SetMail:
 		p.Email = e.Email
 	case SignIn:
-		p.Groups, p.Email = sortedSet(e.Teams), e.Email
+		p.Groups, p.Email, p.Account = sortedSet(e.Teams), e.Email, e.Account
 		if !slices.Contains(p.Accounts, e.Account) {
 			p.Accounts, p.Invited = with(p.Accounts, e.Account), false
 		}
+	case SetGroups:
+		p.Groups = sortedSet(e.Teams)
+	case Suspend:
+		p.Suspensions, p.Sessions = with(p.Suspensions, e.Source), e.N
+	case Resume:
+		p.Suspensions = without(p.Suspensions, func(s Source) bool { return e.Source == "" || s == e.Source })
+	case Provision:
+		p.Profile, p.Email = e.Profile, cmp.Or(e.Email, p.Email)
+	case JoinGroup:
+		p.Memberships = sortedSet(with(p.Memberships, e.Group.ID))
+	case LeaveGroup: // the last sign-in may have brought the same group
+		p.Memberships = without(p.Memberships, func(id string) bool { return id == e.Group.ID })
+		p.Groups = without(p.Groups, func(team string) bool { return slices.Contains(e.Teams, team) })
 	case Join:
 		p.Joined = sortedSet(with(p.Joined, e.Teams...))
 	case Leave:
 		p.Joined = without(p.Joined, func(team string) bool { return slices.Contains(e.Teams, team) })
 	case AddKey:
-		p.Machines = with(p.Machines, Machine{e.Key, e.Label, e.Time})
+		p.Machines = with(p.Machines, Machine{e.Key, e.Label, e.Time, e.Parent})
 	case RemoveKey:
 		p.Machines, p.Former = without(p.Machines, func(m Machine) bool { return m.Key == e.Key }), with(p.Former, e.Key)
 	case AddToken:
-		p.Tokens = with(p.Tokens, Token{e.Token, e.Label, e.Time, e.Until})
+		p.Tokens = with(p.unexpiredTokens(e.Time), Token{e.Token, e.Label, e.Time, e.Until, e.Parent})
 	case RemoveToken:
 		p.Tokens = without(p.Tokens, func(t Token) bool { return t.ID == e.Token })
 	case SignOut:

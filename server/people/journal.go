@@ -2,6 +2,8 @@ package people
 
 import (
 	"bufio"
+	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -9,6 +11,7 @@ import (
 	"io"
 	"io/fs"
 	"os"
+	"slices"
 
 	"aergo/internal/problem"
 	"aergo/repo"
@@ -95,25 +98,42 @@ func (r *Registry) refresh() error {
 
 // write adds the entry that compose makes, unless its Verb is empty. Nobody else changes the registry
 // meanwhile.
-func (r *Registry) write(ctx context.Context, by string, compose func() (Entry, error)) (written Entry, err error) {
+func (r *Registry) write(ctx context.Context, by string, compose func() (Entry, error)) (Entry, error) {
+	written, err := r.writeAll(ctx, by, func() ([]Entry, error) {
+		e, err := compose()
+		if e.Verb == "" {
+			return nil, err
+		}
+		return []Entry{e}, err
+	})
+	if len(written) == 0 {
+		return Entry{}, err
+	}
+	return written[0], err
+}
+
+// writeAll is write for any number of entries, which take one write and one sync.
+func (r *Registry) writeAll(ctx context.Context, by string, compose func() ([]Entry, error)) (written []Entry, err error) {
 	err = r.WithLock(ctx, func() error {
 		if err := r.refresh(); err != nil {
 			return err
 		}
-		e, err := compose()
-		if err != nil || e.Verb == "" {
+		entries, err := compose()
+		if err != nil || len(entries) == 0 {
 			return err
 		}
 
 		r.mu.RLock()
-		end := r.read
-		e.N, e.Time, e.By = r.state.last+1, r.now(), by
+		end, last := r.read, r.state.last
 		r.mu.RUnlock()
+		for i := range entries {
+			entries[i].N, entries[i].Time, entries[i].By = last+uint64(i)+1, r.now(), by
+		}
 
-		if err := r.append(e, end); err != nil {
+		if err := r.append(entries, end); err != nil {
 			return err
 		}
-		written = e
+		written = entries
 		return r.refresh()
 	})
 	return written, err
@@ -132,19 +152,40 @@ func (r *Registry) WithLock(ctx context.Context, fn func() error) error {
 	return fn()
 }
 
-// append writes an entry behind the last whole one, and returns when it is durable.
-func (r *Registry) append(e Entry, end int64) error {
-	line, err := json.Marshal(e)
-	if err != nil {
-		return err
+// reserveBytes of the disk are set aside behind the journal's end, so that access can be taken away when the
+// disk is full. They hold about 2,000 entries, and no change that only gives access may use them.
+const reserveBytes = 256 << 10
+
+func (e Entry) takesAway() bool {
+	return slices.Contains([]ChangeKind{Revoke, Suspend, SignOut, Leave, LeaveGroup, SetGroups, RemoveKey, RemoveToken}, e.Verb)
+}
+
+// append writes entries behind the last whole one, and returns when they are durable.
+func (r *Registry) append(entries []Entry, end int64) error {
+	var lines bytes.Buffer
+	for _, e := range entries {
+		if err := json.NewEncoder(&lines).Encode(e); err != nil {
+			return err
+		}
 	}
 	f, err := os.OpenFile(r.journal, os.O_WRONLY|os.O_CREATE, 0o600)
 	if err != nil {
 		return err
 	}
 
-	if err = f.Truncate(end); err == nil {
-		_, err = f.WriteAt(append(line, '\n'), end)
+	info, err := f.Stat()
+	if err == nil && info.Size() != end { // truncating also frees the reserve
+		err = f.Truncate(end)
+	}
+	if err == nil {
+		if full := r.allocate(f, end, int64(lines.Len())+reserveBytes); !slices.ContainsFunc(entries, Entry.takesAway) {
+			err = full
+		}
+	}
+	if err == nil {
+		if _, err = f.WriteAt(lines.Bytes(), end); err != nil {
+			_ = f.Truncate(end) // so that none of the entries counts
+		}
 	}
 	if err := errors.Join(err, f.Sync(), f.Close()); err != nil || end > 0 {
 		return err
@@ -160,7 +201,22 @@ func (r *Registry) History(after uint64, fn func(Entry) error) error {
 		if e.N <= after {
 			return nil
 		}
-		e.Hash = ""
+		e.Hash, e.Profile = "", nil
 		return fn(e)
 	})
+}
+
+// Reserve sets the space for revocations aside, which a journal that was copied or restored lacks.
+func (r *Registry) Reserve() error {
+	f, err := os.OpenFile(r.journal, os.O_WRONLY, 0)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	defer f.Close()
+
+	end, err := f.Seek(0, io.SeekEnd)
+	return cmp.Or(err, r.allocate(f, end, reserveBytes))
 }

@@ -29,6 +29,14 @@ type Person struct {
 	Invited  bool     // the next new account with this name is this person's
 	Left     bool
 
+	// Account is the account of the last sign-in.
+	Account string
+	// Suspensions are the sources that deny the person access. While there is one, no key, token or session
+	// counts, and the person is in no team.
+	Suspensions []Source
+	// Profile is what a SCIM client has said of the person; nil if none has.
+	Profile *Profile
+
 	Key      key.Public // the daemon signs with it; zero if the person has left
 	Kept     bool       // it is in the registry's folder, and not among the keys of the daemon's user
 	Machines []Machine
@@ -37,6 +45,9 @@ type Person struct {
 
 	Joined []string // teams that an administrator has given, ascending
 	Groups []string // teams that the last sign-in has given, ascending
+
+	Memberships []string // IDs of the SCIM groups that have the person
+	Provisioned []string // teams that these groups stand for, ascending
 
 	// Sessions changes when all sessions of the person end.
 	Sessions uint64
@@ -47,6 +58,8 @@ type Machine struct {
 	Key   key.Public `json:"key"`
 	Label string     `json:"label"`
 	Added time.Time  `json:"added"`
+
+	Parent Parent `json:"parent,omitzero"`
 }
 
 // Token is what the registry knows of a token, which is not the token itself.
@@ -55,17 +68,31 @@ type Token struct {
 	Label string    `json:"label"`
 	Added time.Time `json:"added"`
 	Until time.Time `json:"until,omitzero"`
+
+	Parent Parent `json:"parent,omitzero"`
 }
 
 // Identity returns the identity that the person's requests act as.
 func (p *Person) Identity() object.Identity { return object.Identity{Name: p.Name, Key: p.Key} }
 
 // Teams returns the person's teams but Everyone, ascending.
-func (p *Person) Teams() []string { return sortedSet(slices.Concat(p.Joined, p.Groups)) }
+func (p *Person) Teams() []string {
+	if !p.IsActive() {
+		return nil
+	}
+	return sortedSet(slices.Concat(p.Joined, p.Groups, p.Provisioned))
+}
+
+// IsActive reports whether the person has neither left nor been suspended.
+func (p *Person) IsActive() bool { return !p.Left && len(p.Suspensions) == 0 }
+
+// fitsTeams reports whether a Directory can list a person with the teams of all three origins.
+func fitsTeams(teams ...[]string) bool { return len(sortedSet(slices.Concat(teams...))) <= MaxTeams }
 
 // In reports whether the person is in a team.
 func (p *Person) In(team string) bool {
-	return !p.Left && (team == Everyone || slices.Contains(p.Joined, team) || slices.Contains(p.Groups, team))
+	return p.IsActive() &&
+		(team == Everyone || slices.Contains(p.Joined, team) || slices.Contains(p.Groups, team) || slices.Contains(p.Provisioned, team))
 }
 
 // Keys returns the keys that count, the daemon's first.
@@ -82,7 +109,9 @@ func (p *Person) Keys() []key.Public {
 }
 
 // Has reports whether a key is one of the person's that count.
-func (p *Person) Has(k key.Public) bool { return !p.Left && (k == p.Key || p.machineIndex(k) >= 0) }
+func (p *Person) Has(k key.Public) bool {
+	return p.IsActive() && (k == p.Key || p.machineIndex(k) >= 0)
+}
 
 func (p *Person) machineIndex(k key.Public) int {
 	return slices.IndexFunc(p.Machines, func(m Machine) bool { return m.Key == k })

@@ -6,6 +6,7 @@ import (
 	"encoding/base64"
 	"io/fs"
 	"maps"
+	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -34,6 +35,8 @@ type Registry struct {
 	folder, journal string
 	kept            *key.Keyring // by the public keys, in hex
 	lock            *lock.File
+	allocate        func(f *os.File, offset, sizeBytes int64) error
+	limit           atomic.Pointer[tokenLimit] // nil until it is read or set
 
 	mu    sync.RWMutex
 	state state
@@ -51,7 +54,7 @@ func Open(root string, opts Options) *Registry {
 
 	folder := filepath.Join(root, ".daemon", "people")
 	return &Registry{
-		opts: opts, folder: folder, journal: filepath.Join(folder, "journal"), state: newState(),
+		opts: opts, folder: folder, journal: filepath.Join(folder, "journal"), state: newState(), allocate: allocate,
 		kept: key.NewKeyring(durable.Disk(filepath.Join(folder, "keys"))),
 		lock: lock.NewFile(filepath.Join(folder, "lock"), "aergo people"),
 	}
@@ -95,24 +98,6 @@ func (r *Registry) ByKey(k key.Public) (*Person, error) {
 	return viewState(r, func(s *state) *Person { return s.person(s.keys[k]) })
 }
 
-// ByToken returns the person whose valid token this is, or nil.
-func (r *Registry) ByToken(token string) (*Person, error) {
-	hash := HashToken(token)
-	return viewState(r, func(s *state) *Person {
-		of := s.tokens[hash]
-		p := s.person(of.person)
-		if p == nil {
-			return nil
-		}
-
-		at := p.tokenIndex(of.id)
-		if at < 0 || !p.Tokens[at].Until.IsZero() && !r.now().Before(p.Tokens[at].Until) {
-			return nil
-		}
-		return p
-	})
-}
-
 // NewToken returns a new random token.
 func NewToken() string {
 	var random [32]byte
@@ -154,4 +139,9 @@ func (r *Registry) IsTeam(name string) bool {
 // PrivateKey returns the key that is kept for a person. The error wraps key.ErrNoKey if there is none.
 func (r *Registry) PrivateKey(ctx context.Context, p *Person) (key.Private, error) {
 	return r.kept.Load(ctx, p.Key.String())
+}
+
+// ByAccount returns the person who holds an account, or nil.
+func (r *Registry) ByAccount(id string) (*Person, error) {
+	return viewState(r, func(s *state) *Person { return s.person(s.accounts[id]) })
 }

@@ -191,7 +191,7 @@ func TestWhatHappensToAJournal(t *testing.T) {
 		t.Error("the backup does not count")
 	}
 
-	for _, line := range []string{"rot", `{"n":3,"verb":"revoke","person":"ben"}`, `{"n":2,"verb":"suspend","person":"ben"}`} {
+	for _, line := range []string{"rot", `{"n":3,"verb":"revoke","person":"ben"}`, `{"n":2,"verb":"promote","person":"ben"}`} {
 		replace(line + "\n")
 		if _, err := b.ByName("ben"); !errors.Is(err, repo.ErrFormat) {
 			t.Errorf("%s: error is %v", line, err)

@@ -3,7 +3,7 @@ package people
 // PersonJSON is a person as commands and routes show them.
 type PersonJSON struct {
 	Name     string    `json:"name"`
-	State    string    `json:"state"` // active, invited or left
+	State    string    `json:"state"` // active, invited, suspended or left
 	Email    string    `json:"email"`
 	Teams    []string  `json:"teams"`
 	Groups   []string  `json:"groups"` // those of the teams that the last sign-in has given
@@ -28,6 +28,8 @@ func (p *Person) JSON() PersonJSON {
 	switch {
 	case p.Left:
 		out.State, out.Key = "left", ""
+	case !p.IsActive():
+		out.State = "suspended"
 	case p.Invited:
 		out.State = "invited"
 	}

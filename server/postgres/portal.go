@@ -177,6 +177,11 @@ func (s *session) fetch(ctx context.Context, p *portal, most uint64, fn rowFunc)
 	if p.isDone {
 		return nil
 	}
+	if p.next != nil && s.block.tx != nil { // the query has begun in an earlier message
+		if err := s.block.tx.MayRead(ctx); err != nil {
+			return err
+		}
+	}
 	return s.withTokens(ctx, p.tokens, func() error { return s.fetchRows(ctx, p, most, fn) })
 }
 

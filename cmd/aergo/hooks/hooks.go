@@ -59,6 +59,8 @@ setting hook_allow lists that address.`,
 		a.hookCommand(outbox.Remove, "remove REPOSITORY ID", "Remove a webhook and its queued deliveries", 2),
 		a.hookCommand(outbox.Test, "test REPOSITORY ID", "Send a test event, and retry queued deliveries now", 2),
 		a.hookCommand(outbox.Redeliver, "redeliver REPOSITORY ID EVENT", "Send a recent delivery again", 3),
+		a.hookCommand(outbox.Rotate, "rotate REPOSITORY ID", "Give a webhook a new secret, and print it", 2),
+		a.hookCommand(outbox.Enable, "enable REPOSITORY ID", "Resume the deliveries of a disabled webhook", 2),
 		{
 			Use: "watch REPOSITORY NAME LEVEL", Short: "Set a person's mail level: all, important, own or none", Args: cli.ExpectArgs(3, 3),
 			RunE: func(c *cobra.Command, args []string) error {
@@ -161,15 +163,17 @@ func (a *commands) updateHook(ctx context.Context, repository string, req outbox
 	if err != nil {
 		return err
 	}
-	_, by, err := peoplecmd.Open(a.App, at.root)
+	users, by, err := peoplecmd.Open(a.App, at.root)
 	if err != nil {
 		return err
 	}
 
 	var h outbox.HookJSON
 	err = at.update(ctx, func(s *outbox.State) error {
-		h, err = s.Do(req, by, a.Now().UTC())
-		return err
+		if h, err = s.Do(req, by, a.Now().UTC()); err != nil {
+			return err
+		}
+		return users.RecordWebhook(ctx, by, repository, h.Describe(req.Verb))
 	})
 	switch {
 	case err != nil:
@@ -179,6 +183,13 @@ func (a *commands) updateHook(ctx context.Context, repository string, req outbox
 	case req.Verb == outbox.Add:
 		a.UI.Note("%s now has webhook %d; its secret is shown only once", repository, h.ID)
 		a.UI.Printf("%s\n", h.Secret)
+		return nil
+	case req.Verb == outbox.Rotate:
+		a.UI.Note("the new secret is shown only once; the old one signs too, for 24 hours")
+		a.UI.Printf("%s\n", h.Secret)
+		return nil
+	case req.Verb == outbox.Enable:
+		a.UI.Printf("Enabled webhook %d\n", h.ID)
 		return nil
 	case req.Verb == outbox.Remove:
 		a.UI.Printf("Removed webhook %d\n", h.ID)

@@ -38,6 +38,9 @@ func (a *commands) print(h outbox.HookJSON) error {
 		head += " of " + string(h.Branch)
 	}
 	head += fmt.Sprintf(": %s, %d waiting", h.State, h.Waiting)
+	if h.Disabled != "" {
+		head += ", since " + h.Disabled
+	}
 	if h.Dropped > 0 {
 		head += fmt.Sprintf(", %d dropped", h.Dropped)
 	}

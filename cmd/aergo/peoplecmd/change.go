@@ -96,7 +96,7 @@ the host stores only its hash. People can also do this on their Account page.`,
 		},
 	}
 	c.Flags().StringVar(&req.Label, "label", "", "label the token with `TEXT`")
-	c.Flags().IntVar(&req.Days, "days", 0, "expire the token after `N` days (default: never)")
+	c.Flags().IntVar(&req.Days, "days", 0, "expire the token after `N` days (default: token_days)")
 	c.Flags().StringVar(&req.Token, "remove", "", "revoke the token with `ID`, as aergo people show lists it")
 	c.MarkFlagsMutuallyExclusive("days", "remove")
 	return c

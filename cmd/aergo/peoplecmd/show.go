@@ -98,6 +98,7 @@ func (a *commands) show(name string) error {
 	row("mail", p.Email)
 	row("teams", formatTeams(p.Joined))
 	row("by groups", formatTeams(p.Groups))
+	row("by SCIM", formatTeams(p.Provisioned))
 	for _, account := range p.Accounts {
 		row("account", account)
 	}

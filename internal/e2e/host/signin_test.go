@@ -39,6 +39,7 @@ func TestAnswersOfAProviderThatProveNothing(t *testing.T) {
 		"for another sign-in":           {"nonce": "an earlier one"},
 		"expected audience":             {"aud": "another client"},
 		"for another client":            {"aud": []string{accounts.Client, "other"}, "azp": "other"},
+		"token is for another client":   {"aud": []string{accounts.Client, "other"}},
 		"different provider":            {"iss": provider.URL + "/other"},
 		"expired":                       {"exp": time.Now().Add(-time.Hour).Unix()},
 		"the claim preferred_username":  {"preferred_username": ""},

@@ -114,10 +114,17 @@ func bind(entries []Entry, request *ber.Packet, secure bool) int {
 	return ldap.LDAPResultInvalidCredentials
 }
 
-// matches knows equality, "or", and beginnings, which a name that is not escaped comes to.
+// matches knows equality, presence, "and", "or", and beginnings, which a name that is not escaped comes to.
 func (e Entry) matches(filter *ber.Packet) bool {
 	if filter.Tag == ldap.FilterOr {
 		return slices.ContainsFunc(filter.Children, e.matches)
+	}
+
+	if filter.Tag == ldap.FilterAnd {
+		return !slices.ContainsFunc(filter.Children, func(each *ber.Packet) bool { return !e.matches(each) })
+	}
+	if filter.Tag == ldap.FilterPresent {
+		return e[filter.Data.String()] != nil
 	}
 
 	values := e[filter.Children[0].Data.String()]

@@ -8,10 +8,12 @@ import (
 	"slices"
 	"time"
 
+	"aergo/repo"
 	"aergo/repo/object"
 	"aergo/repo/words"
 	"aergo/server/notify"
 	"aergo/server/notify/outbox"
+	"aergo/server/notify/webhook"
 )
 
 // afterError is how long a courier waits whose outbox cannot be read or written.
@@ -26,7 +28,7 @@ type route struct {
 // dispatch wakes or starts a courier for each queue of a state that is not empty.
 func (s *Service) dispatch(state *outbox.State) {
 	for _, h := range state.Hooks {
-		if len(h.Waiting) > 0 {
+		if len(h.Waiting) > 0 && h.Disabled == "" {
 			s.couriers.Wake(route{state.Repository, h.ID})
 		}
 	}
@@ -54,17 +56,25 @@ func (s *Service) post(ctx context.Context, r route) (pause time.Duration, waits
 		return 0, false, err
 	}
 	h, err := state.Hook(r.hook)
-	if err != nil {
-		return 0, false, nil // it was removed
+	if err != nil || h.Disabled != "" {
+		return 0, false, nil // it was removed or disabled meanwhile
 	}
 	if pause, waits = h.Due(time.Now()); pause > 0 || !waits {
 		return pause, waits, nil
 	}
 
+	if may, err := s.mayStillRead(ctx, h.By, r.repository); err != nil {
+		return 0, true, err
+	} else if !may {
+		return 0, false, s.disable(ctx, r, h.By+", who added it, may no longer read the repository")
+	}
+
 	a := s.attempt(r.repository, h.Waiting[0], func(e notify.Event, a *outbox.Attempt) (isFinal bool, err error) {
 		body, err := e.Body()
 		if err == nil {
-			a.Status, err = s.poster.Post(ctx, h.URL, h.Secret, e.ID, body)
+			var reply webhook.Reply
+			reply, err = s.poster.Post(ctx, h.URL, h.Secrets(time.Now()), e.ID, body)
+			a.Status, a.RetryAfter = reply.Status, reply.RetryAfter
 		}
 		return a.Status == http.StatusGone, err
 	})
@@ -72,12 +82,44 @@ func (s *Service) post(ctx context.Context, r route) (pause time.Duration, waits
 		return 0, true, nil // the receiver is not to blame
 	}
 
+	if a.Status == http.StatusGone {
+		if err := s.disable(context.WithoutCancel(ctx), r, "the receiver has answered 410 Gone"); err != nil {
+			return 0, true, err
+		}
+	}
 	return 0, true, s.change(context.WithoutCancel(ctx), r.repository, func(state *outbox.State) error {
 		if h, err := state.Hook(r.hook); err == nil {
 			a.Outcome = h.RecordAttempt(a)
 			s.report(byWebhook, a, "repository", r.repository, "hook", r.hook)
 		}
 		return nil
+	})
+}
+
+// mayStillRead reports whether the author of a webhook may read its repository. The operator always may, and
+// so does anybody else who is not one of the host's people.
+func (s *Service) mayStillRead(ctx context.Context, name, repository string) (may bool, err error) {
+	p, err := s.people.Registry().ByName(name)
+	if p == nil || !p.IsActive() {
+		return p == nil, err
+	}
+	err = s.host.Use(ctx, repository, func(r *repo.Repo) error {
+		may, err = s.host.MayRead(ctx, p.Identity(), repository, r)
+		return err
+	})
+	return may, err
+}
+
+// disable stops the deliveries of a webhook, and records why.
+func (s *Service) disable(ctx context.Context, r route, why string) error {
+	return s.change(ctx, r.repository, func(state *outbox.State) error {
+		h, err := state.Hook(r.hook)
+		if err != nil {
+			return nil // it was removed
+		}
+		h.Disabled = why
+		s.host.Log().Warn("webhook disabled", "repository", r.repository, "hook", r.hook, "reason", why)
+		return s.people.Registry().RecordWebhook(ctx, "host", r.repository, h.JSON().Describe(outbox.Disable)+": "+why)
 	})
 }
 

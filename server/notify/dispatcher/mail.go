@@ -110,7 +110,7 @@ func (s *Service) addressOf(ctx context.Context, name, repository string) (strin
 	if err != nil {
 		return "", err
 	}
-	if p == nil || p.Left || p.Email == "" {
+	if p == nil || !p.IsActive() || p.Email == "" {
 		return "", errBarred
 	}
 

@@ -129,11 +129,14 @@ func (s *Service) applyHookRequest(v gateway.Visit, read func(*outbox.Request) e
 	}
 
 	err = s.edit(v, func(state *outbox.State) error {
-		h, err = state.Do(req, v.Who().Name, time.Now().UTC())
-		return err
+		if h, err = state.Do(req, v.Who().Name, time.Now().UTC()); err != nil {
+			return err
+		}
+		return s.people.Registry().RecordWebhook(v.Context(), v.Who().Name, v.Name(), h.Describe(req.Verb))
 	})
 	if err == nil {
-		s.host.Log().Info("webhook", "verb", string(req.Verb), "repository", v.Name(), "hook", h.ID, "identity", v.Who().Name)
+		s.host.Log().Info("webhook", "verb", string(req.Verb), "repository", v.Name(), "hook", h.ID, "identity", v.Who().Name,
+			"what", h.Describe(req.Verb))
 	}
 	return h, err
 }

@@ -155,21 +155,28 @@ func (s *Session) Send(l *Message) error {
 		return err
 	}
 	if err := s.client.Mail(l.From.Address); err != nil {
-		return err // it is about the settings, which the operator can mend
+		return markPermanent(err)
 	}
 
-	err = s.transmit(l.To, message)
-	const notLoggedIn = 530
-	if said := new(textproto.Error); errors.As(err, &said) && said.Code >= 500 && said.Code != notLoggedIn {
+	const tooManyRecipients = 552 // RFC 5321, 4.5.3.1.10, has a client take it for temporary here
+	if err := s.client.Rcpt(l.To); err != nil {
+		return markPermanent(err, tooManyRecipients)
+	}
+	return markPermanent(s.transmit(message))
+}
+
+// markPermanent wraps ErrRejected around a reply of class 5, unless it is one of the exceptions or asks for a
+// login, which the operator can correct while the message waits. Class 4 and broken connections are
+// temporary.
+func markPermanent(err error, exceptions ...int) error {
+	said := new(textproto.Error)
+	if errors.As(err, &said) && said.Code/100 == 5 && !slices.Contains(append(exceptions, 530, 534, 535, 538), said.Code) {
 		return fmt.Errorf("%w: %w", ErrRejected, err)
 	}
 	return err
 }
 
-func (s *Session) transmit(to string, message []byte) error {
-	if err := s.client.Rcpt(to); err != nil {
-		return err
-	}
+func (s *Session) transmit(message []byte) error {
 	w, err := s.client.Data()
 	if err != nil {
 		return err

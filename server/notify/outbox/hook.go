@@ -3,6 +3,7 @@ package outbox
 import (
 	"fmt"
 	"io/fs"
+	"net/url"
 	"slices"
 	"strconv"
 	"strings"
@@ -29,6 +30,35 @@ type Hook struct {
 	Added  time.Time `json:"added"`
 	Secret string    `json:"secret"`
 	Queue
+
+	Disabled  string    `json:"disabled,omitempty"`   // why nothing is sent; events still queue
+	OldSecret string    `json:"old_secret,omitempty"` // signs too, for rotationOverlap after Rotated
+	Rotated   time.Time `json:"rotated,omitzero"`
+}
+
+// rotationOverlap is how long a receiver has to change to a new secret.
+const rotationOverlap = 24 * time.Hour
+
+// Secrets returns the secrets that sign at some time.
+func (h *Hook) Secrets(now time.Time) []string {
+	if h.OldSecret != "" && now.Before(h.Rotated.Add(rotationOverlap)) {
+		return []string{h.Secret, h.OldSecret}
+	}
+	return []string{h.Secret}
+}
+
+// Describe says what an action has done, for the audit. Of the address it has only the host, since many
+// receivers have a token in the rest.
+func (h HookJSON) Describe(action HookAction) string {
+	u, err := url.Parse(h.URL)
+	if err != nil {
+		u = &url.URL{}
+	}
+	done := map[HookAction]string{
+		Add: "added", Remove: "removed", Test: "tested", Redeliver: "repeated a delivery of", Rotate: "rotated the secret of",
+		Enable: "enabled", Disable: "disabled",
+	}
+	return fmt.Sprintf("%s webhook %d, to %s://%s", done[action], h.ID, u.Scheme, u.Host)
 }
 
 func (h *Hook) wants(e notify.Event) bool {
@@ -47,7 +77,8 @@ type HookJSON struct {
 	Added  time.Time `json:"added"`
 	Secret string    `json:"secret,omitempty"` // only when it is new
 
-	State      string    `json:"state"` // "new", "ok" or "failing", by the last attempt
+	State      string    `json:"state"`              // "disabled", or by the last attempt "new", "ok" or "failing"
+	Disabled   string    `json:"disabled,omitempty"` // why
 	Waiting    int       `json:"waiting"`
 	Next       time.Time `json:"next,omitzero"`
 	Dropped    uint64    `json:"dropped"`
@@ -66,6 +97,9 @@ func (h *Hook) JSON() HookJSON {
 			out.State = "ok"
 		}
 	}
+	if h.Disabled != "" {
+		out.State, out.Disabled = "disabled", h.Disabled
+	}
 	return out
 }
 
@@ -78,6 +112,9 @@ const (
 	Remove    HookAction = "remove"
 	Test      HookAction = "test"
 	Redeliver HookAction = "redeliver"
+	Rotate    HookAction = "rotate"
+	Enable    HookAction = "enable"
+	Disable   HookAction = "disable" // only the daemon does it
 )
 
 // Request asks for something to be done with webhooks.
@@ -99,8 +136,21 @@ func (s *State) Do(req Request, by string, now time.Time) (HookJSON, error) {
 		return HookJSON{}, err
 	}
 
+	if h.Disabled != "" && (req.Verb == Test || req.Verb == Redeliver) {
+		return HookJSON{}, problem.Usagef(fmt.Sprintf("run aergo hooks enable %s %d", s.Repository, h.ID),
+			"webhook %d is disabled: %s", h.ID, h.Disabled)
+	}
+
 	var number uint64
 	switch req.Verb {
+	case Enable: // the caller answers for it from now on
+		h.Disabled, h.By, h.Next = "", by, time.Time{}
+		return h.JSON(), nil
+	case Rotate:
+		h.Secret, h.OldSecret, h.Rotated = webhook.NewSecret(), h.Secret, now
+		out := h.JSON()
+		out.Secret = h.Secret
+		return out, nil
 	case Remove:
 		gone := h.JSON()
 		s.Hooks = slices.DeleteFunc(s.Hooks, func(h Hook) bool { return h.ID == gone.ID })
@@ -115,7 +165,7 @@ func (s *State) Do(req Request, by string, now time.Time) (HookJSON, error) {
 		}
 		number = h.Recent[at].Event
 	default:
-		return HookJSON{}, problem.Usagef("use add, remove, test or redeliver", "unknown webhook action %.40q", req.Verb)
+		return HookJSON{}, problem.Usagef("use add, remove, test, redeliver, rotate or enable", "unknown webhook action %.40q", req.Verb)
 	}
 
 	if !slices.Contains(h.Waiting, number) {

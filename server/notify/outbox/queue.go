@@ -6,6 +6,7 @@ import (
 
 	"aergo/internal/backoff"
 	"aergo/server/notify"
+	"aergo/server/notify/webhook"
 )
 
 // A queue is tried again after firstRetry, then after twice as long each time, up to lastRetry. So
@@ -36,6 +37,8 @@ type Attempt struct {
 	Tries   int         `json:"tries"`            // with this one
 	Status  int         `json:"status,omitempty"` // of HTTP
 	Error   string      `json:"error,omitempty"`
+
+	RetryAfter time.Duration `json:"-"` // the least pause that the receiver has asked for
 }
 
 // Queue is what one receiver has yet to get, and what it has got last.
@@ -49,7 +52,7 @@ type Queue struct {
 
 // Due returns how long it is until the first event is to be tried, and false if none waits.
 func (q *Queue) Due(now time.Time) (in time.Duration, waits bool) {
-	if in = q.Next.Sub(now); in < 0 || in > lastRetry { // the clock was set back
+	if in = q.Next.Sub(now); in < 0 || in > webhook.MaxRetryAfter { // the clock was set back
 		in = 0
 	}
 	return in, len(q.Waiting) > 0
@@ -81,7 +84,7 @@ func (q *Queue) recordAttempt(a Attempt, keep int) Outcome {
 	q.Recent = slices.Insert(q.Recent[:min(len(q.Recent), keep-1)], 0, a)
 
 	if a.Outcome == Failed {
-		q.Next = a.Time.Add(backoff.Delay(firstRetry, lastRetry, q.Failures))
+		q.Next = a.Time.Add(max(a.RetryAfter, backoff.Delay(firstRetry, lastRetry, q.Failures)))
 		q.Failures++
 	} else {
 		q.Waiting, q.Failures, q.Next = q.Waiting[1:], 0, time.Time{}

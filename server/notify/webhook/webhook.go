@@ -102,39 +102,59 @@ func NewPoster(allowed []netip.Prefix, followsRedirects bool) *Poster {
 // Close closes the connections that are kept for later messages.
 func (p *Poster) Close() { p.client.CloseIdleConnections() }
 
-// Post posts a body of JSON once. The error is nil for a status of 2xx; the status is 0 if there was no
-// answer.
-func (p *Poster) Post(ctx context.Context, to, secret, id string, body []byte) (status int, err error) {
+// Reply is what a receiver has answered.
+type Reply struct {
+	Status     int           // 0 if there was no answer
+	RetryAfter time.Duration // for which it has asked to be left alone, at most MaxRetryAfter
+}
+
+// MaxRetryAfter bounds the pause that a receiver can ask for.
+const MaxRetryAfter = 24 * time.Hour
+
+// retryAfter reads the header Retry-After, which has seconds or a date.
+func retryAfter(header string, now time.Time) time.Duration {
+	if seconds, err := strconv.ParseUint(header, 10, 32); err == nil || errors.Is(err, strconv.ErrRange) {
+		return min(time.Duration(seconds)*time.Second, MaxRetryAfter)
+	}
+	at, _ := http.ParseTime(header) // anything else is long ago
+	return min(max(at.Sub(now), 0), MaxRetryAfter)
+}
+
+// Post posts a body of JSON once, with a signature for each secret. The error is nil for a status of 2xx.
+func (p *Poster) Post(ctx context.Context, to string, secrets []string, id string, body []byte) (reply Reply, err error) {
 	now := time.Now()
-	signature, err := Sign(secret, id, now, body)
-	if err != nil {
-		return 0, err
+	signatures := make([]string, len(secrets))
+	for i, secret := range secrets {
+		if signatures[i], err = Sign(secret, id, now, body); err != nil {
+			return reply, err
+		}
 	}
 	req, err := http.NewRequestWithContext(ctx, http.MethodPost, to, bytes.NewReader(body))
 	if err != nil {
-		return 0, withoutURL(err)
+		return reply, withoutURL(err)
 	}
 	req.Header.Set("Content-Type", "application/json")
 	req.Header.Set("User-Agent", "aergo")
 	req.Header.Set("Webhook-Id", id)
 	req.Header.Set("Webhook-Timestamp", strconv.FormatInt(now.Unix(), 10))
-	req.Header.Set("Webhook-Signature", signature)
+	req.Header.Set("Webhook-Signature", strings.Join(signatures, " "))
 
 	res, err := p.client.Do(req)
 	if err != nil {
-		return 0, withoutURL(err)
+		return reply, withoutURL(err)
 	}
 	defer res.Body.Close()
 	_, _ = io.CopyN(io.Discard, res.Body, maxAnswerBytes) // so that the connection can be used again
 
+	reply = Reply{res.StatusCode, retryAfter(res.Header.Get("Retry-After"), time.Now())}
 	switch res.StatusCode / 100 {
 	case 2:
-		return res.StatusCode, nil
+		return reply, nil
 	case 3:
-		return res.StatusCode, hint.With(fmt.Errorf("the receiver returned the redirect %d, which is not followed", res.StatusCode),
+		return reply, hint.With(fmt.Errorf("the receiver returned the redirect %d, which is not followed", res.StatusCode),
 			"add the webhook again with the address that the redirect leads to")
 	}
-	return res.StatusCode, fmt.Errorf("the receiver returned %d %s", res.StatusCode, http.StatusText(res.StatusCode))
+	return reply, fmt.Errorf("the receiver returned %d %s", res.StatusCode, http.StatusText(res.StatusCode))
 }
 
 // withoutURL takes the address out of an error: many receivers have a token in theirs.

@@ -70,7 +70,7 @@ func TestPostKeepsToWhatIsAllowed(t *testing.T) {
 		{loopback, false, "/307", 0}, {loopback, true, "/307", 1}, {loopback, true, "/302", 0},
 	} {
 		p := NewPoster(c.allowed, c.follows)
-		_, err := p.Post(t.Context(), own.URL+c.path, NewSecret(), "msg_1", []byte("{}"))
+		_, err := p.Post(t.Context(), own.URL+c.path, []string{NewSecret()}, "msg_1", []byte("{}"))
 		p.Close()
 
 		if got := arrived.Swap(0); got != c.arrives || (err == nil) != (got == 1) || errors.Is(err, ErrPrivate) != (c.allowed == nil) {

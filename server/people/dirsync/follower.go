@@ -100,6 +100,10 @@ func (f *Follower) Admit(ctx context.Context, name string, r *repo.Repo, k key.P
 	if err != nil {
 		return err
 	}
+	if p != nil && len(p.Suspensions) > 0 && k != d.Owner.Key {
+		return hint.With(fmt.Errorf("%s: %w: their access to this host is suspended", p.Name, repo.ErrNotPermitted),
+			"ask the operator to run aergo people log "+p.Name)
+	}
 	if p != nil && !p.Has(k) && k != d.Owner.Key {
 		return hint.With(fmt.Errorf("key %s: %w: it is revoked on this host", k.Short(), repo.ErrNotPermitted),
 			"create a new key with aergo directory key NEWNAME, and add it on your account page")

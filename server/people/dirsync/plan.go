@@ -51,7 +51,7 @@ func (d *planner) next(p *people.Person) step {
 
 	known := d.Identity(p.Name)
 	switch {
-	case p.Name == d.Owner.Name && (p.Has(d.Owner.Key) || slices.Contains(p.Former, d.Owner.Key)):
+	case p.Name == d.Owner.Name && (slices.Contains(p.Keys(), d.Owner.Key) || slices.Contains(p.Former, d.Owner.Key)):
 		if p.Left {
 			s.trouble = p.Name + " is revoked, but still owns it"
 		}
@@ -126,7 +126,10 @@ func (d *planner) update(s step, p *people.Person, known directory.Identity) ste
 		return s
 	}
 
-	roles := slices.Concat(slices.DeleteFunc(slices.Clone(known.Roles), d.isTeam), p.Teams(), []string{people.Everyone})
+	roles := slices.Concat(slices.DeleteFunc(slices.Clone(known.Roles), d.isTeam), p.Teams())
+	if p.IsActive() {
+		roles = append(roles, people.Everyone)
+	}
 	if slices.Sort(roles); !slices.Equal(roles, known.Roles) {
 		known.Roles = roles
 		return d.addIfAllowed(s, directory.Change{Add: &known}) // by itself, so that no key which is refused holds it up

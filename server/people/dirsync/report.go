@@ -9,6 +9,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"syscall"
 	"time"
 
 	"aergo/repo/durable"
@@ -95,15 +96,15 @@ func ReadReport(registry *people.Registry) (Report, error) {
 }
 
 // Await returns the report as soon as it includes a change, or an earlier one as soon as no daemon follows
-// the book.
+// the book, or the disk is too full for a report.
 func Await(ctx context.Context, registry *people.Registry, entry uint64) (Report, error) {
 	tick := time.NewTicker(lookEvery / 10)
 	defer tick.Stop()
 
 	// A daemon takes the lock when it finds the registry's first entry, which may be this very moment.
-	for absent := 0; ; {
+	for absent, began := 0, time.Now(); ; {
 		report, err := ReadReport(registry)
-		if err != nil || report.Followed >= entry || absent > 20 {
+		if err != nil || report.Followed >= entry || absent > 20 || time.Since(began) > lookEvery && isDiskFull(registry) {
 			return report, err
 		}
 		if release, _, err := runningLock(registry).Try(); err == nil {
@@ -119,4 +120,14 @@ func Await(ctx context.Context, registry *people.Registry, entry uint64) (Report
 		case <-tick.C:
 		}
 	}
+}
+
+func isDiskFull(registry *people.Registry) bool {
+	f, err := os.CreateTemp(registry.Folder(), "probe")
+	if err == nil {
+		_, err = f.WriteString("\n")
+		f.Close()
+		os.Remove(f.Name())
+	}
+	return errors.Is(err, syscall.ENOSPC)
 }

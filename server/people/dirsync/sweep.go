@@ -62,6 +62,9 @@ type sweeper struct {
 // sweep visits the repositories that the registry's changes may affect, and those that are due for another
 // try.
 func (s *sweeper) sweep(ctx context.Context) error {
+	if err := s.registry.RemoveOrphans(ctx); err != nil {
+		return err
+	}
 	last, err := s.registry.Last()
 	if err != nil || s.registry.IsEmpty() {
 		return err
@@ -125,6 +128,8 @@ func (s *sweeper) affected(now people.Snapshot) ([]string, error) {
 		switch {
 		case known == nil, known.entry == 0, slices.ContainsFunc(known.granted, func(team string) bool { return teams[team] }):
 			first = append(first, name)
+		case known.entry > s.roll.Last && known.entry < now.Last: // a request has brought it a change that may be undone now
+			first = append(first, name)
 		case ended, len(known.troubles) > 0:
 			others = append(others, name)
 		}
@@ -146,7 +151,8 @@ func changedTeams(before, now people.Snapshot) (teams map[string]bool, ended boo
 		if was == nil {
 			was = &people.Person{Left: true}
 		}
-		if was == p || slices.Equal(was.Teams(), p.Teams()) && slices.Equal(was.Keys(), p.Keys()) && len(was.Former) == len(p.Former) {
+		if was == p || was.IsActive() == p.IsActive() &&
+			slices.Equal(was.Teams(), p.Teams()) && slices.Equal(was.Keys(), p.Keys()) && len(was.Former) == len(p.Former) {
 			continue
 		}
 

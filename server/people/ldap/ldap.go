@@ -28,6 +28,9 @@ const (
 	maxTypedBytes = 256
 )
 
+// AccountPrefix begins the IDs of accounts.
+const AccountPrefix = "ldap "
+
 var (
 	// ErrPassword says that there is no such name, or that the password is not its own.
 	ErrPassword = hint.With(errors.New("wrong name or password"), "check both, and sign in again")
@@ -44,6 +47,7 @@ type Server struct {
 	Filter         string // finds a person; {name} is what was typed
 	NameAttribute  string
 	GroupFilter    string      // finds the groups of a person, with {dn} and {name}; empty for none
+	GroupBase      string      // groups are below it; empty for Base
 	TLS            *tls.Config // nil is the system's, and none for ldap:// on this machine
 }
 
@@ -113,14 +117,21 @@ func (s Server) authenticate(ctx context.Context, name, password string) (people
 		return people.Account{}, err
 	}
 
+	a := s.accountOf(person)
+	if err := s.bindSearcher(conn); err != nil { // without an account that searches, the person asks
+		return a, err
+	}
+	err = s.readGroups(conn, &a, person.DN, map[string][]string{})
+	return a, err
+}
+
+func (s Server) accountOf(person *client.Entry) people.Account {
 	// A DN is given again to the next one of that name, so it is the last choice.
 	id := cmp.Or(person.GetEqualFoldAttributeValue("entryUUID"),
 		hex.EncodeToString(person.GetEqualFoldRawAttributeValue("objectGUID")), person.DN)
-	a := people.Account{
-		ID: "ldap " + id, Name: person.GetEqualFoldAttributeValue(s.NameAttribute), Email: person.GetEqualFoldAttributeValue("mail"),
+	return people.Account{
+		ID: AccountPrefix + id, Name: person.GetEqualFoldAttributeValue(s.NameAttribute), Email: person.GetEqualFoldAttributeValue("mail"),
 	}
-	a.Groups, err = s.groups(conn, a.Name, person.DN)
-	return a, err
 }
 
 // connect returns a connection that ends with ctx.
@@ -188,21 +199,4 @@ func (s Server) search(conn *client.Conn, filter string, attributes ...string) (
 		return nil, fmt.Errorf("search below %s: %w", s.Base, err)
 	}
 	return found.Entries, nil
-}
-
-// groups returns the names of a person's groups. Without an account that searches, the person asks.
-func (s Server) groups(conn *client.Conn, name, dn string) ([]string, error) {
-	if s.GroupFilter == "" {
-		return nil, nil
-	}
-	if err := s.bindSearcher(conn); err != nil {
-		return nil, err
-	}
-
-	found, err := s.search(conn, fillFilter(s.GroupFilter, name, dn), "cn")
-	var names []string
-	for _, group := range found {
-		names = append(names, group.GetEqualFoldAttributeValue("cn"))
-	}
-	return names, err
 }

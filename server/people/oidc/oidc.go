@@ -171,7 +171,7 @@ func (p *Provider) claims(ctx context.Context, found *openid.Provider, id *openi
 	if err := id.Claims(&said); err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrProvider, err)
 	}
-	if party, named := said["azp"]; named && party != any(p.config.Client) {
+	if party, named := said["azp"]; (named || len(id.Audience) > 1) && party != any(p.config.Client) {
 		return nil, fmt.Errorf("%w: the provider's token is for another client", ErrRefused)
 	}
 	if said[p.config.NameClaim] != nil && said[p.config.GroupsClaim] != nil || found.UserInfoEndpoint() == "" {
@@ -213,6 +213,8 @@ func (p *Provider) account(subject string, said map[string]any) (people.Account,
 	}
 
 	switch groups := said[p.config.GroupsClaim].(type) {
+	case nil: // as from Microsoft Entra for somebody in more than 200 groups
+		a.GroupsUnknown = true
 	case string:
 		a.Groups = []string{groups}
 	case []any:
@@ -221,6 +223,8 @@ func (p *Provider) account(subject string, said map[string]any) (people.Account,
 				a.Groups = append(a.Groups, name)
 			}
 		}
+	default:
+		a.GroupsUnknown = true
 	}
 	return a, nil
 }

@@ -121,7 +121,7 @@ func (s *Service) Session(r *http.Request) (*people.Person, error) {
 	}
 
 	p, err := s.registry.ByName(said.Name)
-	if err != nil || p == nil || p.Left || p.Sessions != said.Sessions || p.Key.String() != said.Key {
+	if err != nil || p == nil || !p.IsActive() || p.Sessions != said.Sessions || p.Key.String() != said.Key {
 		return nil, err
 	}
 	return p, nil

@@ -23,6 +23,7 @@ func (s *Service) peopleRoutes() []gateway.Route {
 		{Name: "people", Host: true, Post: true, Rest: true, Handle: s.change},
 		{Name: "people-log", Host: true, Handle: s.history, Params: []string{"after"}},
 		{Name: "teams", Host: true, Handle: s.teams},
+		s.scimRoute(),
 
 		{Name: "account", Host: true, Page: true, Handle: s.requireSignIn(s.accountPage), Params: []string{"name"}},
 		{Name: "people", Host: true, Page: true, Handle: s.requireSignIn(s.listPage), Params: []string{"team"}},
@@ -135,7 +136,7 @@ func parseNumber(name, typed string) (int, error) {
 // and administrators after all else. Administrators cannot make a token for a person with an account, since
 // they could then sign as that person.
 func (s *Service) applyChange(v gateway.Visit, req people.Request) (people.Result, error) {
-	req.Verb = people.ChangeKind(v.Rest())
+	req.Verb, req.WithToken = people.ChangeKind(v.Rest()), v.Token()
 	asker, err := s.Caller(v)
 	if err != nil {
 		return people.Result{}, err

@@ -9,6 +9,7 @@ package signin
 import (
 	"context"
 	"embed"
+	"errors"
 	"net/http"
 
 	"aergo/repo/key"
@@ -49,6 +50,10 @@ func (s *Service) Start(host service.Host) error {
 		return err
 	}
 
+	if err := errors.Join(s.registry.LimitTokens(s.TokenDays), s.registry.Reserve()); err != nil {
+		host.Log().Error("people", "error", err.Error()) // a daemon must start on a full disk
+	}
+
 	if s.OIDC.Issuer != "" || s.LDAP.URL != "" {
 		if err := s.startSignIn(); err != nil {
 			return err
@@ -74,6 +79,9 @@ func (s *Service) startSignIn() (err error) {
 		return err
 	}
 	s.host.Show(gateway.Part{Routes: s.signInRoutes()})
+	if s.LDAP.URL != "" && s.LDAPCheck > 0 {
+		s.host.Go(s.watchDirectory)
+	}
 	return nil
 }
 

@@ -6,7 +6,6 @@ import (
 	"net/url"
 	"os"
 	"path"
-	"slices"
 	"strings"
 	"time"
 
@@ -24,18 +23,21 @@ type Config struct {
 	Require string
 	CA      string
 
+	TokenDays int
+
 	OIDC           oidc.Config
 	OIDCSecretFile string
 
 	LDAP             ldap.Server
 	LDAPPasswordFile string
+	LDAPCheck        time.Duration
 }
 
 func defaults() Config {
 	return Config{
-		Lasts: 12 * time.Hour,
-		OIDC:  oidc.Config{NameClaim: "preferred_username", GroupsClaim: "groups"},
-		LDAP:  ldap.Server{Filter: "(uid={name})", NameAttribute: "uid", GroupFilter: "(|(member={dn})(uniqueMember={dn})(memberUid={name}))"},
+		Lasts: 12 * time.Hour, TokenDays: people.DefaultTokenDays, LDAPCheck: 5 * time.Minute,
+		OIDC: oidc.Config{NameClaim: "preferred_username", GroupsClaim: "groups"},
+		LDAP: ldap.Server{Filter: "(uid={name})", NameAttribute: "uid", GroupFilter: "(|(member={dn})(uniqueMember={dn})(memberUid={name}))"},
 	}
 }
 
@@ -67,6 +69,10 @@ func (c *Config) Settings() []setting.Setting {
 		{Name: "ldap_filter", Help: "find a person with `FILTER`, in which {name} is the login name", Into: &c.LDAP.Filter},
 		{Name: "ldap_name", Help: "take the name of a new person from `ATTRIBUTE`", Into: &c.LDAP.NameAttribute},
 		{Name: "ldap_groups", Help: "find the groups of a person by `FILTER`, with {dn} and {name}; empty for none", Into: &c.LDAP.GroupFilter},
+		{Name: "ldap_group_base", Help: "search for groups only below `DN` (default: ldap_base)", Into: &c.LDAP.GroupBase},
+		{Name: "ldap_check", Help: "look everyone's account and groups up again every `DURATION`; 0s for never", Into: &c.LDAPCheck},
+
+		{Name: "token_days", Help: "refuse tokens that are older than `N` days; 0 for no limit", Into: &c.TokenDays},
 	}
 }
 
@@ -77,6 +83,10 @@ func (c *Config) Check() error {
 	switch {
 	case c.URL != "" && (!isSafe || strings.Trim(at.Path, "/") != ""):
 		return setting.Invalidf("signin_url", "it must be https://HOST or https://HOST:PORT, without a path")
+	case c.TokenDays < 0 || c.TokenDays > 36500:
+		return setting.Invalidf("token_days", "it must be 0 to 36500")
+	case c.LDAPCheck != 0 && c.LDAPCheck < time.Second:
+		return setting.Invalidf("ldap_check", "it must be at least a second, or 0s")
 	case c.Lasts < time.Second:
 		return setting.Invalidf("signin_lasts", "it must be at least a second")
 	case c.OIDC.Issuer != "" && !isSafeIssuer:
@@ -189,9 +199,4 @@ func (c *Config) teamsOf(groups []string) (teams []string) {
 		}
 	}
 	return teams
-}
-
-// allowsGroups reports whether somebody with groups may sign in.
-func (c *Config) allowsGroups(groups []string) bool {
-	return c.Require == "" || slices.Contains(groups, c.Require) || slices.Contains(groups, "/"+c.Require)
 }

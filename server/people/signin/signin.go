@@ -1,6 +1,7 @@
 package signin
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"net/http"
@@ -42,11 +43,9 @@ func (s *Service) signInRoutes() []gateway.Route {
 	routes := []gateway.Route{page("signin", s.showSignIn, "next"), page("signin-token", askForToken)}
 
 	if s.provider != nil {
-		// Beside the standard's own, these are what well-known providers send along.
-		answer := []string{
-			"code", "state", "iss", "error", "error_description", "error_uri", "scope", "session_state", "authuser", "hd", "prompt",
-		}
-		routes = append(routes, page("signin-oidc", s.redirectToProvider, "next"), page("signin-callback", s.handleCallback, answer...))
+		callback := page("signin-callback", s.handleCallback)
+		callback.AnyParams = true // RFC 6749, 4.1.2: a client ignores parameters that it does not know
+		routes = append(routes, page("signin-oidc", s.redirectToProvider, "next"), callback)
 	}
 	if s.LDAP.URL != "" {
 		routes = append(routes, gateway.Route{Name: "signin", Page: true, Host: true, Post: true, Handle: s.checkPassword})
@@ -175,9 +174,15 @@ func (s *Service) startSession(v gateway.Visit, account people.Account, next str
 	var p *people.Person
 	err := forbidden(fmt.Sprintf("%.80q is not in the group %s", account.Name, s.Require),
 		"ask your account administrator to add you to that group")
-	if s.allowsGroups(account.Groups) {
-		account.Groups = s.teamsOf(account.Groups)
-		p, err = s.registry.Admit(v.Context(), account)
+	s.warnOfGroups(account)
+	isIn, isKnown := s.checkRequired(account)
+	if !isKnown {
+		err = forbidden("the provider's answer leaves open whether you are in the group "+s.Require, "ask the operator to see the daemon's log")
+	}
+	if isIn {
+		p, err = s.registry.Admit(v.Context(), s.withTeams(account))
+	} else {
+		err = cmp.Or(s.applyAccount(v.Context(), account), err)
 	}
 	if err != nil {
 		s.host.Log().Warn("sign-in refused", "account", account.ID, "reason", err.Error())

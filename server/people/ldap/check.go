@@ -1,0 +1,92 @@
+package ldap
+
+import (
+	"context"
+	"encoding/hex"
+	"errors"
+	"fmt"
+	"strconv"
+	"strings"
+
+	client "github.com/go-ldap/ldap/v3"
+
+	"aergo/server/people"
+)
+
+// Check looks accounts up by their IDs, and calls fn with each as it is now. An account that is deleted,
+// disabled or no longer found by the filter has only its ID, and isGone. A failure of the server ends the
+// check, and is never taken for a missing account.
+func (s Server) Check(ctx context.Context, ids []string, fn func(a people.Account, isGone bool) error) error {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	conn, err := s.connect(ctx)
+	if err != nil {
+		return err
+	}
+	defer func() { _ = conn.Close() }()
+	conn.SetTimeout(timeout)
+	if err := s.bindSearcher(conn); err != nil {
+		return err
+	}
+
+	// A server answers a searcher who has lost its rights as if the directory were empty.
+	anybody := strings.NewReplacer("{name}", "*", "{dn}", "*").Replace(s.Filter)
+	if !s.findsAny(conn, anybody) {
+		return errors.New("the filter " + anybody + " finds nobody; check the search account's rights")
+	}
+	seesGroups := s.findsAny(conn, anyGroup)
+
+	namesakes := map[string][]string{}
+	for _, id := range ids {
+		person, err := s.findAccount(conn, anybody, id)
+		if err != nil {
+			return err
+		}
+
+		a := people.Account{ID: id, GroupsUnknown: true}
+		if person != nil && seesGroups {
+			a = s.accountOf(person)
+			err = s.readGroups(conn, &a, person.DN, namesakes)
+		}
+		if err == nil {
+			err = fn(a, person == nil)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (s Server) findsAny(conn *client.Conn, filter string) bool {
+	found, _ := conn.Search(&client.SearchRequest{ // it fails if there are more than one
+		BaseDN: s.Base, Scope: client.ScopeWholeSubtree, SizeLimit: 1, Filter: filter, Attributes: []string{"1.1"},
+	})
+	return found != nil && len(found.Entries) > 0
+}
+
+// findAccount returns the entry of an account that a filter finds and that is not disabled, or nil.
+func (s Server) findAccount(conn *client.Conn, filter, id string) (*client.Entry, error) {
+	stable := strings.TrimPrefix(id, AccountPrefix)
+	if strings.Contains(stable, "=") {
+		s.Base = stable
+	} else if guid, err := hex.DecodeString(stable); err == nil {
+		filter = fmt.Sprintf("(&%s(|(entryUUID=%s)(objectGUID=%s)))", filter, stable, Escape(string(guid)))
+	} else {
+		filter = fmt.Sprintf("(&%s(entryUUID=%s))", filter, Escape(stable))
+	}
+
+	found, err := s.search(conn, filter, s.NameAttribute, "entryUUID", "objectGUID", "userAccountControl", "nsAccountLock")
+	if s.Base == stable && client.IsErrorWithCode(errors.Unwrap(err), client.LDAPResultNoSuchObject) {
+		return nil, nil
+	}
+	for _, person := range found {
+		const accountDisable = 2 // Active Directory's flag
+		flags, _ := strconv.Atoi(person.GetEqualFoldAttributeValue("userAccountControl"))
+		isLocked := strings.EqualFold(person.GetEqualFoldAttributeValue("nsAccountLock"), "true")
+		if s.accountOf(person).ID == id && flags&accountDisable == 0 && !isLocked {
+			return person, nil
+		}
+	}
+	return nil, err
+}

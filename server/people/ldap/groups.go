@@ -1,0 +1,58 @@
+package ldap
+
+import (
+	"cmp"
+	"slices"
+
+	client "github.com/go-ldap/ldap/v3"
+
+	"aergo/server/people"
+)
+
+// anyGroup finds groups, also empty ones.
+const anyGroup = "(|(member=*)(uniqueMember=*)(memberUid=*)(objectClass=group)(objectClass=posixGroup))"
+
+// readGroups fills in the groups of an account. Names are unique only within a folder of the directory, so a
+// name counts only if the account is in every group that has it. namesakes caches those groups' DNs by name.
+func (s Server) readGroups(conn *client.Conn, a *people.Account, dn string, namesakes map[string][]string) error {
+	if s.GroupFilter == "" {
+		return nil
+	}
+	s.Base = cmp.Or(s.GroupBase, s.Base)
+	found, err := s.search(conn, fillFilter(s.GroupFilter, a.Name, dn), "cn")
+	if err != nil {
+		return err
+	}
+	for _, group := range found {
+		a.GroupDNs = append(a.GroupDNs, group.DN)
+	}
+
+	for _, group := range found {
+		name := group.GetEqualFoldAttributeValue("cn")
+		if namesakes[name] == nil {
+			all, err := s.search(conn, "(&(cn="+Escape(name)+")"+anyGroup+")", "cn")
+			if err != nil {
+				return err
+			}
+			for _, other := range all {
+				namesakes[name] = append(namesakes[name], other.DN)
+			}
+		}
+
+		if slices.ContainsFunc(namesakes[name], func(other string) bool { return !slices.Contains(a.GroupDNs, other) }) {
+			a.Ambiguous = append(a.Ambiguous, name)
+		} else {
+			a.Groups = append(a.Groups, name)
+		}
+	}
+	return nil
+}
+
+// HasDN reports whether a DN is in a list, whatever its case and spaces.
+func HasDN(list []string, dn string) bool {
+	want, err := client.ParseDN(dn)
+	return err == nil && slices.ContainsFunc(list, func(each string) bool {
+		got, err := client.ParseDN(each)
+		return err == nil && got.EqualFold(want)
+	})
+}

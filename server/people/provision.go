@@ -1,0 +1,203 @@
+package people
+
+import (
+	"cmp"
+	"context"
+	"crypto/rand"
+	"encoding/json"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"aergo/consensus/directory"
+	"aergo/repo"
+)
+
+// Profile is a user as a SCIM client has described it.
+type Profile struct {
+	UserName   string          `json:"user_name"` // can change, unlike the person's name
+	Attributes json.RawMessage `json:"attributes"`
+
+	Email  string `json:"-"` // empty to keep the person's
+	Active bool   `json:"-"`
+}
+
+// Group is a group of a SCIM client.
+type Group struct {
+	ID         string   `json:"id"`
+	Name       string   `json:"name,omitempty"`
+	ExternalID string   `json:"external_id,omitempty"`
+	Teams      []string `json:"teams,omitempty"` // that it stands for
+}
+
+// GroupChange is the state that a group is to have.
+type GroupChange struct {
+	Group
+	Members    map[string]bool // by name; false takes the group's teams also from one who has them by a sign-in
+	IsRequired bool            // who leaves the group is suspended
+	Remove     bool
+}
+
+// UserName returns the name under which a provider knows the person.
+func (p *Person) UserName() string {
+	if p.Profile != nil {
+		return p.Profile.UserName
+	}
+	return p.Name
+}
+
+// ByUserName returns the person with a SCIM userName, else with that name, or nil. It ignores case.
+func (r *Registry) ByUserName(name string) (*Person, error) {
+	return viewState(r, func(s *state) *Person { return s.person(cmp.Or(s.userNames[strings.ToLower(name)], name)) })
+}
+
+// Provision gives a person the profile that edit returns. Without a name it adds a person, who is invited to
+// sign in. The error wraps directory.ErrUnknown, directory.ErrNameTaken or key.ErrBadName.
+func (r *Registry) Provision(ctx context.Context, by, name string, edit func(*Person) (Profile, error)) (*Person, error) {
+	_, err := r.writeAll(ctx, by, func() (entries []Entry, err error) {
+		p := &Person{}
+		if name != "" {
+			if p, err = r.ByName(name); err != nil || p == nil || p.Left {
+				return nil, cmp.Or(err, UnknownError(name))
+			}
+		}
+		profile, err := edit(p)
+		if err != nil {
+			return nil, err
+		}
+		if other, err := r.ByUserName(profile.UserName); err != nil || other != nil && other.Name != p.Name {
+			return nil, cmp.Or(err, fmt.Errorf("%s: %w", profile.UserName, directory.ErrNameTaken))
+		}
+
+		if name == "" {
+			name, p.Name = profile.UserName, profile.UserName
+			entries = []Entry{{Verb: Add, Person: name, Invited: true}}
+			if err := checkName(name); err != nil {
+				return nil, err
+			}
+			if err := r.assignKey(ctx, &entries[0], false); err != nil {
+				return nil, err
+			}
+		}
+		if p.Profile == nil || !slices.Equal(p.Profile.Attributes, profile.Attributes) {
+			entries = append(entries, Entry{Verb: Provision, Person: p.Name, Profile: &profile, Email: profile.Email})
+		}
+		if profile.Active {
+			return append(entries, p.suspension(ByProfile, "")...), nil
+		}
+		return append(entries, p.suspension(ByProfile, "deactivated by SCIM")...), nil
+	})
+	if err != nil {
+		return nil, err
+	}
+	return r.ByName(name)
+}
+
+// Groups returns the SCIM groups, by name.
+func (r *Registry) Groups() ([]Group, error) {
+	return viewState(r, func(s *state) []Group {
+		return slices.SortedFunc(maps.Values(s.groups), func(a, b Group) int { return strings.Compare(a.Name, b.Name) })
+	})
+}
+
+// ChangeGroup lets edit change a group, or a new one if the ID is empty, and returns the ID. The error wraps
+// directory.ErrUnknown if there is no such group, directory.ErrNameTaken, repo.ErrTooLarge, or
+// repo.ErrRefused for a member who is not there.
+func (r *Registry) ChangeGroup(ctx context.Context, by, id string, edit func(*GroupChange) error) (string, error) {
+	_, err := r.writeAll(ctx, by, func() ([]Entry, error) {
+		groups, err := r.Groups()
+		roll, unread := r.Snapshot()
+		if err := cmp.Or(err, unread); err != nil {
+			return nil, err
+		}
+		var was Group
+		if at := slices.IndexFunc(groups, func(g Group) bool { return g.ID == id }); at >= 0 {
+			was = groups[at]
+		} else if id != "" {
+			return nil, fmt.Errorf("group %.80q: %w", id, directory.ErrUnknown)
+		}
+
+		id = cmp.Or(id, rand.Text())
+		c := GroupChange{Group: was, Members: map[string]bool{}}
+		for _, p := range roll.People {
+			if slices.Contains(p.Memberships, id) {
+				c.Members[p.Name] = true
+			}
+		}
+		if err := edit(&c); err != nil {
+			return nil, err
+		}
+		if slices.ContainsFunc(groups, func(g Group) bool { return g.ID != id && strings.EqualFold(g.Name, c.Name) }) {
+			return nil, fmt.Errorf("group %s: %w", c.Name, directory.ErrNameTaken)
+		}
+		c.ID = id
+		return c.entries(was, roll)
+	})
+	return id, err
+}
+
+// entries returns the entries that turn a group into c.
+func (c *GroupChange) entries(was Group, roll Snapshot) (entries []Entry, err error) {
+	if was.Name != c.Name || was.ExternalID != c.ExternalID || !slices.Equal(was.Teams, c.Teams) {
+		entries = []Entry{{Verb: SetGroup, Person: c.Name, Group: c.Group, Teams: c.Teams}}
+	}
+
+	for _, p := range roll.People {
+		isMember, isNamed := c.Members[p.Name]
+		delete(c.Members, p.Name)
+		e := Entry{Person: p.Name, Group: Group{ID: c.ID}, Teams: c.Teams, Label: "group " + c.Name}
+
+		switch wasMember := slices.Contains(p.Memberships, c.ID); {
+		case p.Left:
+		case isMember && !fitsTeams(p.Joined, p.Groups, p.Provisioned, c.Teams):
+			return nil, errTooMany(p.Name, "teams", MaxTeams, "select groups with the setting signin_groups")
+		case isMember && !wasMember:
+			e.Verb = JoinGroup
+			if entries = append(entries, e); c.IsRequired {
+				entries = append(entries, p.suspension(ByGroup, "")...)
+			}
+		case !isMember && (wasMember || isNamed):
+			e.Verb = LeaveGroup
+			if entries = append(entries, e); c.IsRequired {
+				entries = append(entries, p.suspension(ByGroup, "removed from the group "+c.Name)...)
+			}
+		}
+	}
+
+	for name, isMember := range c.Members {
+		if isMember {
+			return nil, fmt.Errorf("%w: there is no user with the id %.80q", repo.ErrRefused, name)
+		}
+	}
+	if c.Remove {
+		entries = append(entries, Entry{Verb: RemoveGroup, Person: c.Name, Group: Group{ID: c.ID}})
+	}
+	return entries, nil
+}
+
+// applyGroup takes an entry that sets or removes a group.
+func (s *state) applyGroup(e Entry) {
+	s.last, s.groups[e.Group.ID] = e.N, e.Group
+	if e.Verb == RemoveGroup {
+		delete(s.groups, e.Group.ID)
+	}
+	for _, team := range e.Teams {
+		s.teams[team] = true
+	}
+
+	for name, known := range s.people {
+		if slices.Contains(known.Memberships, e.Group.ID) {
+			p := *known
+			p.Provisioned = s.teamsOfGroups(p.Memberships)
+			s.people[name] = &p
+		}
+	}
+}
+
+func (s *state) teamsOfGroups(ids []string) (teams []string) {
+	for _, id := range ids {
+		teams = append(teams, s.groups[id].Teams...)
+	}
+	return sortedSet(teams)
+}

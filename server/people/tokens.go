@@ -1,0 +1,163 @@
+package people
+
+import (
+	"context"
+	"encoding/json"
+	"os"
+	"path/filepath"
+	"slices"
+	"time"
+
+	"aergo/repo/durable"
+)
+
+// DefaultTokenDays is the maximum age of a token, unless the daemon sets another.
+const DefaultTokenDays = 365
+
+// limitFile tells commands the daemon's setting.
+const limitFile = "token-limit.json"
+
+// Parent names the token with which another token, or a machine's key, was added. These end with it.
+type Parent struct {
+	Person string `json:"person"`
+	Token  string `json:"token"` // its ID
+}
+
+// tokenLimit is the maximum age of tokens.
+type tokenLimit struct {
+	Days  int       `json:"days"`  // 0 for none
+	Since time.Time `json:"since"` // when a limit was first set; older tokens age from then on
+}
+
+func (r *Registry) tokenLimit() tokenLimit {
+	if known := r.limit.Load(); known != nil {
+		return *known
+	}
+
+	var l tokenLimit
+	if text, err := os.ReadFile(filepath.Join(r.folder, limitFile)); err != nil || json.Unmarshal(text, &l) != nil {
+		l = tokenLimit{DefaultTokenDays, r.now()}
+	}
+	r.limit.CompareAndSwap(nil, &l)
+	return l
+}
+
+// LimitTokens sets the maximum age of all tokens; 0 is none. The limit holds in this process even if it
+// cannot be stored.
+func (r *Registry) LimitTokens(days int) error {
+	l := r.tokenLimit()
+	if l.Days == 0 && days > 0 {
+		l.Since = r.now()
+	}
+	l.Days = days
+	r.limit.Store(&l)
+
+	text, err := json.Marshal(l)
+	if stored, _ := os.ReadFile(filepath.Join(r.folder, limitFile)); err != nil || slices.Equal(stored, text) {
+		return err
+	}
+	if err := os.MkdirAll(r.folder, 0o700); err != nil {
+		return err
+	}
+	return durable.Replace(durable.Disk(r.folder), limitFile, text, 0o600)
+}
+
+// IsTooOld reports whether a token that was made at some time has reached the maximum age. The zero time is
+// an unknown one.
+func (r *Registry) IsTooOld(made time.Time) bool {
+	l := r.tokenLimit()
+	if made.Before(l.Since) {
+		made = l.Since
+	}
+	return l.Days > 0 && !r.now().Before(made.AddDate(0, 0, l.Days))
+}
+
+func (t Token) isExpired(now time.Time) bool { return !t.Until.IsZero() && !now.Before(t.Until) }
+
+func (p *Person) unexpiredTokens(now time.Time) []Token {
+	return without(p.Tokens, func(t Token) bool { return t.isExpired(now) })
+}
+
+// hasEnded reports whether a person's token is removed or expired, or has lost its parent. A suspension ends
+// no token.
+func (r *Registry) hasEnded(s *state, p *Person, id string) bool {
+	at := p.tokenIndex(id)
+	return at < 0 || p.Tokens[at].isExpired(r.now()) || r.IsTooOld(p.Tokens[at].Added) || r.isOrphan(s, p, p.Tokens[at].Parent)
+}
+
+// isOrphan reports whether the parent of a person's key or token could not add it any more. A parent is older
+// than its child, so the recursion ends.
+func (r *Registry) isOrphan(s *state, p *Person, parent Parent) bool {
+	if parent == (Parent{}) {
+		return false
+	}
+	maker := s.person(parent.Person)
+	return maker == nil || maker.Name != p.Name && !maker.In(Admins) || r.hasEnded(s, maker, parent.Token)
+}
+
+// ByToken returns the person whose valid token this is, or nil.
+func (r *Registry) ByToken(token string) (*Person, error) {
+	hash := HashToken(token)
+	return viewState(r, func(s *state) *Person {
+		of := s.tokens[hash]
+		if p := s.person(of.person); p != nil && p.IsActive() && !r.hasEnded(s, p, of.id) {
+			return p
+		}
+		return nil
+	})
+}
+
+// RemoveOrphans removes the keys and tokens whose parents have ended. ByToken does not wait for that, but a
+// key counts until then.
+func (r *Registry) RemoveOrphans(ctx context.Context) error {
+	find := func() ([]Entry, error) { return viewState(r, r.findOrphans) }
+	if found, err := find(); err != nil || len(found) == 0 {
+		return err
+	}
+	_, err := r.writeAll(ctx, "host", find)
+	return err
+}
+
+func (r *Registry) findOrphans(s *state) (removals []Entry) {
+	const why = "the token that added it has ended, or lost its rights"
+	for name := range s.children {
+		p := s.person(name)
+		for _, t := range p.Tokens {
+			if r.isOrphan(s, p, t.Parent) {
+				removals = append(removals, Entry{Verb: RemoveToken, Person: name, Token: t.ID, Label: why})
+			}
+		}
+		for _, m := range p.Machines {
+			if r.isOrphan(s, p, m.Parent) {
+				removals = append(removals, Entry{Verb: RemoveKey, Person: name, Key: m.Key, Label: why})
+			}
+		}
+	}
+	return removals
+}
+
+// inherit makes a new key or token the child of the token of its request, if the request has one.
+func (r *Registry) inherit(e *Entry, token string) error {
+	if token == "" {
+		return nil
+	}
+	maker, err := r.ByToken(token)
+	if err != nil {
+		return err
+	}
+	if maker == nil {
+		return errForeignToken()
+	}
+
+	e.Parent = Parent{maker.Name, HashToken(token)[:tokenIDDigits]}
+	e.Until = earlier(e.Until, maker.Tokens[maker.tokenIndex(e.Parent.Token)].Until)
+	return nil
+}
+
+// earlier returns the earlier of two ends, of which the zero time is never.
+func earlier(a, b time.Time) time.Time {
+	if a.IsZero() || !b.IsZero() && b.Before(a) {
+		return b
+	}
+	return a
+}

@@ -1,0 +1,75 @@
+package people
+
+import (
+	"errors"
+	"os"
+	"syscall"
+	"testing"
+	"time"
+
+	"aergo/internal/test/must"
+	"aergo/repo"
+)
+
+func isValid(t *testing.T, b *Registry, made Result) bool {
+	t.Helper()
+	p, err := b.ByToken(made.Secret)
+	must.Do(t, err)
+	return p != nil
+}
+
+func TestWhatATokenAddsEndsWithIt(t *testing.T) {
+	t.Parallel()
+	b := Open(t.TempDir(), Options{})
+	do(t, b, Request{Verb: Add, Person: "ben", Teams: []string{Admins}})
+	do(t, b, Request{Verb: Add, Person: "job"})
+	first := do(t, b, Request{Verb: AddToken, Person: "ben", Days: 1})
+	child := do(t, b, Request{Verb: AddToken, Person: "ben", Days: 9, WithToken: first.Secret})
+	jobs := do(t, b, Request{Verb: AddToken, Person: "job", WithToken: child.Secret})
+	do(t, b, Request{Verb: AddKey, Person: "ben", Key: NewKeyProof("ben", machine(1)), WithToken: child.Secret})
+	if !jobs.Until.Equal(first.Until) || !isValid(t, b, jobs) {
+		t.Errorf("a token until %v has made one until %v", first.Until, jobs.Until)
+	}
+	if _, err := b.Do(t.Context(), "ben", Request{Verb: AddToken, Person: "ben", WithToken: "other"}); !errors.Is(err, repo.ErrNotPermitted) {
+		t.Errorf("error is %v", err)
+	}
+
+	if do(t, b, Request{Verb: Leave, Person: "ben", Teams: []string{Admins}}); isValid(t, b, jobs) || !isValid(t, b, child) {
+		t.Error("a token outranks its parent")
+	}
+	if do(t, b, Request{Verb: RemoveToken, Person: "ben", Token: first.Token}); isValid(t, b, child) || named(t, b, "ben").Has(machine(1).Public()) {
+		t.Error("a token or a key outlives its parent")
+	}
+}
+
+func TestTokensHaveAMaximumAge(t *testing.T) {
+	t.Parallel()
+	root, now := t.TempDir(), time.Now()
+	opts := Options{Clock: func() time.Time { return now }}
+	b := Open(root, opts)
+	must.Do(t, b.LimitTokens(0))
+	do(t, b, Request{Verb: Add, Person: "ben"})
+	old := do(t, b, Request{Verb: AddToken, Person: "ben"})
+
+	now = now.AddDate(5, 0, 0)
+	must.Do(t, b.LimitTokens(30))
+	young := do(t, Open(root, opts), Request{Verb: AddToken, Person: "ben", Days: 90})
+	if !isValid(t, b, old) || young.Until.After(now.AddDate(0, 0, 31)) {
+		t.Errorf("a new limit ends an old token at once, or a new one lasts until %v", young.Until)
+	}
+	if now = now.AddDate(0, 0, 31); isValid(t, b, old) || isValid(t, b, young) {
+		t.Error("a token is older than the limit")
+	}
+}
+
+func TestOnlyRevocationsUseTheReserve(t *testing.T) {
+	t.Parallel()
+	b := Open(t.TempDir(), Options{})
+	do(t, b, Request{Verb: Add, Person: "ben"})
+	b.allocate = func(*os.File, int64, int64) error { return syscall.ENOSPC }
+
+	if _, err := b.Do(t.Context(), "ada", Request{Verb: AddToken, Person: "ben"}); !errors.Is(err, syscall.ENOSPC) {
+		t.Errorf("error is %v", err)
+	}
+	do(t, b, Request{Verb: Revoke, Person: "ben"})
+}
