@@ -38,6 +38,9 @@ type Enforcer struct {
 	// AllowsMixed lets one transaction change tables with and without rules. Before edition 2 such a
 	// transaction fails to execute, so aergo 0.2 would refuse a block that has one.
 	AllowsMixed bool
+	// DefersReferences accepts references to missing rows, and still counts them. No block is executed that
+	// way: it serves drafts, whose writes are checked again when they are committed.
+	DefersReferences bool
 
 	sets sync.Map // of known, by table
 }

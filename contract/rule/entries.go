@@ -158,9 +158,9 @@ func (h *checker) flushRefCount(k string, n *refCountDelta, put func(string, *ro
 		}
 	}
 	switch {
-	case !exists && n.rule != nil:
+	case !exists && !h.enforcer.DefersReferences && n.rule != nil:
 		h.reportViolation(n.at, n.rule.Columns, "there is no row in %s with this %s", n.rule.Table, n.rule.formatColumns(n.set.Schema))
-	case !exists && refers > 0:
+	case !exists && !h.enforcer.DefersReferences && refers > 0:
 		h.reportViolation(n.at, nil, "other rows refer to this one")
 	case n.by != 0 && refers <= 0:
 		put(k, n.at, nil)

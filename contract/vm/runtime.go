@@ -45,6 +45,13 @@ func newRuntime(tables *table.Runtime) *Runtime {
 	}
 }
 
+// WithDeferredReferences returns a runtime for a draft: see rule.Enforcer.DefersReferences.
+func (rt *Runtime) WithDeferredReferences() *Runtime {
+	out := newRuntime(rt.Runtime)
+	out.enforcer.DefersReferences = true
+	return out
+}
+
 // Languages returns those that the runtime knows.
 func (rt *Runtime) Languages() languages.Registry { return rt.languages }
 

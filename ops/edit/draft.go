@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"aergo/branch"
+	"aergo/contract/vm"
 	"aergo/ops/plumbing"
 	"aergo/ops/query"
 	"aergo/repo/store"
@@ -35,6 +36,8 @@ type Draft struct {
 	*Script
 	scratch      *store.Scratch
 	rewriteCount int // including rewrites that were rolled back
+
+	defersReferences bool
 }
 
 // NewDraft returns a draft on top of the given Base, which it does not modify. ctx applies to all of the
@@ -89,6 +92,24 @@ func (d *Draft) ReleaseAfter(savepoint int) {
 	}
 }
 
+// DeferReferences makes the draft accept writes that break references, for the rest of its life. WriteTo then
+// writes its rows as one transaction, at whose end the references have to hold again.
+func (d *Draft) DeferReferences() {
+	runtime, ok := d.ledger.Runtime.(*vm.Runtime)
+	if !ok || d.defersReferences {
+		return
+	}
+	own := *d.ledger
+	own.Runtime = runtime.WithDeferredReferences()
+	d.ledger, d.defersReferences = &own, true
+	for _, t := range d.levels {
+		t.author = nil
+	}
+}
+
+// DefersReferences reports whether DeferReferences has taken effect.
+func (d *Draft) DefersReferences() bool { return d.defersReferences }
+
 // IsEmpty reports whether the draft has recorded no writes.
 func (d *Draft) IsEmpty() bool {
 	return d.rewriteCount <= maxRewrites && !slices.ContainsFunc(d.levels, (*level).hasWrites)
@@ -126,6 +147,7 @@ func (d *Draft) IsUnaffected(before, now query.Snapshot) (bool, error) {
 // one transaction. split reports that there were too many for that, and that they were written as requested
 // instead.
 func (d *Draft) WriteTo(s *Script, asOne bool) (split bool, err error) {
+	asOne = asOne || d.defersReferences
 	var rows [][]table.Spec
 	flush := func() error {
 		defer func() { rows = nil }()

@@ -162,7 +162,9 @@ func (ch *schemaChanger) moveRows(old []string) ([][]table.Spec, error) {
 func (ch *schemaChanger) rekeyRow(
 	old []string, comps []rowkey.Component, row []byte,
 ) (key []rowkey.Component, fields []value.Field, ok bool) {
-	fields = slices.DeleteFunc(table.FieldList(row), func(f value.Field) bool { c, _ := ch.next.For(f.Name); return c.Dropped })
+	fields = slices.DeleteFunc(table.FieldList(row), func(f value.Field) bool { // by ID: a new column may have the name
+		return slices.ContainsFunc(ch.next.Dropped, func(c table.Column) bool { return c.Field() == f.Name })
+	})
 	for i, f := range fields {
 		if c, ok := ch.next.For(f.Name); ok && slices.Contains(ch.retyped, c.Name) {
 			if now, fits := ch.convertValue(c, f.Enc); fits && now != nil {

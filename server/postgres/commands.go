@@ -65,6 +65,8 @@ func (s *session) runCommand(ctx context.Context, p *portal) (tag string, err er
 		return s.end(ctx, c)
 	case command.Savepoint:
 		err = s.savepoint(c.Name)
+	case command.Constraints:
+		err = s.setConstraints(ctx, c)
 	case command.Release:
 		err = s.block.release(c.Name)
 	case command.Return:

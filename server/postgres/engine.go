@@ -44,6 +44,9 @@ func (s *session) runSQL(ctx context.Context, p *portal, fn rowFunc) (count uint
 	if (p.changes || p.lock != nil) && s.settings.wantsReadOnly() {
 		return 0, errReadOnlyTransaction()
 	}
+	if p.isDefinition {
+		return s.runDefinition(ctx, p.statement)
+	}
 	if p.isNative {
 		return s.runNative(ctx, p, fn)
 	}

@@ -18,6 +18,7 @@ import (
 	"aergo/server/postgres/locks"
 	"aergo/sql/dialect"
 	"aergo/sql/pgparse"
+	"aergo/sql/pgschema"
 	"aergo/sql/sqledit"
 	"aergo/table"
 )
@@ -218,6 +219,13 @@ func (s *session) errorResponse(severity string, err error) *pgproto3.ErrorRespo
 	}
 	if at := new(positionError); errors.As(err, &at) {
 		out.Position, out.Where = int32(at.position), at.where
+	}
+	if e := new(pgschema.Error); errors.As(err, &e) {
+		out.Detail, out.TableName, out.ColumnName, out.ConstraintName = sanitize(e.Detail), e.Table, e.Column, e.Constraint
+		out.SchemaName = pgschema.Public
+		if schema, name, ok := strings.Cut(e.Table, "."); ok {
+			out.SchemaName, out.TableName = schema, name
+		}
 	}
 	if errors.Is(err, errStale) {
 		out.Routine = "RevalidateCachedQuery" // by which pgjdbc knows to prepare it again

@@ -30,8 +30,6 @@ func isNative(sql string) bool {
 			return true
 		case previous == "insert" && t.Word == "or", previous == "replace" && t.Word == "into":
 			return true
-		case previous == "" && (t.Word == "create" || t.Word == "alter" || t.Word == "drop"):
-			return true
 		}
 		previous = t.Word + t.Text[len(t.Word):]
 	}

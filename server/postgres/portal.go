@@ -165,6 +165,8 @@ func (s *session) runChange(ctx context.Context, p *portal, fn rowFunc) (tag str
 	switch p.verb {
 	case "INSERT":
 		return fmt.Sprintf("INSERT 0 %d", count), err
+	case verbCreateAs:
+		return fmt.Sprintf("SELECT %d", count), err
 	case "UPDATE", "DELETE":
 		return fmt.Sprintf("%s %d", p.verb, count), err
 	}

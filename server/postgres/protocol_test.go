@@ -93,7 +93,7 @@ func TestTypesTravelBothWays(t *testing.T) {
 	must.Do(t, err)
 	got[8] = got[8].(time.Time).UTC()
 	want := []any{
-		int64(0), n, "it's 10115", true, []byte{0, 255}, at.Truncate(24 * time.Hour),
+		int32(0), n, "it's 10115", true, []byte{0, 255}, at.Truncate(24 * time.Hour),
 		pgtype.Time{Microseconds: 1500000, Valid: true}, at, at, []any{1.0, "a"},
 	}
 	if !reflect.DeepEqual(got, want) {

@@ -40,11 +40,12 @@ type statement struct {
 	// tree is kept only until the statement runs, since it takes fifty times as much as the text.
 	tree *pgparse.Statement
 
-	changes   bool
-	lock      *pgparse.Lock // FOR UPDATE or FOR SHARE
-	isTracked bool          // it reads the repository, so the transaction depends on its answer
-	isNative  bool          // it is in aergo's own SQL
-	isInner   bool          // it is a part of a command
+	changes      bool
+	lock         *pgparse.Lock // FOR UPDATE or FOR SHARE
+	isTracked    bool          // it reads the repository, so the transaction depends on its answer
+	isNative     bool          // it is in aergo's own SQL
+	isDefinition bool
+	isInner      bool // it is a part of a command
 }
 
 // prepare parses a statement and works out its columns and parameters. stated are the client's types for
@@ -116,6 +117,9 @@ func (s *session) describeSQL(ctx context.Context, st *statement) error {
 }
 
 func (s *session) describeTree(ctx context.Context, w *sqledit.Workspace, st *statement) error {
+	if !st.isInner && pgparse.IsDefinition(st.sql) {
+		return s.describeDefinition(ctx, w, st)
+	}
 	db := pgtable.Open(ctx, w, s.tableOptions(ctx, w))
 	defer db.Close()
 	for tree, err := range st.trees() {

@@ -192,3 +192,30 @@ func (t *Table) Explain(env *pgtype.Env, err error, row []pgtype.Value) error {
 	}
 	return err
 }
+
+// describeValues is DescribeKey for the values of those columns alone.
+func (t *Table) describeValues(env *pgtype.Env, columns []int, values []pgtype.Value) string {
+	row := make([]pgtype.Value, len(t.Columns))
+	for i, at := range columns {
+		row[at] = values[i]
+	}
+	return t.DescribeKey(env, columns, row)
+}
+
+// NotPresent returns the error for values of a foreign key that no row of t has.
+func (t *Table) NotPresent(env *pgtype.Env, r Reference, values []pgtype.Value) error {
+	return &Error{
+		Code: CodeForeignKey, Table: r.From.Name, Constraint: r.Name,
+		Message: fmt.Sprintf("insert or update on table %q violates foreign key constraint %q", r.From.Name, r.Name),
+		Detail:  fmt.Sprintf("%s is not present in table %q.", r.From.describeValues(env, r.Columns, values), t.Name),
+	}
+}
+
+// StillReferenced returns the error for values that have left t while a foreign key refers to them.
+func (t *Table) StillReferenced(env *pgtype.Env, r Reference, values []pgtype.Value) error {
+	return &Error{
+		Code: CodeForeignKey, Table: r.From.Name, Constraint: r.Name,
+		Message: fmt.Sprintf("update or delete on table %q violates foreign key constraint %q on table %q", t.Name, r.Name, r.From.Name),
+		Detail:  fmt.Sprintf("%s is still referenced from table %q.", t.describeValues(env, r.To, values), r.From.Name),
+	}
+}

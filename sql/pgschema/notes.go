@@ -24,7 +24,6 @@ const (
 
 	// Of a column:
 	TypeNote      = "type"      // as format_type writes it
-	LabelsNote    = "labels"    // those of an enum type, in JSON
 	DefaultNote   = "default"   // an expression; a constant is a rule instead
 	GeneratedNote = "generated" // an expression
 	IdentityNote  = "identity"  // an Identity
@@ -55,7 +54,7 @@ func decode(text string, record any) bool {
 func (t *Table) readColumnNotes(c *Column) {
 	note := func(topic string) string { return t.Schema.Note(NoteName(topic, c.ID)) }
 	if declared := note(TypeNote); declared != "" {
-		typ, mod, err := parseType(declared, note(LabelsNote))
+		typ, mod, err := pgtype.ParseType(declared)
 		if err == nil && typ.Storage() == c.Storage {
 			c.Type, c.Mod, c.IsDeclared = typ, mod, true
 		}

@@ -9,6 +9,7 @@ import (
 	"aergo/ops/query"
 	rowkey "aergo/repo/state/key"
 	"aergo/sql/lexer"
+	"aergo/sql/pgparse"
 	"aergo/sql/sqlquery"
 	"aergo/table"
 	"aergo/table/value"
@@ -64,6 +65,24 @@ func (v View) Tables() (names []string) {
 // ReplaceTables returns the view's query with other names for its tables. replace gets a stored name, and
 // returns "" to keep it. It works on tokens, since the query may be in either dialect of SQL.
 func (v View) ReplaceTables(replace func(name string) string) string {
+	return v.replaceTables(func(name string, _ lexer.Cursor) string { return replace(name) })
+}
+
+// Redirect returns the view's query with another source in place of a table, under the table's name.
+func (v View) Redirect(tableName, source string) string {
+	return v.replaceTables(func(name string, c lexer.Cursor) string {
+		switch next := c.Peek(1); {
+		case name != tableName:
+			return ""
+		case next.Word == "as", next.Kind == lexer.Name, next.Kind == lexer.Word && pgparse.Identifier(next.Word) == next.Word:
+			return source
+		}
+		return source + " AS " + c.Peek(0).Text
+	})
+}
+
+// replaceTables is ReplaceTables with a cursor at the last token of each name.
+func (v View) replaceTables(replace func(name string, at lexer.Cursor) string) string {
 	c, _ := lexer.Postgres.Cursor(v.Query)
 	common := commonTables(c)
 	var out strings.Builder
@@ -95,7 +114,7 @@ func (v View) ReplaceTables(replace func(name string) string) string {
 			if isCommon || c.Peek(1).Word == "(" {
 				continue
 			}
-			if other := replace(name); other != "" {
+			if other := replace(name, c); other != "" {
 				out.WriteString(v.Query[copied:token.At] + other)
 				copied = c.Peek(0).After()
 			}

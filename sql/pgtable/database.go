@@ -45,6 +45,7 @@ type Database struct {
 	reader    *query.Reader
 	session   *sqlquery.Session // nil until it is needed
 	indexes   index.Finder
+	later     *followUp
 
 	tables    []*storedTable // that have been named
 	isUsed    bool           // by a call of a contract
@@ -55,7 +56,7 @@ type Database struct {
 
 // Open returns the database of a workspace. ctx is that of the workspace's step.
 func Open(ctx context.Context, w *sqledit.Workspace, opts Options) *Database {
-	return &Database{ctx: ctx, workspace: w, opts: opts, reader: w.Source.Reader(), leftSteps: sqlquery.StatementSteps}
+	return &Database{ctx: ctx, workspace: w, opts: opts, reader: w.Source.Reader(), leftSteps: sqlquery.StatementSteps, later: &followUp{}}
 }
 
 // Close frees what the statement has opened.
@@ -135,6 +136,15 @@ func (db *Database) Insert(tableName string, columns []string, rows [][]pgtype.V
 		return 0, err
 	}
 	return uint64(len(rows)), db.finish()
+}
+
+// Definition returns the definition of the table that a name stands for in queries, or nil if there is none.
+func (db *Database) Definition(name string) (*pgschema.Table, error) {
+	t, err := db.findTable(name, "")
+	if t == nil {
+		return nil, err
+	}
+	return t.Table, nil
 }
 
 // LeftOut returns the exceptions that the statement has read as NULL, and the stale results of formulas in

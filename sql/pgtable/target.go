@@ -21,6 +21,9 @@ type target struct {
 	checks  []rowCheck
 	nextKey func() string // for a table whose key is hidden; nil until it is needed
 	uniques []*uniqueRows // that ON CONFLICT searches
+
+	outgoing, incoming []*keyChanges // see findKeys
+	hasKeys, defers    bool          // whether they were found, and whether references were deferred then
 }
 
 // rowCheck is a CHECK that no rule of the table enforces.
@@ -245,7 +248,7 @@ func (t *target) write(old, next []pgtype.Value, specs ...table.Spec) error {
 	if db.opts.Explain != nil {
 		return db.opts.Explain(specs)
 	}
-	if err := db.workspace.Write(specs...); err != nil {
+	if err := Write(db.workspace, specs...); err != nil {
 		row := next
 		if row == nil {
 			row = old
@@ -257,8 +260,5 @@ func (t *target) write(old, next []pgtype.Value, specs ...table.Spec) error {
 			u.add(next)
 		}
 	}
-	return nil
+	return t.noteWrite(old, next)
 }
-
-// finish ends a statement that has run without an error.
-func (db *Database) finish() error { return db.ctx.Err() }

@@ -49,6 +49,9 @@ type Transaction struct {
 	x       *executor   // on the draft
 	history history
 	share   *memoryShare
+
+	deferred    Check // nil if nothing waits for the commit
+	checksReads bool  // see Workspace.DependOnReads
 }
 
 // Begin begins a transaction. ctx bounds all of it.
@@ -305,7 +308,7 @@ func (t *Transaction) WriteTo(ctx context.Context, s *edit.Script, how WriteOpti
 		return false, err
 	}
 	same := now.Tree.Root() == t.begun.Tree.Root()
-	if !same && !how.Serializable {
+	if !same && !how.Serializable && !t.checksReads {
 		if same, err = t.draft.IsUnaffected(t.begun, now); err != nil {
 			return false, err
 		}
@@ -322,7 +325,12 @@ func (t *Transaction) WriteTo(ctx context.Context, s *edit.Script, how WriteOpti
 		if !again.HasChanges() {
 			return false, nil
 		}
-		t.draft = again.draft
+		t.draft, t.deferred = again.draft, again.deferred
+	}
+	if t.deferred != nil {
+		if err := t.Inspect(ctx, t.deferred.Run); err != nil {
+			return false, err
+		}
 	}
 
 	if how.Guarded {

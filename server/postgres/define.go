@@ -1,0 +1,60 @@
+package postgres
+
+import (
+	"context"
+
+	"aergo/server/postgres/command"
+	"aergo/sql/pgdefine"
+	"aergo/sql/pgparse"
+	"aergo/sql/pgtable"
+	"aergo/sql/sqledit"
+)
+
+// verbCreateAs is reported as SELECT, with the number of rows.
+const verbCreateAs = "CREATE TABLE AS"
+
+// describeDefinition describes a statement that changes definitions. A view that may be in aergo's own SQL is
+// compiled, so that the caller can tell.
+func (s *session) describeDefinition(ctx context.Context, w *sqledit.Workspace, st *statement) error {
+	d, err := pgparse.ParseDefinition(st.sql)
+	if err != nil {
+		return err
+	}
+	if view, ok := d.Command.(*pgparse.CreateView); ok && isNative(st.sql) {
+		db := pgtable.Open(ctx, w, s.tableOptions(ctx, w))
+		defer db.Close()
+		if _, err := db.Compile(&pgparse.Statement{Query: view.Query}, nil); err != nil {
+			return err
+		}
+	}
+	st.verb, st.changes, st.isDefinition, st.batches = d.Tag, true, true, nil
+	return nil
+}
+
+// runDefinition runs a definition, and returns the number of rows of CREATE TABLE AS.
+func (s *session) runDefinition(ctx context.Context, st *statement) (count uint64, err error) {
+	d, err := pgparse.ParseDefinition(st.sql)
+	if err != nil {
+		return 0, err
+	}
+	notice := func(text string) { s.notice(levelNotice, errorf(codeDone, "", "%s", text)) }
+	run := &pgdefine.Statement{Definition: d, Options: s.tableOptions, Notice: notice}
+
+	step := sqledit.Step{Defines: true, SizeBytes: len(st.sql) + st.treeBytes()}
+	step.Run = func(ctx context.Context, w *sqledit.Workspace) (err error) {
+		count, err = run.Run(ctx, w)
+		return err
+	}
+	err = s.runStep(ctx, step)
+	return count, err
+}
+
+// setConstraints does SET CONSTRAINTS.
+func (s *session) setConstraints(ctx context.Context, c command.Constraints) error {
+	if _, err := s.transaction(); err != nil {
+		return err
+	}
+	return s.runStep(ctx, sqledit.Step{Run: func(ctx context.Context, w *sqledit.Workspace) error {
+		return pgtable.SetConstraints(ctx, w, c.Names, c.IsDeferred)
+	}})
+}

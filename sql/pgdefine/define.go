@@ -1,0 +1,278 @@
+// Package pgdefine runs Postgres' statements that change definitions: CREATE, ALTER, DROP, TRUNCATE and
+// COMMENT. They become ordinary changes of schemas and rows, in the form that package pgschema reads.
+//
+// A statement that fails may have written a part of its changes, so its transaction has to be rolled back.
+// Inside the package, code panics at its first error, which Run returns.
+package pgdefine
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"strings"
+
+	"aergo/repo/editions"
+	rowkey "aergo/repo/state/key"
+	"aergo/sql/lexer"
+	"aergo/sql/pgparse"
+	"aergo/sql/pgschema"
+	"aergo/sql/pgtable"
+	"aergo/sql/pgtype"
+	"aergo/sql/sqledit"
+)
+
+// The SQLSTATEs that only definitions report.
+const (
+	codeDependents      = "2BP01"
+	codeNoSchema        = "3F000"
+	codeDuplicateColumn = "42701"
+	codeDuplicateObject = "42710"
+	codeWrongKind       = "42809"
+	codeBadForeignKey   = "42830"
+	codeReservedName    = "42939"
+	codeDuplicateSchema = "42P06"
+	codeDuplicateTable  = "42P07"
+	codeBadTable        = "42P16"
+	codeBadDefinition   = "42P17"
+	codeWrongState      = "55000"
+)
+
+// Statement is one execution of a definition. A replay of its transaction runs the same Statement again.
+type Statement struct {
+	*pgparse.Definition
+	// Options returns the options for a statement that reads the state in ctx.
+	Options func(ctx context.Context, w *sqledit.Workspace) pgtable.Options
+	Notice  func(text string)
+
+	counters map[string]string // of its new sequences: a replay keeps them, since it draws the same values
+}
+
+// runner holds the state of one run of a Statement.
+type runner struct {
+	*Statement
+	ctx   context.Context
+	w     *sqledit.Workspace
+	count uint64 // the rows of CREATE TABLE AS
+}
+
+type failure struct{ err error }
+
+func check(err error) {
+	if err != nil {
+		panic(failure{err})
+	}
+}
+
+func must[T any](v T, err error) T {
+	check(err)
+	return v
+}
+
+func fail(code, format string, args ...any) { check(pgparse.Errorf(code, format, args...)) }
+
+// attempt calls fn, and returns the error with which it fails.
+func attempt(fn func()) (err error) {
+	defer func() {
+		switch cause := recover().(type) {
+		case nil:
+		case failure:
+			err = cause.err
+		default:
+			panic(cause)
+		}
+	}()
+	fn()
+	return nil
+}
+
+// Run runs the statement in a step that defines. It returns the number of rows of CREATE TABLE AS.
+func (s *Statement) Run(ctx context.Context, w *sqledit.Workspace) (uint64, error) {
+	r := &runner{Statement: s, ctx: ctx, w: w}
+	err := attempt(func() { r.run(s.Definition) })
+	return r.count, err
+}
+
+func (r *runner) run(d *pgparse.Definition) {
+	switch c := d.Command.(type) {
+	case *pgparse.CreateTable:
+		r.createTable(c)
+	case *pgparse.AlterTable:
+		r.alterTable(c)
+	case *pgparse.CreateIndex:
+		r.createIndex(c)
+	case *pgparse.CreateView:
+		r.createView(c)
+	case *pgparse.DefineSequence:
+		r.defineSequence(c)
+	case *pgparse.CreateObject:
+		r.createObject(c)
+	case *pgparse.Rename:
+		r.rename(c)
+	case *pgparse.Drop:
+		r.drop(c)
+	case *pgparse.Truncate:
+		r.truncate(c)
+	case *pgparse.Comment:
+		r.comment(c)
+	case *pgparse.Block:
+		r.runBlock(c)
+	}
+}
+
+func (r *runner) runBlock(b *pgparse.Block) {
+	conditions := map[string]string{
+		codeDuplicateObject: "duplicate_object", codeDuplicateTable: "duplicate_table", codeDuplicateColumn: "duplicate_column",
+		codeDuplicateSchema: "duplicate_schema", pgparse.CodeUndefinedObject: "undefined_object",
+		pgparse.CodeUndefinedTable: "undefined_table", pgparse.CodeUndefinedColumn: "undefined_column",
+	}
+	for _, name := range b.Ignored {
+		if !strings.HasPrefix(name, "duplicate_") && !strings.HasPrefix(name, "undefined_") {
+			check(pgparse.Unsupported("EXCEPTION WHEN %s", name))
+		}
+	}
+	err := r.w.Try(func() error {
+		return attempt(func() {
+			for _, d := range b.Definitions {
+				r.run(d)
+			}
+		})
+	})
+	if coded := new(pgparse.Error); !errors.As(err, &coded) || !slices.Contains(b.Ignored, conditions[coded.Code]) {
+		check(err)
+	}
+}
+
+func (r *runner) notice(text string) {
+	if !r.w.IsReplay {
+		r.Notice(text)
+	}
+}
+
+// refuse fails, or only says so if the statement has IF EXISTS or IF NOT EXISTS.
+func (r *runner) refuse(isTolerant bool, code, format string, args ...any) {
+	err := pgparse.Errorf(code, format, args...)
+	if !isTolerant {
+		check(err)
+	}
+	r.notice(err.Message + ", skipping")
+}
+
+func (r *runner) rules() editions.Rules { return editions.Of(r.w.Script.Base().Ledger.Edition) }
+
+// definitions returns the definitions with all changes so far.
+func (r *runner) definitions() *pgschema.Database {
+	return pgschema.Open(must(r.w.Latest(r.ctx)), r.w.Source)
+}
+
+// withRows calls fn with the tables as they are now.
+func (r *runner) withRows(fn func(db *pgtable.Database)) {
+	ctx := must(r.w.Latest(r.ctx))
+	db := pgtable.Open(ctx, r.w, r.Options(ctx, r.w))
+	defer db.Close()
+	fn(db)
+}
+
+// query runs a statement, and calls fn with each row of its answer.
+func (r *runner) query(sql string, fn func(row []pgtype.Value)) {
+	r.withRows(func(db *pgtable.Database) {
+		must(must(db.Compile(must(pgparse.Parse(sql)), nil)).Run(nil, func(row []pgtype.Value) error {
+			return attempt(func() { fn(row) })
+		}))
+	})
+}
+
+// hasRow reports whether a row of a table meets a condition.
+func (r *runner) hasRow(tableName, condition string) (found bool) {
+	r.query("SELECT 1 FROM "+lexer.Quote(tableName)+" WHERE "+condition+" LIMIT 1", func([]pgtype.Value) { found = true })
+	return found
+}
+
+func storedName(n pgparse.ObjectName) string { return pgschema.StoredName(n.Schema, n.Name) }
+
+// splitName returns the schema and the name of an object, given its stored name.
+func (r *runner) splitName(stored string) pgparse.ObjectName {
+	schema, name, err := r.definitions().SplitName(stored)
+	check(err)
+	return pgparse.ObjectName{Schema: schema, Name: name}
+}
+
+// The kinds of relations, as statements name them.
+const (
+	tableKind    = "table"
+	viewKind     = "view"
+	indexKind    = "index"
+	sequenceKind = "sequence"
+)
+
+// relation is something that takes a name in a schema.
+type relation struct {
+	kind  string
+	table *pgschema.Table // of an index
+}
+
+// relations returns all relations by their stored names.
+func (r *runner) relations() map[string]relation {
+	d, all := r.definitions(), map[string]relation{}
+	for _, t := range must(d.Tables()) {
+		schema, _, err := d.SplitName(t.Name)
+		check(err)
+		for _, c := range t.Constraints {
+			if c.IsUnique() {
+				all[pgschema.StoredName(schema, c.Name)] = relation{indexKind, t}
+			}
+		}
+		for _, x := range t.Indexes {
+			all[pgschema.StoredName(schema, x.Name)] = relation{indexKind, t}
+		}
+	}
+	for _, s := range must(d.Sequences()) {
+		all[s.Name] = relation{kind: sequenceKind}
+	}
+	for _, v := range must(d.Views()) {
+		all[v.Name] = relation{kind: viewKind}
+	}
+	for _, t := range must(d.Tables()) {
+		all[t.Name] = relation{kind: tableKind}
+	}
+	return all
+}
+
+// find returns the stored name of a relation of a kind, or "" if the statement tolerates that there is none.
+func (r *runner) find(kind string, n pgparse.ObjectName, isTolerant bool) string {
+	name := storedName(n)
+	if kind == tableKind {
+		var t *pgschema.Table
+		r.withRows(func(db *pgtable.Database) { t = must(db.Definition(name)) })
+		if t != nil {
+			return t.Name
+		}
+	}
+	switch found := r.relations()[name].kind; {
+	case found == kind:
+		return name
+	case found != "":
+		fail(codeWrongKind, "%q is not of the kind %s", n.Name, kind)
+	case kind == indexKind:
+		r.refuse(isTolerant, pgparse.CodeUndefinedObject, "index %q does not exist", n.Name)
+	default:
+		r.refuse(isTolerant, pgparse.CodeUndefinedTable, "%s %q does not exist", kind, name)
+	}
+	return ""
+}
+
+// isFree reports whether a new relation can have a name. If not, it fails unless isTolerant.
+func (r *runner) isFree(n pgparse.ObjectName, isTolerant bool) bool {
+	name := storedName(n)
+	if name != n.Name && must(r.definitions().Object(pgschema.SchemaObject, n.Schema)) == "" {
+		fail(codeNoSchema, "schema %q does not exist", n.Schema)
+	}
+	if r.relations()[name].kind != "" {
+		r.refuse(isTolerant, codeDuplicateTable, "relation %q already exists", n.Name)
+		return false
+	}
+	if strings.HasPrefix(name, "aergo_") || strings.HasPrefix(name, "aergo.") {
+		fail(codeReservedName, "the name %s is reserved for aergo's own tables", name)
+	}
+	check(rowkey.CheckTable(name))
+	return true
+}

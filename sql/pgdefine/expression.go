@@ -1,0 +1,164 @@
+package pgdefine
+
+import (
+	"slices"
+	"strings"
+
+	"aergo/contract/aergosql"
+	"aergo/sql/lexer"
+	"aergo/sql/pgparse"
+	"aergo/sql/pgquery"
+	"aergo/sql/pgtable"
+	"aergo/sql/pgtype"
+)
+
+// contains reports whether a node of an expression passes a test.
+func contains(x *pgparse.Expr, test func(*pgparse.Expr) bool) bool {
+	return x != nil && (test(x) || slices.ContainsFunc(x.Args, func(arg *pgparse.Expr) bool { return contains(arg, test) }))
+}
+
+// isConstant reports whether an expression is a literal, perhaps with signs and casts.
+func isConstant(x *pgparse.Expr) bool {
+	switch x.Op {
+	case pgparse.Null, pgparse.Bool, pgparse.Number, pgparse.String:
+		return true
+	case pgparse.Cast, pgparse.Operator:
+		return len(x.Args) == 1 && isConstant(x.Args[0])
+	}
+	return false
+}
+
+func checkImmutable(x *pgparse.Expr, what string) {
+	changing := strings.Fields(`now random nextval currval lastval setval gen_random_uuid clock_timestamp statement_timestamp
+		transaction_timestamp localtime localtimestamp session_user`)
+	if contains(x, func(n *pgparse.Expr) bool {
+		return n.Op == pgparse.Call && (slices.Contains(changing, n.Text) || strings.HasPrefix(n.Text, "current_"))
+	}) {
+		fail(codeBadDefinition, "%s is not immutable", what)
+	}
+}
+
+// drawnSequence returns the sequence of an expression that only calls nextval, or nil.
+func drawnSequence(x *pgparse.Expr) *pgparse.ObjectName {
+	if x.Op != pgparse.Call || x.Text != "nextval" || len(x.Args) != 1 {
+		return nil
+	}
+	for x = x.Args[0]; x.Op == pgparse.Cast; {
+		x = x.Args[0]
+	}
+	if x.Op != pgparse.String {
+		return nil
+	}
+	names := must(pgparse.ParseName(x.Text))
+	last := len(names) - 1
+	return &pgparse.ObjectName{Schema: strings.Join(names[:last], "."), Name: names[last]}
+}
+
+// compile fails unless an expression over the table's columns has a value that a column can take.
+func (e *tableEdit) compile(x *pgparse.Expr, as pgquery.Column) {
+	if contains(x, func(n *pgparse.Expr) bool { return n.Query != nil }) {
+		fail(pgparse.CodeUnsupported, "cannot use a subquery in the definition of a table")
+	}
+	var columns []pgquery.Column
+	for _, c := range e.t.Columns {
+		columns = append(columns, pgquery.Column{Name: c.Name, Type: c.Type, Mod: c.Mod, IgnoresCase: !c.IsDeclared})
+	}
+	e.withRows(func(db *pgtable.Database) { must(db.CompileExpr(x, columns, as)) })
+}
+
+func (r *runner) evaluate(x *pgparse.Expr, as pgquery.Column) (v pgtype.Value) {
+	r.withRows(func(db *pgtable.Database) { v = must(must(db.CompileExpr(x, nil, as))(nil)) })
+	return v
+}
+
+// ruleName returns the name of a column as the condition of a rule writes it.
+func ruleName(name string) string {
+	if c, err := aergosql.CompileCheck(name + " = 0"); err == nil && slices.Equal(c.Columns(), []string{name}) {
+		return name
+	}
+	return lexer.Quote(name)
+}
+
+// The classes of values that rules compare as Postgres does.
+const (
+	numberClass = "number"
+	textClass   = "text"
+	truthClass  = "truth"
+	dateClass   = "date"
+)
+
+func classOf(t pgtype.Type) string {
+	switch t {
+	case pgtype.Int2, pgtype.Int4, pgtype.Int8, pgtype.Numeric:
+		return numberClass
+	case pgtype.Text, pgtype.Varchar:
+		return textClass
+	case pgtype.Bool:
+		return truthClass
+	case pgtype.Date:
+		return dateClass
+	}
+	return ""
+}
+
+// translate returns an expression in the language of rules, and the class of its value. The class is empty
+// unless both languages give the same answers.
+func (e *tableEdit) translate(x *pgparse.Expr) (text, class string) {
+	switch x.Op {
+	case pgparse.Bool:
+		return x.Text, truthClass
+	case pgparse.Number:
+		if !strings.ContainsAny(x.Text, "eE") {
+			return x.Text, numberClass
+		}
+	case pgparse.String:
+		return lexer.Literal(x.Text), textClass
+	case pgparse.Column:
+		if at := findColumn(e.t, x.Names[0]); at >= 0 && len(x.Names) == 1 {
+			return ruleName(e.t.Columns[at].Name), classOf(e.t.Columns[at].Type)
+		}
+	case pgparse.Cast: // pg_dump writes these out
+		wide := map[string]string{"numeric": numberClass, "text": textClass, "varchar": textClass}[x.Type.Name]
+		if text, class = e.translate(x.Args[0]); class == wide && x.Type.Modifiers == nil && !x.Type.IsArray {
+			return text, class
+		}
+	case pgparse.Is, pgparse.Between, pgparse.In, pgparse.Operator:
+		return e.translateOperation(x)
+	}
+	return "", ""
+}
+
+func (e *tableEdit) translateOperation(x *pgparse.Expr) (text, class string) {
+	var args []string
+	for i, arg := range x.Args {
+		text, own := e.translate(arg)
+		if own == "" || i > 0 && own != class {
+			return "", ""
+		}
+		if len(arg.Args) > 0 && arg.Op != pgparse.Cast {
+			text = "(" + text + ")"
+		}
+		args, class = append(args, text), own
+	}
+
+	operator := strings.ToUpper(x.Text)
+	isOneOf := func(operators ...string) bool {
+		return x.Op == pgparse.Operator && slices.Contains(operators, operator)
+	}
+	switch {
+	case x.Op == pgparse.Is && (x.Text == "null" || x.Text == "not null"):
+		return args[0] + " IS " + operator, truthClass
+	case x.Op == pgparse.Between && x.Text == "":
+		return args[0] + " BETWEEN " + args[1] + " AND " + args[2], truthClass
+	case x.Op == pgparse.In && x.Text == "":
+		return args[0] + " IN (" + strings.Join(args[1:], ", ") + ")", truthClass
+	case len(args) == 1 && (isOneOf("NOT") && class == truthClass || isOneOf("-") && class == numberClass):
+		return operator + " " + args[0], class
+	case len(args) < 2:
+	case isOneOf("AND", "OR") && class == truthClass, isOneOf("+", "-", "*") && class == numberClass:
+		return strings.Join(args, " "+operator+" "), class
+	case isOneOf("=", "<>"), isOneOf("<", "<=", ">", ">=") && class != truthClass:
+		return args[0] + " " + operator + " " + args[1], truthClass
+	}
+	return "", ""
+}

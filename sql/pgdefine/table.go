@@ -1,0 +1,333 @@
+package pgdefine
+
+import (
+	"slices"
+	"strings"
+
+	"aergo/format/keyless"
+	"aergo/ops/edit"
+	"aergo/sql/pgparse"
+	"aergo/sql/pgquery"
+	"aergo/sql/pgschema"
+	"aergo/sql/pgtable"
+	"aergo/sql/pgtype"
+	"aergo/table"
+	"aergo/table/value"
+)
+
+// tableEdit collects changes to one table, which save writes as one change of its schema. Until then the
+// definition shows new columns and constraints, but no other changes.
+type tableEdit struct {
+	*runner
+	t     *pgschema.Table
+	req   edit.SchemaChange
+	isNew bool // the table has not been saved yet
+}
+
+// edit begins to change a table that exists.
+func (r *runner) edit(name string) *tableEdit {
+	e := &tableEdit{runner: r}
+	e.load(name)
+	return e
+}
+
+func (e *tableEdit) load(name string) {
+	e.withRows(func(db *pgtable.Database) { e.t = must(db.Definition(name)) })
+	if e.t == nil {
+		fail(pgparse.CodeUndefinedTable, "relation %q does not exist", name)
+	}
+	e.t.ID = must(must(e.w.Script.Schemas()).TableID(name))
+	e.req, e.isNew = edit.SchemaChange{Table: name}, false
+}
+
+func (e *tableEdit) save() {
+	check(e.w.ChangeSchema(e.req))
+	e.load(e.t.Name)
+}
+
+// note sets a note, or removes it if the text is empty. Editions without notes refuse it.
+func (e *tableEdit) note(name, text string) {
+	if e.req.Notes == nil {
+		e.req.Notes = map[string]string{}
+	}
+	e.req.Notes[name] = text
+}
+
+// remark is note for a text that editions without notes can do without.
+func (e *tableEdit) remark(name, text string) {
+	if e.rules().SchemaNotes {
+		e.note(name, text)
+	}
+}
+
+func (e *tableEdit) columnNote(topic string, c *pgschema.Column, text string) {
+	e.note(pgschema.NoteName(topic, c.ID), text)
+}
+
+// findColumn returns the position of a column, or -1. As in queries, an undeclared column ignores case.
+func findColumn(t *pgschema.Table, name string) int {
+	if at := t.Column(name); at >= 0 {
+		return at
+	}
+	return slices.IndexFunc(t.Columns, func(c pgschema.Column) bool { return !c.IsDeclared && strings.EqualFold(c.Name, name) })
+}
+
+func columnsOf(t *pgschema.Table, names ...string) (columns []int) {
+	for _, name := range names {
+		at := findColumn(t, name)
+		if at < 0 || t.Columns[at].IsHidden {
+			fail(pgparse.CodeUndefinedColumn, "column %q of relation %q does not exist", name, t.Name)
+		}
+		if slices.Contains(columns, at) {
+			fail(codeDuplicateColumn, "column %q appears twice", name)
+		}
+		columns = append(columns, at)
+	}
+	return columns
+}
+
+func (r *runner) createTable(c *pgparse.CreateTable) {
+	if !r.isFree(c.Name, c.IfNotExists) {
+		return
+	}
+	name := storedName(c.Name)
+	schemas := must(r.w.Script.Schemas())
+	if now := schemas.TableName(name); now != name {
+		check(pgparse.Unsupported("reusing %q, the first name of table %q", name, now).WithHint("choose another name"))
+	}
+	t := &pgschema.Table{Name: name, ID: name, Schema: must(schemas.Of(name)).Copy()}
+	e := &tableEdit{runner: r, t: t, req: edit.SchemaChange{Table: name}, isNew: true}
+	if !r.rules().SchemaNotes {
+		r.notice("this repository's edition stores no declared types, so integers are bigint and texts have no length; run aergo upgrade")
+	}
+
+	isPrimary := func(k *pgparse.Constraint) bool { return pgschema.Kind(k.Kind) == pgschema.PrimaryKey }
+	if !slices.ContainsFunc(c.Constraints, isPrimary) {
+		t.Key = []int{e.declare(hiddenKey())}
+	}
+	if c.Query != nil {
+		e.req.Key = t.Names(t.Key)
+		e.fillFromQuery(c)
+		return
+	}
+
+	for _, d := range c.Columns {
+		e.declareColumn(d)
+	}
+	for _, k := range c.Constraints {
+		if isPrimary(k) {
+			e.addConstraint(k)
+		}
+	}
+	e.req.Key = t.Names(t.Key)
+	for _, d := range c.Columns {
+		at := t.Column(d.Name)
+		e.describeColumn(at, d)
+		if t.Columns[at].NotNull {
+			e.require(at)
+		}
+	}
+	for _, kind := range []pgschema.Kind{pgschema.Check, pgschema.Unique, pgschema.ForeignKey} {
+		for _, k := range c.Constraints {
+			if pgschema.Kind(k.Kind) == kind {
+				e.addConstraint(k)
+			}
+		}
+	}
+	e.save()
+}
+
+func hiddenKey() pgschema.Column {
+	return pgschema.Column{Name: keyless.Column, Storage: value.TypeText, Type: pgtype.Text, Mod: pgtype.NoMod, IsHidden: true}
+}
+
+func (e *tableEdit) fillFromQuery(c *pgparse.CreateTable) {
+	e.withRows(func(source *pgtable.Database) {
+		plan := must(source.Compile(&pgparse.Statement{Query: c.Query}, nil))
+		for _, col := range renamed(plan.Columns, c.ColumnNames) {
+			e.declare(typed(col.Name, col.Type, col.Mod))
+		}
+		e.save()
+		if c.HasNoData {
+			return
+		}
+
+		const batchRows = 1000
+		e.withRows(func(db *pgtable.Database) {
+			var rows [][]pgtype.Value
+			e.count = must(plan.Run(nil, func(row []pgtype.Value) (err error) {
+				rows = append(rows, slices.Clone(row))
+				if len(rows) == batchRows {
+					_, err = db.Insert(e.t.Name, nil, rows)
+					rows = nil
+				}
+				return err
+			}))
+			must(db.Insert(e.t.Name, nil, rows))
+		})
+	})
+}
+
+// renamed returns the columns of a query with other names for the first ones.
+func renamed(columns []pgquery.Column, names []string) []pgquery.Column {
+	if len(names) > len(columns) {
+		fail(pgparse.CodeSyntax, "too many column names were specified")
+	}
+	columns = slices.Clone(columns)
+	for i, name := range names {
+		columns[i].Name = name
+	}
+	for i, c := range columns {
+		if slices.ContainsFunc(columns[:i], func(o pgquery.Column) bool { return o.Name == c.Name }) {
+			fail(codeDuplicateColumn, "column %q specified more than once", c.Name)
+		}
+	}
+	return columns
+}
+
+// typed returns a column of a type, if columns can have that type.
+func typed(name string, t pgtype.Type, mod pgtype.Mod) pgschema.Column {
+	element := t
+	if t.Element() != 0 {
+		element = t.Element()
+	}
+	switch element {
+	case pgtype.Bool, pgtype.Bytea, pgtype.Name, pgtype.Int2, pgtype.Int4, pgtype.Int8, pgtype.OID, pgtype.Float4, pgtype.Float8,
+		pgtype.Numeric, pgtype.Text, pgtype.Varchar, pgtype.BPChar, pgtype.UUID, pgtype.JSON, pgtype.JSONB, pgtype.Date, pgtype.Time,
+		pgtype.Timestamp, pgtype.TimestampZ, pgtype.Interval:
+	default:
+		check(pgparse.Unsupported("columns of type %s", t))
+	}
+	return pgschema.Column{Name: name, Storage: t.Storage(), Type: t, Mod: mod, IsDeclared: true}
+}
+
+// serialType returns the integer type that a serial type stands for, or 0 for other types.
+func serialType(t *pgparse.Type) pgtype.Type {
+	if t.IsArray {
+		return 0
+	}
+	return map[string]pgtype.Type{
+		"smallserial": pgtype.Int2, "serial2": pgtype.Int2, "serial": pgtype.Int4, "serial4": pgtype.Int4,
+		"bigserial": pgtype.Int8, "serial8": pgtype.Int8,
+	}[t.Name]
+}
+
+// columnOf returns a column of the type that a statement names. aergo's own types have no declared type.
+func columnOf(name string, t *pgparse.Type) pgschema.Column {
+	own := map[string]value.Type{
+		"any": value.TypeAny, "list": value.TypeList, "bytes": value.TypeBytes, "blob": value.TypeBytes, "datetime": value.TypeTimestamp,
+	}
+	if storage, ok := own[t.Name]; ok && !t.IsArray {
+		return pgschema.Column{Name: name, Storage: storage, Type: pgtype.Of(storage), Mod: pgtype.NoMod}
+	}
+	typ, mod, err := pgtype.Lookup(t.Name, t.Modifiers, t.IsArray)
+	check(err)
+	return typed(name, typ, mod)
+}
+
+// declareColumn adds a column with its type alone, and returns its position.
+func (e *tableEdit) declareColumn(d *pgparse.ColumnDefinition) int {
+	if d.Name == keyless.Column {
+		fail(codeDuplicateColumn, "column name %q conflicts with a system column name", d.Name)
+	}
+	if serial := serialType(d.Type); serial != 0 {
+		return e.declare(typed(d.Name, serial, pgtype.NoMod))
+	}
+	return e.declare(columnOf(d.Name, d.Type))
+}
+
+func (e *tableEdit) declare(c pgschema.Column) int {
+	if e.t.Column(c.Name) >= 0 {
+		fail(codeDuplicateColumn, "column %q of relation %q already exists", c.Name, e.t.Name)
+	}
+	stored := table.Column{Name: c.Name, ID: e.t.Schema.NewID(c.Name), Type: c.Storage}
+	c.ID = stored.Field()
+	e.t.Schema = e.t.Schema.With(stored)
+	e.t.Columns = append(e.t.Columns, c)
+	e.stateType(&c)
+	return len(e.t.Columns) - 1
+}
+
+// maxStoredDigits is the precision of the longest stored number.
+const maxStoredDigits = 76
+
+// stateType gives a column its storage type and its declared type.
+func (e *tableEdit) stateType(c *pgschema.Column) {
+	stored := table.Column{Name: c.Name, Type: c.Storage, Found: c.Storage.IsDate() && !e.rules().ExtendedTypes}
+	declared := ""
+	if c.IsDeclared {
+		declared = c.Type.Format(c.Mod)
+	}
+	if c.Type == pgtype.BPChar && c.Mod < 0 {
+		declared = "bpchar" // character alone has a length of 1
+	}
+	e.remark(pgschema.NoteName(pgschema.TypeNote, c.ID), declared)
+
+	if precision, scale := int(c.Mod-4)>>16, int(c.Mod-4)&0x7ff; c.Type == pgtype.Numeric && c.Mod > 0 && scale <= precision {
+		if precision <= maxStoredDigits {
+			stored.Digits = uint64(scale)
+			e.req.Rules = append(e.req.Rules, edit.Rule{Kind: "check", Check: pgschema.PrecisionCheck(ruleName(c.Name), precision, scale)})
+		}
+	}
+	e.req.Columns = append(e.req.Columns, stored)
+}
+
+// describeColumn gives a new column the source of its values.
+func (e *tableEdit) describeColumn(at int, d *pgparse.ColumnDefinition) {
+	c, isSerial := &e.t.Columns[at], serialType(d.Type) != 0
+	c.NotNull = d.NotNull || isSerial || d.Identity != nil
+	switch {
+	case isSerial && (d.Default != nil || d.Identity != nil || d.Generated != nil):
+		fail(pgparse.CodeSyntax, "multiple default values specified for column %q", c.Name)
+	case isSerial:
+		c.Default = pgschema.NextValueCall(e.addSequence(c, pgparse.SequenceOptions{}).Name)
+		e.columnNote(pgschema.DefaultNote, c, c.Default)
+	case d.Identity != nil:
+		e.addIdentity(c, d.Identity)
+	case d.Generated != nil:
+		c.Generated = d.Generated.Source
+		checkImmutable(d.Generated.Expr, "generation expression")
+		e.compile(d.Generated.Expr, pgquery.Column{Name: c.Name, Type: c.Type, Mod: c.Mod})
+		stored, columns := e.t.StoreExpression(c.Generated)
+		if slices.ContainsFunc(columns, func(i int) bool { return e.t.Columns[i].Generated != "" }) {
+			fail(codeBadDefinition, "cannot use a generated column in a generation expression")
+		}
+		e.columnNote(pgschema.GeneratedNote, c, stored)
+	case d.Default != nil:
+		e.setDefault(at, d.Default)
+	}
+}
+
+// require makes a column NOT NULL.
+func (e *tableEdit) require(at int) {
+	if !slices.Contains(e.t.Key, at) {
+		e.req.Rules = append(e.req.Rules, edit.Rule{Kind: "required", Columns: e.t.Names([]int{at})})
+	}
+}
+
+// setDefault gives a column a default. A constant becomes a rule, so that every writer uses it.
+func (e *tableEdit) setDefault(at int, x *pgparse.Expression) {
+	c := &e.t.Columns[at]
+	if contains(x.Expr, func(n *pgparse.Expr) bool { return n.Op == pgparse.Column || n.Query != nil }) {
+		fail(pgparse.CodeUnsupported, "cannot use a column or a subquery in a DEFAULT expression")
+	}
+	as := pgquery.Column{Name: c.Name, Type: c.Type, Mod: c.Mod}
+	e.compile(x.Expr, as)
+	c.Default = x.Source
+	if name := drawnSequence(x.Expr); name != nil {
+		c.Default = pgschema.NextValueCall(e.find(sequenceKind, *name, false))
+	}
+
+	if isConstant(x.Expr) && !slices.Contains(e.t.Key, at) && c.Storage != value.TypeList && c.Storage != value.TypeAny {
+		v := e.evaluate(x.Expr, as)
+		if v == nil {
+			c.Default = ""
+			return
+		}
+		if enc, err := pgtype.Encode(nil, c.Type, v); err == nil {
+			e.req.Rules = append(e.req.Rules, edit.Rule{Kind: "default", Columns: []string{c.Name}, Default: enc})
+			return
+		}
+	}
+	e.columnNote(pgschema.DefaultNote, c, c.Default)
+}

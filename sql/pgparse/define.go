@@ -1,0 +1,446 @@
+package pgparse
+
+import (
+	"slices"
+	"strconv"
+	"strings"
+	"unicode/utf8"
+
+	"aergo/sql/lexer"
+)
+
+// MaxNameBytes is the length at which Postgres cuts names.
+const MaxNameBytes = 63
+
+// IsDefinition reports whether a statement is one for ParseDefinition.
+func IsDefinition(source string) bool {
+	return slices.Contains([]string{"create", "alter", "drop", "truncate", "comment", "do", "grant", "revoke"},
+		lexer.Postgres.Scan(source, 0).Word)
+}
+
+// ParseDefinition reads a statement that changes definitions. Its errors are of type *Error.
+func ParseDefinition(source string) (d *Definition, err error) {
+	defer Catch(&err)
+	if len(source) > MaxBytes {
+		return nil, Errorf(CodeLimit, "the statement has more than %d MiB", MaxBytes>>20)
+	}
+
+	p := newParser(source)
+	if p.Accept("do") {
+		d = &Definition{"DO", p.block()}
+	} else {
+		d = p.definition()
+	}
+	p.Accept(";")
+	p.finish()
+	if p.found.Params > 0 {
+		return nil, Errorf(CodeNoParameter, "there is no parameter $%d", p.found.Params)
+	}
+	return d, nil
+}
+
+func (p *parser) definition() *Definition {
+	switch {
+	case p.Accept("create"):
+		return p.create()
+	case p.Accept("alter"):
+		return p.alter()
+	case p.Accept("drop"):
+		return p.drop()
+	case p.Accept("truncate"):
+		return &Definition{"TRUNCATE TABLE", p.truncate()}
+	case p.Accept("comment", "on"):
+		return &Definition{"COMMENT", p.comment()}
+	case p.Is("grant", "revoke"):
+		panic(Unsupported("%s", strings.ToUpper(p.text())).
+			WithHint("aergo grant gives rights; pg_dump --no-privileges leaves these statements out"))
+	}
+	p.fail("CREATE, ALTER or DROP")
+	return nil
+}
+
+// refuseNext fails because the next word begins something that aergo lacks.
+func (p *parser) refuseNext(before string) {
+	if p.Next().Kind != lexer.Word {
+		p.fail("a keyword")
+	}
+	panic(Unsupported("%s %s", before, strings.ToUpper(p.Next().Word)))
+}
+
+// filledName reads a name that is not empty.
+func (p *parser) filledName() string {
+	name := p.name()
+	if name == "" {
+		panic(Errorf(CodeSyntax, "a quoted name cannot be empty"))
+	}
+	return name
+}
+
+// cutName reads the name of a constraint or an index, and cuts it as Postgres does.
+func (p *parser) cutName() string { return cut(p.filledName()) }
+
+func cut(name string) string {
+	end := min(len(name), MaxNameBytes)
+	for end < len(name) && !utf8.RuneStart(name[end]) {
+		end--
+	}
+	return name[:end]
+}
+
+func (p *parser) dottedNames() []string {
+	names := []string{p.filledName()}
+	for p.Accept(".") {
+		names = append(names, p.label())
+	}
+	return names
+}
+
+func objectNameOf(names []string) ObjectName {
+	switch len(names) {
+	case 1:
+		return ObjectName{Name: names[0]}
+	case 2:
+		return ObjectName{names[0], names[1]}
+	}
+	panic(Unsupported("the name %s", strings.Join(names, ".")))
+}
+
+func (p *parser) objectName() ObjectName { return objectNameOf(p.dottedNames()) }
+
+func (p *parser) tableName() ObjectName {
+	p.Accept("only")
+	defer p.Accept("*")
+	return p.objectName()
+}
+
+func (p *parser) string() string {
+	if p.Next().Kind != lexer.String {
+		p.fail("a string")
+	}
+	return p.text()
+}
+
+// withSource reads an expression, and keeps its source without the brackets around it.
+func (p *parser) withSource(read func() *Expr) *Expression {
+	from := p.Pos
+	e := read()
+	to := p.Pos - 1
+	for e.Op != Subquery && e.Op != Row && p.isPair(from, to) {
+		from++
+		to--
+	}
+	return &Expression{e, p.Source[p.Tokens[from].At:p.Tokens[to].After()]}
+}
+
+// isPair reports whether the tokens at two positions are brackets that belong together.
+func (p *parser) isPair(from, to int) bool {
+	depth := 0
+	for at := from; at < to; at++ {
+		switch p.Tokens[at].Word {
+		case "(":
+			depth++
+		case ")":
+			depth--
+		}
+		if depth == 0 {
+			return false
+		}
+	}
+	return from < to
+}
+
+func (p *parser) inBrackets() *Expression {
+	p.expect("(")
+	e := p.withSource(p.value)
+	p.expect(")")
+	return e
+}
+
+// cascades reads CASCADE or RESTRICT, if one comes next.
+func (p *parser) cascades() bool { return !p.Accept("restrict") && p.Accept("cascade") }
+
+// skipStorage skips the options that say only how Postgres lays out its files.
+func (p *parser) skipStorage() {
+	p.Accept("without", "oids")
+	if p.Accept("with", "(") {
+		for !p.Accept(")") {
+			p.take()
+		}
+	}
+	if p.Accept("tablespace") || p.Accept("using", "index", "tablespace") {
+		p.name()
+	}
+}
+
+func (p *parser) create() *Definition {
+	replaces := p.Accept("or", "replace")
+	switch {
+	case p.Accept("view"):
+		return &Definition{"CREATE VIEW", p.createView(replaces)}
+	case replaces:
+	case p.Accept("table"), p.Accept("unlogged", "table"):
+		return p.createTable()
+	case p.Is("unique", "index"):
+		return &Definition{"CREATE INDEX", p.createIndex()}
+	case p.Accept("sequence"):
+		s := &DefineSequence{IsNew: true, IsTolerant: p.Accept("if", "not", "exists"), Name: p.objectName()}
+		s.SequenceOptions = p.sequenceOptions()
+		return &Definition{"CREATE SEQUENCE", s}
+	case p.Is("schema", "extension"):
+		return &Definition{"CREATE " + strings.ToUpper(p.Next().Word), p.createObject()}
+	}
+	p.refuseNext("CREATE")
+	return nil
+}
+
+func (p *parser) createObject() *CreateObject {
+	o := &CreateObject{Kind: p.text(), IfNotExists: p.Accept("if", "not", "exists"), Name: p.objectName()}
+	switch o.Kind {
+	case "schema":
+		if p.Accept("authorization") {
+			p.label()
+		}
+	case "extension":
+		p.Accept("with")
+		for p.Accept("schema") || p.Accept("version") {
+			p.take()
+		}
+		p.Accept("cascade")
+	}
+	return o
+}
+
+func (p *parser) createView(replaces bool) *CreateView {
+	v := &CreateView{Replaces: replaces, IfNotExists: p.Accept("if", "not", "exists"), Name: p.objectName(), Columns: p.names()}
+	p.refuse("with", "(")
+	p.expect("as")
+	from := p.Pos
+	v.Query = p.query()
+	v.Source = p.Since(from)
+	if p.Is("with") {
+		panic(Unsupported("WITH CHECK OPTION"))
+	}
+	return v
+}
+
+func (p *parser) createIndex() *CreateIndex {
+	x := &CreateIndex{IsUnique: p.Accept("unique")}
+	p.expect("index")
+	p.Accept("concurrently")
+	x.IfNotExists = p.Accept("if", "not", "exists")
+	if !p.Is("on") {
+		x.Name = p.cutName()
+	}
+	p.expect("on")
+	x.Table = p.tableName()
+	if p.Accept("using") && !p.Accept("btree") {
+		x.Method = p.name()
+	}
+
+	p.expect("(")
+	x.Elements = lexer.List(&p.Cursor, p.indexElement)
+	p.expect(")")
+	p.refuse("include")
+	p.refuse("nulls", "not", "distinct")
+	p.Accept("nulls", "distinct")
+	p.skipStorage()
+	if p.Accept("where") {
+		x.Where = p.withSource(p.value)
+	}
+	return x
+}
+
+func (p *parser) indexElement() IndexElement {
+	e := IndexElement{Value: p.withSource(p.primary)}
+	p.collation()
+	var options []string
+	if p.isName() && !p.Is("nulls") {
+		names := p.dottedNames()
+		options = append(options, names[len(names)-1])
+	}
+	isDescending := !p.Accept("asc") && p.Accept("desc")
+	if isDescending {
+		options = append(options, "DESC")
+	}
+	if p.Accept("nulls", "first") && !isDescending {
+		options = append(options, "NULLS FIRST")
+	} else if p.Accept("nulls", "last") && isDescending {
+		options = append(options, "NULLS LAST")
+	}
+	e.Options = strings.Join(options, " ")
+	return e
+}
+
+// collation reads a COLLATE, if one comes next, and refuses those that do not sort by bytes.
+func (p *parser) collation() {
+	if !p.Accept("collate") {
+		return
+	}
+	name := p.objectName().Name
+	if !slices.Contains([]string{"C", "POSIX", "default", "ucs_basic", "C.utf8", "C.UTF-8"}, name) {
+		panic(Unsupported("the collation %q", name))
+	}
+}
+
+func (p *parser) signedInteger() *int64 {
+	sign := ""
+	if p.Is("-", "+") {
+		sign = p.text()
+	}
+	if p.Next().Kind != lexer.Number {
+		p.fail("a whole number")
+	}
+	text := sign + p.text()
+	n, err := strconv.ParseInt(text, 10, 64)
+	if err != nil {
+		panic(Errorf(CodeOutOfRange, "value %q is out of range for type bigint", text))
+	}
+	return &n
+}
+
+func (p *parser) sequenceOptions() (o SequenceOptions) {
+	for p.sequenceOption(&o) {
+	}
+	return o
+}
+
+// sequenceOption reads an option of a sequence, and reports whether one came next.
+func (p *parser) sequenceOption(o *SequenceOptions) bool {
+	switch {
+	case p.Accept("as"):
+		o.Type = p.typeName()
+	case p.Accept("increment", "by"), p.Accept("increment"):
+		o.Increment = p.signedInteger()
+	case p.Accept("minvalue"):
+		o.Min = p.signedInteger()
+	case p.Accept("maxvalue"):
+		o.Max = p.signedInteger()
+	case p.Accept("no", "minvalue"):
+		o.HasNoMin = true
+	case p.Accept("no", "maxvalue"):
+		o.HasNoMax = true
+	case p.Accept("start", "with"), p.Accept("start"):
+		o.Start = p.signedInteger()
+	case p.Accept("restart"):
+		o.Restarts = true
+		if p.Accept("with") || p.Is("-") || p.Next().Kind == lexer.Number {
+			o.RestartAt = p.signedInteger()
+		}
+	case p.Accept("cache"):
+		p.signedInteger()
+	case p.Is("cycle") || p.Has("no", "cycle"):
+		cycles := !p.Accept("no")
+		o.Cycles = &cycles
+		p.take()
+	case p.Accept("owned", "by"):
+		o.Owner = p.dottedNames()
+	case p.Accept("sequence", "name"):
+		o.SequenceName = p.objectName()
+	default:
+		return false
+	}
+	return true
+}
+
+func (p *parser) alter() *Definition {
+	if !p.Is("table", "index", "sequence", "view", "schema") {
+		p.refuseNext("ALTER")
+	}
+	kind := p.text()
+	d := &Definition{Tag: "ALTER " + strings.ToUpper(kind)}
+	ifExists, name := p.Accept("if", "exists"), p.tableName()
+
+	switch {
+	case kind != "table" && p.Accept("owner", "to"):
+		p.label()
+	case kind != "schema" && p.Accept("rename", "to"):
+		d.Command = &Rename{Kind: kind, Name: name, To: p.filledName(), IfExists: ifExists}
+	case kind == "table":
+		d.Command = &AlterTable{Name: name, IfExists: ifExists, Actions: lexer.List(&p.Cursor, p.action)}
+	case kind == "sequence" && !p.Is("set"):
+		d.Command = &DefineSequence{Name: name, IsTolerant: ifExists, SequenceOptions: p.sequenceOptions()}
+	default:
+		p.refuseNext(d.Tag + " ...")
+	}
+	return d
+}
+
+func (p *parser) drop() *Definition {
+	if !p.Is("table", "index", "view", "sequence", "schema", "extension", "type") {
+		p.refuseNext("DROP")
+	}
+	d := &Drop{Kind: p.text()}
+	p.Accept("concurrently")
+	d.IfExists = p.Accept("if", "exists")
+	d.Names = lexer.List(&p.Cursor, p.objectName)
+	d.Cascades = p.cascades()
+	for i := range d.Names {
+		if d.Kind == "index" {
+			d.Names[i].Name = cut(d.Names[i].Name)
+		}
+	}
+	return &Definition{"DROP " + strings.ToUpper(d.Kind), d}
+}
+
+func (p *parser) truncate() *Truncate {
+	p.Accept("table")
+	t := &Truncate{Names: lexer.List(&p.Cursor, p.tableName)}
+	t.Restarts = !p.Accept("continue", "identity") && p.Accept("restart", "identity")
+	t.Cascades = p.cascades()
+	return t
+}
+
+func (p *parser) comment() *Comment {
+	if !p.Is("table", "column", "constraint", "index", "view", "sequence", "schema", "extension") {
+		p.refuseNext("COMMENT ON")
+	}
+	c := &Comment{Kind: p.text()}
+	if c.Kind == "constraint" {
+		c.Part = p.cutName()
+		p.expect("on")
+	}
+	names := p.dottedNames()
+	if c.Kind == "column" {
+		if len(names) == 1 {
+			panic(Errorf(CodeSyntax, "column name must be qualified"))
+		}
+		names, c.Part = names[:len(names)-1], names[len(names)-1]
+	}
+	c.Name = objectNameOf(names)
+
+	p.expect("is")
+	if !p.Accept("null") {
+		c.Text = p.string()
+	}
+	return c
+}
+
+// block reads what follows DO.
+func (p *parser) block() *Block {
+	p.Accept("language", "plpgsql")
+	body := newParser(p.string())
+	p.Accept("language", "plpgsql")
+	require := func(isThere bool) {
+		if !isThere {
+			panic(Unsupported("DO with anything but definitions, and EXCEPTION WHEN ... THEN NULL"))
+		}
+	}
+
+	b := &Block{}
+	require(body.Accept("begin"))
+	for !body.Is("end", "exception") {
+		require(body.Is("create", "alter", "drop", "truncate", "comment"))
+		b.Definitions = append(b.Definitions, body.definition())
+		body.expect(";")
+	}
+	if body.Accept("exception") {
+		for body.Accept("when") || body.Accept("or") {
+			b.Ignored = append(b.Ignored, body.name())
+			require(body.Is("or") || body.Accept("then", "null", ";"))
+		}
+	}
+	require(body.Accept("end"))
+	body.Accept(";")
+	body.finish()
+	return b
+}

@@ -1,0 +1,299 @@
+package pgparse
+
+import (
+	"strings"
+
+	"aergo/sql/lexer"
+)
+
+// maxTableColumns is the number of columns that a table of Postgres can have.
+const maxTableColumns = 1600
+
+func (p *parser) createTable() *Definition {
+	t := &CreateTable{IfNotExists: p.Accept("if", "not", "exists"), Name: p.objectName()}
+	p.refuse("partition", "of")
+	p.refuse("of")
+	if !p.Is("(") || p.Peek(2).Word == "," || p.Peek(2).Word == ")" {
+		t.ColumnNames = p.names()
+		p.skipStorage()
+		p.expect("as")
+		t.Query = p.query()
+		t.HasNoData = !p.Accept("with", "data") && p.Accept("with", "no", "data")
+		return &Definition{"CREATE TABLE AS", t}
+	}
+
+	p.expect("(")
+	for more := !p.Is(")"); more; more = p.Accept(",") {
+		p.refuse("like")
+		if p.isTableConstraint() {
+			t.Constraints = append(t.Constraints, p.tableConstraint())
+			continue
+		}
+		if len(t.Columns) == maxTableColumns {
+			panic(Errorf("54011", "tables can have at most %d columns", maxTableColumns))
+		}
+		column, constraints := p.columnDefinition()
+		t.Columns = append(t.Columns, column)
+		t.Constraints = append(t.Constraints, constraints...)
+	}
+	p.expect(")")
+	p.refuse("inherits")
+	p.refuse("partition", "by")
+	p.Accept("using", "heap")
+	p.skipStorage()
+	return &Definition{"CREATE TABLE", t}
+}
+
+func (p *parser) isTableConstraint() bool {
+	return p.Is("constraint", "primary", "unique", "foreign", "check") || p.Has("exclude", "using") || p.Has("exclude", "(")
+}
+
+func (p *parser) columnDefinition() (c *ColumnDefinition, constraints []*Constraint) {
+	c = &ColumnDefinition{Name: p.filledName(), Type: &Type{Name: "any"}}
+	if !p.Accept("any") { // a type of aergo's
+		c.Type = p.typeName()
+	}
+	mayBeNull, defaults := false, 0
+	for {
+		p.collation()
+		name := ""
+		if p.Accept("constraint") {
+			name = p.cutName()
+		}
+
+		switch {
+		case p.Accept("not", "null"):
+			c.NotNull = true
+		case p.Accept("null"):
+			mayBeNull = true
+		case p.Accept("default"):
+			c.Default = p.withSource(p.value)
+			defaults++
+		case p.Has("generated", "always", "as", "("):
+			p.expect("generated", "always", "as")
+			c.Generated = p.inBrackets()
+			p.expect("stored")
+			defaults++
+		case p.Accept("generated"):
+			c.Identity = p.identity()
+			defaults++
+		case p.Is("primary", "unique", "references", "check"):
+			constraints = append(constraints, p.constraint(name, []string{c.Name}))
+		case name != "":
+			p.fail("a constraint")
+		case defaults > 1:
+			panic(Errorf(CodeSyntax, "multiple default values specified for column %q", c.Name))
+		case mayBeNull && (c.NotNull || c.Identity != nil):
+			panic(Errorf(CodeSyntax, "conflicting NULL/NOT NULL declarations for column %q", c.Name))
+		default:
+			return c, constraints
+		}
+	}
+}
+
+// identity reads what follows GENERATED.
+func (p *parser) identity() *Identity {
+	id := &Identity{IsAlways: p.Accept("always")}
+	if !id.IsAlways {
+		p.expect("by", "default")
+	}
+	p.expect("as", "identity")
+	if p.Accept("(") {
+		id.SequenceOptions = p.sequenceOptions()
+		p.expect(")")
+	}
+	return id
+}
+
+func (p *parser) tableConstraint() *Constraint {
+	name := ""
+	if p.Accept("constraint") {
+		name = p.cutName()
+	}
+	return p.constraint(name, nil)
+}
+
+// constraint reads a constraint after its name. column is nil unless it stands with a column.
+func (p *parser) constraint(name string, column []string) *Constraint {
+	c := &Constraint{Name: name, Columns: column}
+	readColumns := func() {
+		switch {
+		case column != nil:
+		case c.Kind != "f" && p.Accept("using", "index"):
+			c.Index = p.cutName()
+		case p.Is("("):
+			c.Columns = p.names()
+		default:
+			p.fail("(")
+		}
+	}
+
+	p.refuse("exclude")
+	switch {
+	case p.Accept("check"):
+		c.Kind, c.Check, c.Columns = "c", p.inBrackets(), nil
+		p.Accept("no", "inherit")
+	case p.Accept("primary", "key"):
+		c.Kind = "p"
+		readColumns()
+	case p.Accept("unique"):
+		c.Kind = "u"
+		p.refuse("nulls", "not", "distinct")
+		p.Accept("nulls", "distinct")
+		readColumns()
+	case column != nil, p.Accept("foreign", "key"):
+		c.Kind = "f"
+		readColumns()
+		p.references(c)
+	default:
+		p.fail("a constraint")
+	}
+	p.refuse("include")
+	p.skipStorage()
+	p.constraintTiming(c)
+	return c
+}
+
+func (p *parser) references(c *Constraint) {
+	p.expect("references")
+	c.Table, c.Key = p.objectName(), p.names()
+	if len(c.Columns) == 1 {
+		p.Accept("match", "full") // which is alike for one column
+	}
+	if p.Accept("match") && !p.Accept("simple") {
+		p.refuseNext("MATCH")
+	}
+	for p.Accept("on") {
+		if p.Accept("delete") {
+			c.OnDelete = p.referenceAction()
+		} else {
+			p.expect("update")
+			c.OnUpdate = p.referenceAction()
+		}
+	}
+}
+
+func (p *parser) referenceAction() string {
+	switch {
+	case p.Accept("no", "action"):
+		return ""
+	case p.Is("cascade", "restrict"):
+		return strings.ToUpper(p.text())
+	case p.Accept("set") && p.Is("null", "default"):
+		action := "SET " + strings.ToUpper(p.text())
+		if p.Is("(") {
+			panic(Unsupported("%s with a list of columns", action))
+		}
+		return action
+	}
+	p.fail("CASCADE, RESTRICT, NO ACTION, SET NULL or SET DEFAULT")
+	return ""
+}
+
+// constraintTiming reads when a constraint is checked. NOT VALID changes nothing here: the rows are checked
+// at once.
+func (p *parser) constraintTiming(c *Constraint) {
+	for {
+		switch {
+		case p.Accept("deferrable"):
+			c.IsDeferrable = true
+		case p.Accept("initially", "deferred"):
+			c.IsDeferrable, c.IsDeferred = true, true
+		case p.Accept("not", "deferrable"), p.Accept("initially", "immediate"), p.Accept("not", "valid"):
+		case c.IsDeferrable && c.Kind != "f":
+			panic(Unsupported("DEFERRABLE except for foreign keys"))
+		default:
+			return
+		}
+	}
+}
+
+// action reads a part of ALTER TABLE.
+func (p *parser) action() *Action {
+	a := &Action{}
+	switch {
+	case p.Accept("add"):
+		if p.isTableConstraint() {
+			return &Action{Kind: AddConstraint, Constraints: []*Constraint{p.tableConstraint()}}
+		}
+		p.Accept("column")
+		a.Kind, a.IsTolerant = AddColumn, p.Accept("if", "not", "exists")
+		a.Column, a.Constraints = p.columnDefinition()
+	case p.Accept("drop", "constraint"):
+		a = &Action{Kind: DropConstraint, IsTolerant: p.Accept("if", "exists"), Name: p.cutName(), Cascades: p.cascades()}
+	case p.Accept("drop", "column"), p.Accept("drop"):
+		a = &Action{Kind: DropColumn, IsTolerant: p.Accept("if", "exists"), Name: p.name(), Cascades: p.cascades()}
+	case p.Accept("rename", "constraint"):
+		a = &Action{Kind: RenameConstraint, Name: p.cutName()}
+		p.expect("to")
+		a.To = p.cutName()
+	case p.Accept("rename", "column"), p.Accept("rename"):
+		a = &Action{Kind: RenameColumn, Name: p.name()}
+		p.expect("to")
+		a.To = p.filledName()
+	case p.Accept("validate", "constraint"):
+		a = &Action{Kind: CheckConstraint, Name: p.cutName()}
+	case p.Has("alter", "constraint"):
+		p.refuse("alter", "constraint")
+	case p.Accept("alter", "column"), p.Accept("alter"):
+		a.Name = p.name()
+		p.columnAction(a)
+	case p.Accept("owner", "to"), p.Accept("cluster", "on"):
+		p.label()
+	case p.Accept("set", "("), p.Accept("reset", "("):
+		for !p.Accept(")") {
+			p.take()
+		}
+	default:
+		p.refuseNext("ALTER TABLE ...")
+	}
+	return a
+}
+
+// columnAction reads what follows ALTER COLUMN and its name.
+func (p *parser) columnAction(a *Action) {
+	switch {
+	case p.Accept("type"), p.Accept("set", "data", "type"):
+		a.Kind, a.Type = SetType, p.typeName()
+		p.collation()
+		if p.Accept("using") {
+			a.Value = p.withSource(p.value)
+		}
+	case p.Accept("set", "default"):
+		a.Kind, a.Value = SetDefault, p.withSource(p.value)
+	case p.Accept("drop", "default"):
+		a.Kind = SetDefault
+	case p.Accept("set", "not", "null"):
+		a.Kind = SetNotNull
+	case p.Accept("drop", "not", "null"):
+		a.Kind = DropNotNull
+	case p.Accept("add", "generated"):
+		a.Kind, a.Identity = AddIdentity, p.identity()
+	case p.Accept("drop", "identity"):
+		a.Kind, a.IsTolerant = DropIdentity, p.Accept("if", "exists")
+	case p.Accept("set", "statistics"):
+		p.signedInteger()
+	case p.Accept("set", "storage"), p.Accept("set", "compression"):
+		p.label()
+	case p.Is("set", "restart"):
+		p.identityChanges(a)
+	case p.Next().Kind == lexer.Word:
+		p.refuseNext("ALTER COLUMN ...")
+	default:
+		p.fail("TYPE, SET or DROP")
+	}
+}
+
+func (p *parser) identityChanges(a *Action) {
+	a.Kind, a.Identity = SetIdentity, &Identity{}
+	for p.Is("restart") || p.Accept("set") {
+		switch {
+		case p.Accept("generated", "always"):
+			a.To = "always"
+		case p.Accept("generated", "by", "default"):
+			a.To = "by default"
+		case !p.sequenceOption(&a.Identity.SequenceOptions):
+			p.refuseNext("ALTER COLUMN ... SET")
+		}
+	}
+}

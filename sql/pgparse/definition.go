@@ -1,0 +1,189 @@
+package pgparse
+
+// Definition is a statement that changes definitions. Command is one of the types in this file whose comment
+// names a statement.
+type Definition struct {
+	Tag     string // with which the server reports it, such as CREATE TABLE
+	Command any    // nil for a statement that has no effect here, such as OWNER TO
+}
+
+// ObjectName is the name of a table or of another object. Schema is empty if none is written.
+type ObjectName struct{ Schema, Name string }
+
+// Expression is an expression with its source.
+type Expression struct {
+	*Expr
+	Source string
+}
+
+// CreateTable is CREATE TABLE.
+type CreateTable struct {
+	Name        ObjectName
+	IfNotExists bool
+	Columns     []*ColumnDefinition
+	Constraints []*Constraint // also those that stand with a column
+
+	// Of CREATE TABLE AS:
+	Query       *Query
+	ColumnNames []string
+	HasNoData   bool
+}
+
+// ColumnDefinition is a new column.
+type ColumnDefinition struct {
+	Name      string
+	Type      *Type
+	NotNull   bool
+	Default   *Expression
+	Generated *Expression
+	Identity  *Identity
+}
+
+// Identity is GENERATED ... AS IDENTITY.
+type Identity struct {
+	IsAlways bool
+	SequenceOptions
+}
+
+// Constraint is a new constraint.
+type Constraint struct {
+	Name    string
+	Kind    string // as pg_constraint has it: p, u, f or c
+	Columns []string
+	Check   *Expression
+	Index   string // after USING INDEX
+
+	Table              ObjectName // that a foreign key refers to
+	Key                []string
+	OnDelete, OnUpdate string // in capitals; empty for NO ACTION
+
+	IsDeferrable, IsDeferred bool
+}
+
+// AlterTable is ALTER TABLE, except for renaming the table.
+type AlterTable struct {
+	Name     ObjectName
+	IfExists bool
+	Actions  []*Action
+}
+
+// ActionKind is what an Action does. The comments say which of its fields apply.
+type ActionKind uint8
+
+// The actions of ALTER TABLE.
+const (
+	NoChange         ActionKind = iota
+	AddColumn                   // Column and Constraints
+	DropColumn                  // Name
+	RenameColumn                // Name and To
+	SetType                     // Name, Type and perhaps Value
+	SetDefault                  // Name, and Value unless the default is dropped
+	SetNotNull                  // Name
+	DropNotNull                 // Name
+	AddIdentity                 // Name and Identity
+	SetIdentity                 // Name, and To or Identity
+	DropIdentity                // Name
+	AddConstraint               // Constraints
+	DropConstraint              // Name
+	RenameConstraint            // Name and To
+	CheckConstraint             // Name
+)
+
+// Action is a part of ALTER TABLE.
+type Action struct {
+	Kind        ActionKind
+	Name, To    string
+	Column      *ColumnDefinition
+	Constraints []*Constraint
+	Type        *Type
+	Value       *Expression
+	Identity    *Identity
+	IsTolerant  bool // IF EXISTS or IF NOT EXISTS
+	Cascades    bool
+}
+
+// CreateIndex is CREATE INDEX.
+type CreateIndex struct {
+	Name                  string // may be empty
+	Table                 ObjectName
+	IsUnique, IfNotExists bool
+	Method                string // empty for btree
+	Elements              []IndexElement
+	Where                 *Expression
+}
+
+// IndexElement is a column or an expression of an index.
+type IndexElement struct {
+	Value   *Expression
+	Options string // the class of operators and the order, as Postgres shows them
+}
+
+// CreateView is CREATE VIEW.
+type CreateView struct {
+	Name                  ObjectName
+	Replaces, IfNotExists bool
+	Columns               []string
+	Query                 *Query
+	Source                string
+}
+
+// DefineSequence is CREATE SEQUENCE or ALTER SEQUENCE.
+type DefineSequence struct {
+	Name              ObjectName
+	IsNew, IsTolerant bool
+	SequenceOptions
+}
+
+// SequenceOptions are the options of a sequence. Those that are not written are nil.
+type SequenceOptions struct {
+	SequenceName               ObjectName
+	Type                       *Type
+	Increment, Min, Max, Start *int64
+	HasNoMin, HasNoMax         bool
+	Cycles                     *bool
+	Restarts                   bool
+	RestartAt                  *int64
+	Owner                      []string // the names of a column, or only "none"
+}
+
+// CreateObject is CREATE SCHEMA or CREATE EXTENSION.
+type CreateObject struct {
+	Kind        string // schema or extension
+	Name        ObjectName
+	IfNotExists bool
+}
+
+// Rename is ALTER ... RENAME TO.
+type Rename struct {
+	Kind     string // table, index, sequence or view
+	Name     ObjectName
+	To       string
+	IfExists bool
+}
+
+// Drop is DROP.
+type Drop struct {
+	Kind               string // table, index, view, sequence, schema, extension or type
+	Names              []ObjectName
+	IfExists, Cascades bool
+}
+
+// Truncate is TRUNCATE.
+type Truncate struct {
+	Names              []ObjectName
+	Restarts, Cascades bool
+}
+
+// Comment is COMMENT ON.
+type Comment struct {
+	Kind string
+	Name ObjectName
+	Part string // the column or the constraint
+	Text string
+}
+
+// Block is a DO whose body has nothing but definitions. Migration tools write one to ignore an error.
+type Block struct {
+	Definitions []*Definition
+	Ignored     []string // the conditions after EXCEPTION WHEN
+}

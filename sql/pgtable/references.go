@@ -1,0 +1,400 @@
+package pgtable
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"aergo/sql/lexer"
+	"aergo/sql/pgparse"
+	"aergo/sql/pgquery"
+	"aergo/sql/pgschema"
+	"aergo/sql/pgtype"
+	"aergo/sql/sqledit"
+	"aergo/table"
+)
+
+// Most foreign keys are rules, which refuse a write at once. While no write is refused, no row is without its
+// parent and no action is due, so nothing needs to be recorded. Postgres checks later: at the end of the
+// statement, or at COMMIT. So the first refusal makes the transaction defer references, and from then on its
+// rules are treated like the foreign keys that have no rule. Each write records the key values that it
+// affects. The end of the statement runs the actions for them, and looks for rows that have such values but
+// no parent. The rules have the last word when the transaction is written.
+
+// keyChanges are the values of one foreign key that writes have affected. Each row has the old values and
+// then the new ones.
+type keyChanges struct {
+	pgschema.Reference
+	parent *pgschema.Table
+
+	deleted, updated [][]pgtype.Value // of parents
+	suspects         [][]pgtype.Value // for which a parent may be missing
+}
+
+// followUp is the work that is left for the end of a statement, including that of the actions which it runs.
+type followUp struct {
+	keys      []*keyChanges
+	unique    []*pgschema.Table // changed tables that have unique indexes without rules
+	isRunning bool
+}
+
+// Write adds operations to a workspace, and defers references if they break one.
+func Write(w *sqledit.Workspace, specs ...table.Spec) error {
+	err := w.Write(specs...)
+	if pgschema.BreaksReference(err) && !w.DefersReferences() {
+		w.DeferReferences()
+		return w.Write(specs...)
+	}
+	return err
+}
+
+// findKeys returns the foreign keys from and to the table that the statement has to enforce itself.
+func (t *target) findKeys() (outgoing, incoming []*keyChanges, err error) {
+	db := t.db
+	isOwn := func(c *pgschema.Constraint) bool {
+		return c.Kind == pgschema.ForeignKey && (c.Rule == "" || db.workspace.DefersReferences())
+	}
+	mayHaveIncoming := t.rows.Schema.Note(pgschema.ReferencedNote) != "" || db.workspace.DefersReferences()
+	if !mayHaveIncoming && !slices.ContainsFunc(t.Constraints, isOwn) {
+		return nil, nil, nil
+	}
+	definitions := pgschema.Open(db.ctx, db.workspace.Source)
+	own, err := definitions.Table(t.Name)
+	if own == nil {
+		return nil, nil, err
+	}
+
+	for _, c := range own.Constraints {
+		if !isOwn(c) {
+			continue
+		}
+		parent, err := definitions.TableByID(c.Table)
+		if err != nil {
+			return nil, nil, err
+		}
+		if parent == nil {
+			continue
+		}
+		if to, ok := parent.ReferencedColumns(c); ok {
+			outgoing = append(outgoing, &keyChanges{Reference: pgschema.Reference{From: own, Constraint: c, To: to}, parent: parent})
+		}
+	}
+	all, err := definitions.ReferencesTo(own)
+	for _, r := range all {
+		if isOwn(r.Constraint) {
+			incoming = append(incoming, &keyChanges{Reference: r, parent: own})
+		}
+	}
+	return outgoing, incoming, err
+}
+
+// noteWrite records what the end of the statement has to do about a changed row.
+func (t *target) noteWrite(old, next []pgtype.Value) (err error) {
+	later, defers := t.db.later, t.db.workspace.DefersReferences()
+	if !t.hasKeys || t.defers != defers {
+		if t.outgoing, t.incoming, err = t.findKeys(); err != nil {
+			return err
+		}
+		t.hasKeys, t.defers = true, defers
+		later.keys = slices.Concat(later.keys, t.outgoing, t.incoming)
+		if next != nil && slices.ContainsFunc(t.Indexes, func(x *pgschema.Index) bool { return x.IsUnique }) {
+			later.unique = append(later.unique, t.Table)
+		}
+	}
+
+	for _, k := range t.outgoing {
+		if now := pick(next, k.Columns); !slices.Contains(now, nil) && t.differ(old, next, k.Columns) {
+			k.suspects = append(k.suspects, slices.Concat(now, now))
+		}
+	}
+	for _, k := range t.incoming {
+		switch was := pick(old, k.To); {
+		case slices.Contains(was, nil):
+		case next == nil:
+			k.deleted = append(k.deleted, slices.Concat(was, was))
+		case t.differ(old, next, k.To):
+			k.updated = append(k.updated, slices.Concat(was, pick(next, k.To)))
+		}
+	}
+	return nil
+}
+
+// pick returns some values of a row, which are NULL if there is no row.
+func pick(row []pgtype.Value, columns []int) []pgtype.Value {
+	values := make([]pgtype.Value, len(columns))
+	for i, at := range columns {
+		if row != nil {
+			values[i] = row[at]
+		}
+	}
+	return values
+}
+
+func (t *target) differ(old, next []pgtype.Value, columns []int) bool {
+	return old == nil || slices.ContainsFunc(columns, func(at int) bool {
+		typ := t.columns[at].Type
+		return string(pgtype.AppendKey(nil, typ, old[at])) != string(pgtype.AppendKey(nil, typ, next[at]))
+	})
+}
+
+// finish ends a statement that has run without an error.
+func (db *Database) finish() error {
+	later := db.later
+	if later.isRunning || len(later.keys)+len(later.unique) == 0 {
+		return db.ctx.Err()
+	}
+	later.isRunning = true
+	defer func() { *later = followUp{} }()
+
+	for i := 0; i < len(later.keys); i++ { // actions append to the list
+		k := later.keys[i]
+		if err := db.act(k, k.OnDelete, k.deleted, true); err != nil {
+			return err
+		}
+		if err := db.act(k, k.OnUpdate, k.updated, false); err != nil {
+			return err
+		}
+	}
+	for _, k := range later.keys {
+		if err := db.checkOrDefer(k); err != nil {
+			return err
+		}
+	}
+	for _, t := range later.unique {
+		db.workspace.DependOnReads()
+		for _, x := range t.Indexes {
+			if err := db.CheckUnique(t, x); err != nil {
+				return err
+			}
+		}
+	}
+	return db.ctx.Err()
+}
+
+// changedKeys is a catalog whose only table has the rows of a keyChanges.
+type changedKeys struct{ relation *pgquery.Relation }
+
+const changedKeysName = "aergo_changed_keys"
+
+func (c changedKeys) Relation(_, name string) (*pgquery.Relation, error) {
+	if name != changedKeysName {
+		return nil, nil
+	}
+	return c.relation, nil
+}
+
+func (changedKeys) Functions(string) []*pgtype.Function { return nil }
+
+// runLatest runs a statement that sees all writes so far, and returns its last row. keys may be nil.
+func (db *Database) runLatest(sql string, keys *pgquery.Relation) (last []pgtype.Value, err error) {
+	st, err := pgparse.Parse(sql)
+	if err != nil {
+		return nil, err
+	}
+	ctx, err := db.workspace.Latest(db.ctx)
+	if err != nil {
+		return nil, err
+	}
+	opts := db.opts
+	opts.Values, opts.Catalogs = nil, append([]pgquery.Catalog{changedKeys{keys}}, opts.Catalogs...)
+	inner := Open(ctx, db.workspace, opts)
+	defer inner.Close()
+	inner.later = db.later
+
+	plan, err := inner.Compile(st, nil)
+	if err != nil {
+		return nil, err
+	}
+	_, err = plan.Run(nil, func(row []pgtype.Value) error {
+		last = slices.Clone(row)
+		return nil
+	})
+	return last, err
+}
+
+// relationOf returns rows of key values with the columns old0, old1 and so on, and then new0 and so on.
+func relationOf(t *pgschema.Table, columns []int, rows [][]pgtype.Value) *pgquery.Relation {
+	r := &pgquery.Relation{Rows: func() ([][]pgtype.Value, error) { return rows, nil }}
+	for _, age := range []string{"old", "new"} {
+		for i, at := range columns {
+			r.Columns = append(r.Columns, pgquery.Column{Name: age + strconv.Itoa(i), Type: t.Columns[at].Type, Mod: pgtype.NoMod})
+		}
+	}
+	return r
+}
+
+// formatEach joins a text for each of some columns. The format gets the column's name and its position.
+func formatEach(t *pgschema.Table, columns []int, format, separator string) string {
+	parts := t.Names(columns)
+	for i, name := range parts {
+		parts[i] = fmt.Sprintf(format, lexer.Quote(name), i)
+	}
+	return strings.Join(parts, separator)
+}
+
+// act runs the action of a foreign key for the parents that were deleted, or for those that were updated.
+func (db *Database) act(k *keyChanges, action pgschema.Action, rows [][]pgtype.Value, areDeleted bool) error {
+	if rows == nil {
+		return nil
+	}
+	db.workspace.DependOnReads()
+	child, keys := lexer.Quote(k.From.Name)+" c", relationOf(k.parent, k.To, rows)
+	matches := changedKeysName + " k WHERE " + formatEach(k.From, k.Columns, "c.%s = k.old%d", " AND ")
+	update := func(format string) error {
+		_, err := db.runLatest("UPDATE "+child+" SET "+formatEach(k.From, k.Columns, format, ", ")+" FROM "+matches, keys)
+		return err
+	}
+
+	switch {
+	case action == pgschema.NoAction:
+		return nil
+	case action == pgschema.Restrict:
+		found, err := db.runLatest("SELECT k.* FROM "+child+", "+matches+" LIMIT 1", keys)
+		if found == nil {
+			return err
+		}
+		return k.parent.StillReferenced(db.opts.Env, k.Reference, found)
+	case action == pgschema.SetNull:
+		return update("%[1]s = NULL")
+	case action == pgschema.SetDefault:
+		return update("%[1]s = DEFAULT")
+	case !areDeleted:
+		return update("%s = k.new%d")
+	}
+	_, err := db.runLatest("DELETE FROM "+child+" USING "+matches, keys)
+	return err
+}
+
+// CheckReference fails if a row of a table has no parent by a foreign key.
+func (db *Database) CheckReference(r pgschema.Reference, parent *pgschema.Table) error {
+	var same []string
+	for i, name := range parent.Names(r.To) {
+		same = append(same, "p."+lexer.Quote(name)+" = c."+lexer.Quote(r.From.Columns[r.Columns[i]].Name))
+	}
+	found, err := db.runLatest(fmt.Sprintf("SELECT %s FROM %s c WHERE %s AND NOT EXISTS (SELECT 1 FROM %s p WHERE %s) LIMIT 1",
+		formatEach(r.From, r.Columns, "c.%[1]s", ", "), lexer.Quote(r.From.Name), formatEach(r.From, r.Columns, "c.%[1]s IS NOT NULL", " AND "),
+		lexer.Quote(parent.Name), strings.Join(same, " AND ")), nil)
+	if found == nil {
+		return err
+	}
+	return parent.NotPresent(db.opts.Env, r, found)
+}
+
+// check fails if one of the recorded values has a child but no parent.
+func (db *Database) check(k *keyChanges) error {
+	sql := fmt.Sprintf("SELECT k.* FROM %s k, %s c WHERE %s AND NOT EXISTS (SELECT 1 FROM %s p WHERE %s) LIMIT 1",
+		changedKeysName, lexer.Quote(k.From.Name), formatEach(k.From, k.Columns, "c.%s = k.old%d", " AND "),
+		lexer.Quote(k.parent.Name), formatEach(k.parent, k.To, "p.%s = k.old%d", " AND "))
+	keys, explain := relationOf(k.From, k.Columns, k.suspects), k.parent.NotPresent
+	if k.suspects == nil {
+		keys, explain = relationOf(k.parent, k.To, slices.Concat(k.deleted, k.updated)), k.parent.StillReferenced
+	}
+	found, err := db.runLatest(sql, keys)
+	if found == nil {
+		return err
+	}
+	return explain(db.opts.Env, k.Reference, found)
+}
+
+func (db *Database) checkOrDefer(k *keyChanges) error {
+	if len(k.suspects)+len(k.deleted)+len(k.updated) == 0 {
+		return nil
+	}
+	if k.Rule == "" {
+		db.workspace.DependOnReads()
+	}
+	if k.IsDeferrable && deferredOf(db.workspace).isDeferred(k.Constraint) {
+		d := deferredOf(db.workspace)
+		d.waiting = append(d.waiting, k)
+		return nil
+	}
+	return db.check(k)
+}
+
+// CheckUnique fails if two rows have the same values in a unique index. It reads the whole table.
+func (db *Database) CheckUnique(t *pgschema.Table, x *pgschema.Index) error {
+	if !x.IsUnique {
+		return nil
+	}
+	var names, values, texts, conditions []string
+	for _, e := range x.Elements {
+		names, values = append(names, e.Value), append(values, "("+e.Value+")")
+		texts, conditions = append(texts, "min(("+e.Value+")::text)"), append(conditions, "("+e.Value+") IS NOT NULL")
+	}
+	if x.Where != "" {
+		conditions = append(conditions, "("+x.Where+")")
+	}
+	found, err := db.runLatest(fmt.Sprintf("SELECT concat_ws(', ', %s) FROM %s WHERE %s GROUP BY %s HAVING count(*) > 1 LIMIT 1",
+		strings.Join(texts, ", "), lexer.Quote(t.Name), strings.Join(conditions, " AND "), strings.Join(values, ", ")), nil)
+	if found == nil {
+		return err
+	}
+	return &pgschema.Error{
+		Code: pgschema.CodeUnique, Table: t.Name, Constraint: x.Name,
+		Message: fmt.Sprintf("duplicate key value violates unique constraint %q", x.Name),
+		Detail:  fmt.Sprintf("Key (%s)=(%.200s) already exists.", strings.Join(names, ", "), found[0]),
+	}
+}
+
+// deferredKeys are the checks of foreign keys that wait for COMMIT. Checking values again does no harm, so a
+// rollback to a savepoint need not forget them.
+type deferredKeys struct {
+	waiting []*keyChanges
+	modes   map[string]bool // whether SET CONSTRAINTS has deferred a name; the empty name stands for ALL
+}
+
+func deferredOf(w *sqledit.Workspace) *deferredKeys {
+	d, _ := w.Deferred(func() sqledit.Check { return &deferredKeys{modes: map[string]bool{}} }).(*deferredKeys)
+	return d
+}
+
+func (d *deferredKeys) isDeferred(c *pgschema.Constraint) bool {
+	for _, name := range []string{c.Name, ""} {
+		if isDeferred, ok := d.modes[name]; ok {
+			return isDeferred
+		}
+	}
+	return c.IsDeferred
+}
+
+// Run implements sqledit.Check.
+func (d *deferredKeys) Run(ctx context.Context, w *sqledit.Workspace) error {
+	return d.checkSome(ctx, w, func(*pgschema.Constraint) bool { return true })
+}
+
+func (d *deferredKeys) checkSome(ctx context.Context, w *sqledit.Workspace, isDue func(*pgschema.Constraint) bool) error {
+	db := Open(ctx, w, Options{Env: &pgtype.Env{}})
+	defer db.Close()
+	definitions := pgschema.Open(ctx, w.Source)
+	for _, k := range d.waiting {
+		child, err := definitions.Table(k.From.Name)
+		if err != nil {
+			return err
+		}
+		if child == nil || child.Constraint(k.Name) == nil || !isDue(k.Constraint) {
+			continue
+		}
+		if err := db.check(k); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// SetConstraints does SET CONSTRAINTS for some names, or for ALL if there are none.
+func SetConstraints(ctx context.Context, w *sqledit.Workspace, names []string, isDeferred bool) error {
+	d := deferredOf(w)
+	if len(names) == 0 {
+		d.modes = map[string]bool{"": isDeferred}
+	}
+	for _, name := range names {
+		d.modes[name] = isDeferred
+	}
+	if err := d.checkSome(ctx, w, func(c *pgschema.Constraint) bool { return !d.isDeferred(c) }); err != nil {
+		return err
+	}
+	d.waiting = slices.DeleteFunc(d.waiting, func(k *keyChanges) bool { return !d.isDeferred(k.Constraint) })
+	return nil
+}

@@ -1,0 +1,49 @@
+package sqledit
+
+import (
+	"context"
+
+	"aergo/ops/edit"
+)
+
+// Check is a test that a transaction has to pass before it is committed.
+type Check interface {
+	Run(ctx context.Context, w *Workspace) error
+}
+
+// Deferred returns the transaction's check. It calls create if there is none yet.
+func (w *Workspace) Deferred(create func() Check) Check {
+	if w.tx.deferred == nil {
+		w.tx.deferred = create()
+	}
+	return w.tx.deferred
+}
+
+// DependOnReads makes the commit replay the transaction if others have changed anything. A constraint that
+// spans rows needs that, unless a rule of its table enforces it.
+func (w *Workspace) DependOnReads() { w.tx.checksReads = true }
+
+// DeferReferences is edit.Draft.DeferReferences. From then on the caller has to check references.
+func (w *Workspace) DeferReferences() { w.tx.draft.DeferReferences() }
+
+// DefersReferences reports whether writes that break references are accepted.
+func (w *Workspace) DefersReferences() bool {
+	return w.tx.draft != nil && w.tx.draft.DefersReferences()
+}
+
+// ChangeSchema changes the schema of a table, also after the step has changed rows.
+func (w *Workspace) ChangeSchema(req edit.SchemaChange) error {
+	w.tx.draft.Savepoint()
+	_, err := w.Script.ChangeSchema(req)
+	return err
+}
+
+// Try calls fn, and rolls its writes back if it fails.
+func (w *Workspace) Try(fn func() error) error {
+	savepoint := w.tx.draft.Savepoint()
+	err := fn()
+	if err != nil {
+		w.tx.draft.RollbackTo(savepoint)
+	}
+	return err
+}
