@@ -195,7 +195,8 @@ func (s *Normalizer) normalizeFields(spec *table.Spec, row []byte) error {
 				return err
 			}
 		}
-		if current, ok := table.Lookup(row, f.Name); ok && value.Equal(current, f.Enc) {
+		keepsDigits := spec.Literal && spec.Flags&table.Exact != 0 // so that 1.00 can replace 1
+		if current, ok := table.Lookup(row, f.Name); ok && value.Equal(current, f.Enc) && !keepsDigits {
 			f.Enc = current
 		}
 	}

@@ -169,7 +169,11 @@ func (c *compiler) specialCall(e *pgparse.Expr, sc *scope) *expr {
 			return int64(x.typ)
 		}, x)
 	case n == 1 && slices.Contains(castFunctions, e.Text):
-		return c.cast(&pgparse.Expr{Op: pgparse.Cast, Args: e.Args, Type: &pgparse.Type{Name: e.Text}}, sc)
+		x := c.expr(e.Args[0], sc)
+		t, mod := c.lookupType(&pgparse.Type{Name: e.Text})
+		if x.typ == pgtype.Unknown || pgtype.CanCast(x.typ, t, pgtype.Explicit) {
+			return c.castValue(x, t, mod)
+		}
 	}
 	return nil
 }

@@ -114,6 +114,10 @@ func (c *compiler) cast(e *pgparse.Expr, sc *scope) *expr {
 		x = c.expr(operand, sc)
 	}
 
+	return c.castValue(x, t, mod)
+}
+
+func (c *compiler) castValue(x *expr, t pgtype.Type, mod pgtype.Mod) *expr {
 	out := c.convert(x, t, mod, pgtype.Explicit)
 	if x.frame != nil && x.frame.table != nil && (isText(t) && !isText(x.typ) || t == pgtype.Numeric && isInteger(x.typ)) {
 		return c.showException(out, x.frame, x.at)

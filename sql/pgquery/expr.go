@@ -287,9 +287,13 @@ func (c *compiler) array(e *pgparse.Expr, sc *scope, element pgtype.Type) *expr 
 		element = c.unify("ARRAY", elements)
 	}
 
-	return c.fold(derive(arrayOf(element), func() value {
+	x := c.fold(derive(arrayOf(element), func() value {
 		return pgtype.Array{Lower: 1, Elements: evalAll(make([]value, 0, len(elements)), elements)}
 	}, elements...))
+	if len(elements) > 0 && !slices.ContainsFunc(elements, func(other *expr) bool { return other.mod != elements[0].mod }) {
+		x.mod = elements[0].mod
+	}
+	return x
 }
 
 func arrayOf(element pgtype.Type) pgtype.Type {
@@ -302,6 +306,9 @@ func arrayOf(element pgtype.Type) pgtype.Type {
 // subscript compiles a[i] and a[i:j].
 func (c *compiler) subscript(e *pgparse.Expr, sc *scope) *expr {
 	base := c.expr(e.Args[0], sc)
+	if base.typ == pgtype.JSONB && e.Op == pgparse.Index {
+		return c.jsonSubscript(base, c.resolveUnknown(c.expr(e.Args[1], sc)))
+	}
 	if base.typ == pgtype.JSONB || base.typ == pgtype.Name {
 		panic(unsupported("subscripts of %s", base.typ))
 	}
@@ -336,6 +343,15 @@ func (c *compiler) subscript(e *pgparse.Expr, sc *scope) *expr {
 	}, args...)
 	x.mod, x.fields = base.mod, base.fields
 	return x
+}
+
+// jsonSubscript compiles a subscript of a jsonb, which is one step of a path.
+func (c *compiler) jsonSubscript(base, step *expr) *expr {
+	if !pgtype.CanCast(step.typ, pgtype.Int4, pgtype.Implicit) && !pgtype.CanCast(step.typ, pgtype.Text, pgtype.Implicit) {
+		panic(errorf(pgparse.CodeTypeMismatch, "subscript type %s is not supported", step.typ))
+	}
+	args := []*expr{base, c.convert(step, pgtype.Text, pgtype.NoMod, pgtype.Explicit)}
+	return c.apply(must(pgtype.FindFunction("jsonb_extract_path", typesOf(args))), args)
 }
 
 // members returns the values of ROW(...), with stars expanded.

@@ -42,7 +42,9 @@ func (c *compiler) source(j *join, s *pgparse.Source, at place) names {
 	case s.Common != nil:
 		return c.addRows(j, c.commonRows(s.Common), s, at)
 	case s.Call != nil && !c.isTableCall(s):
-		return c.addRows(j, c.tableFunction(s, at.lateral("functions in FROM")), s, at)
+		added := c.addRows(j, c.tableFunction(s, at.lateral("functions in FROM")), s, at)
+		added.tables[0].isScalar = len(added.columns) == 1
+		return added
 	}
 
 	revision, varying := c.revisionOf(s, at)

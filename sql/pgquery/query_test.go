@@ -30,7 +30,7 @@ func TestAnswersAreThoseOfPostgres(t *testing.T) {
 func TestMissingFeaturesAreRefused(t *testing.T) {
 	s := newStore(t)
 	for _, sql := range []string{
-		"SELECT x'00'", `SELECT 'a' COLLATE "de_DE"`, "SELECT ARRAY[ARRAY[1]]", "SELECT ('{}'::jsonb)['a']", "SELECT (ARRAY[1])[1:1][1]",
+		"SELECT x'00'", `SELECT 'a' COLLATE "de_DE"`, "SELECT ARRAY[ARRAY[1]]", "SELECT ('{}'::jsonb)[1:2]", "SELECT (ARRAY[1])[1:1][1]",
 		"SELECT (SELECT sum((SELECT p.id))) FROM people p", "SELECT generate_series(1, generate_series(1, 2))", "SELECT upper(a => 'b')",
 		"SELECT rank(1) WITHIN GROUP (ORDER BY id) FROM people", "SELECT count(DISTINCT id) OVER () FROM people",
 		"SELECT sum(id) OVER (ORDER BY name RANGE 1 PRECEDING) FROM people", "SELECT 1 UNION SELECT 2 FOR UPDATE",

@@ -28,6 +28,8 @@ type rangeVar struct {
 	name    string
 	columns []*column
 	frame   *frame // nil for a join, and for a subquery that was merged into its parent
+
+	isScalar bool // it is a function with one column, for which the table's name stands too
 }
 
 // column is a column that can be named.
@@ -147,6 +149,9 @@ func (c *compiler) findColumn(e *pgparse.Expr, sc *scope) binding {
 				return binding{col, at}
 			}
 		}
+	}
+	if t, at := sc.findTable(e.Names[0]); t != nil && t.isScalar && len(e.Names) == 1 {
+		return binding{t.columns[0], at}
 	}
 	return binding{}
 }

@@ -52,6 +52,8 @@ func (c *compiler) project(s *selection, q *pgparse.Query, outer *scope) *relati
 		s.windows.isForbidden = false
 	}
 
+	c.checkWindows(s.windows, sc)
+
 	keys := c.sortKeys(s, q.Order, sc, "ORDER BY")
 	firsts, keys := c.distinctOn(s, q.Select.DistinctOn, keys, sc)
 	if q.Select.Distinct {

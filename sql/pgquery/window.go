@@ -35,6 +35,20 @@ func isWindowFunction(name string) bool {
 	return false
 }
 
+// checkWindows compiles the windows of WINDOW. They give parameters their types even if nothing uses them.
+func (c *compiler) checkWindows(all *windows, sc *scope) {
+	all.isForbidden = true
+	c.guard(func() {
+		for _, w := range all.named {
+			c.exprs(w.Partition, sc.withoutSets("WINDOW"))
+			for _, term := range w.Order {
+				c.expr(term.Value, sc.withoutSets("WINDOW"))
+			}
+		}
+	})
+	all.isForbidden = false
+}
+
 // resolve returns a window with the clauses that it inherits. It may name the first n windows of WINDOW.
 func (all *windows) resolve(w *pgparse.Window, n int) pgparse.Window {
 	if w.Base == "" {

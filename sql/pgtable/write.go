@@ -75,7 +75,8 @@ func (t *target) Delete(old []pgtype.Value) error {
 // rowUpdate is what an UPDATE does to a row.
 type rowUpdate struct {
 	put, incr []value.Field
-	same      []string // the columns that get the value that they have
+	respelled []value.Field // numbers that change only their digits, which an ordinary put leaves alone
+	same      []string      // the columns that get the value that they have
 	movesKey  bool
 }
 
@@ -106,6 +107,9 @@ func (t *target) Update(old, next []pgtype.Value, assigned []pgquery.Assigned) e
 	}
 	if u.put != nil {
 		specs = append(specs, table.Spec{Code: table.Put, Table: tableID, Key: to, Fields: u.put})
+	}
+	if u.respelled != nil {
+		specs = append(specs, table.Spec{Code: table.Put, Table: tableID, Key: to, Fields: u.respelled, Literal: true, Flags: table.Exact})
 	}
 	if u.incr != nil {
 		specs = append(specs, table.Spec{Code: table.Incr, Table: tableID, Key: to, Fields: u.incr})
@@ -138,6 +142,8 @@ func (t *target) compareColumn(u *rowUpdate, a pgquery.Assigned, old, next []pgt
 		}
 	case isKey:
 		u.movesKey = true
+	case value.IsNumber(after) && value.Equal(before, after):
+		u.respelled = append(u.respelled, value.Field{Name: name, Enc: after})
 	default:
 		if added := difference(before, after); a.IsAddition && added != nil {
 			u.incr = append(u.incr, value.Field{Name: name, Enc: added})

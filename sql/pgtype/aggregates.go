@@ -79,7 +79,7 @@ func (l library) addAggregates() {
 
 	for name, direction := range map[string]int{"min": -1, "max": 1} {
 		extreme := fold(func(c *Call, best, next Value) Value {
-			// Of equal values that look different, such as 1.0 and 1.00, the last counts, but the first char(n).
+			// Of equal values such as 1.0 and 1.00 the last counts, except for char(n).
 			order := compare(c.Result, best, next)
 			if order == direction || order == 0 && c.Result == BPChar {
 				return best

@@ -3,6 +3,7 @@ package pgtype
 import (
 	"fmt"
 	"slices"
+	"sort"
 	"strings"
 
 	"aergo/sql/pgparse"
@@ -33,6 +34,9 @@ func (l library) addArrays() {
 		return joined
 	}), element, array).withNulls()
 	l.add("array_position", Int4, general(func(c *Call, v []Value) Value {
+		if len(v) > 2 && v[2] == nil && optional(v, 0, Array{}).length() > 0 && (v[1] != nil || positionsOf(c, v).length() > 0) {
+			panic(pgparse.Errorf(codeNullNotAllowed, "initial position must not be null"))
+		}
 		from := optional[int64](v, 2, -1<<31)
 		positions := positionsOf(c, v).Elements
 		return ArrayOf(positions...).At(int64(slices.IndexFunc(positions, func(at Value) bool { return at.(int64) >= from }) + 1))
@@ -49,6 +53,9 @@ func (l library) addArrays() {
 		return a.Slice(a.Lower, a.upper()-n)
 	}), AnyArray, Int4)
 
+	l.add("array_fill", AnyArray, general(fillArray), AnyElement, Int4Array).withNulls()
+	l.add("width_bucket", Int4, general(countThresholds), AnyCompatible, AnyCompatibleArray)
+
 	contains := general(func(c *Call, v []Value) bool { return countShared(c, v) == v[1].(Array).length() })
 	l.add("@>", Bool, contains, AnyArray, AnyArray)
 	l.add("<@", Bool, swapped(contains), AnyArray, AnyArray)
@@ -61,6 +68,30 @@ func (l library) addArrays() {
 }
 
 func (a Array) length() int64 { return int64(len(a.Elements)) }
+
+func fillArray(_ *Call, v []Value) Array {
+	lengths, ok := v[1].(Array)
+	if !ok || slices.Contains(lengths.Elements, nil) {
+		panic(pgparse.Errorf(codeNullNotAllowed, "the dimensions of an array cannot be null"))
+	} else if lengths.length() > 1 {
+		panic(manyDimensions())
+	}
+
+	n := optional[int64](lengths.Elements, 0, 0)
+	checkElements(int(max(n, boolToInt(n < 0)*(MaxArrayElements+1))))
+	checkTextBytes(n * int64(Size(v[0])) / 8)
+	return Array{Lower: 1, Elements: slices.Repeat(v[:1], int(n))}
+}
+
+// countThresholds returns how many elements of a sorted array are not above a value.
+func countThresholds(c *Call, v []Value) int64 {
+	c.checkComparable()
+	thresholds := v[1].(Array).Elements
+	if slices.Contains(thresholds, nil) {
+		panic(pgparse.Errorf(codeNullNotAllowed, "thresholds array must not contain NULLs"))
+	}
+	return int64(sort.Search(len(thresholds), func(i int) bool { return compare(c.element, v[0], thresholds[i]) < 0 }))
+}
 
 func concatenateArrays(first, second Value) Value {
 	a, _ := first.(Array)

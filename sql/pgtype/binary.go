@@ -46,6 +46,9 @@ func appendBinary(dst []byte, env *Env, t Type, v Value) []byte {
 	case bool:
 		return append(dst, byte(boolToInt(v)))
 	case float64:
+		if math.IsNaN(v) {
+			v = math.Float64frombits(0x7ff8 << 48) // Go's own has another payload
+		}
 		if t == Float4 {
 			return order.AppendUint32(dst, math.Float32bits(float32(v)))
 		}

@@ -47,6 +47,11 @@ func (l library) addBytes() {
 		return int64(data[at])
 	}), Bytea, Int4)
 
+	unsupported := func(c *Call, _ []Value) (Value, error) {
+		return nil, pgparse.Unsupported("%s of bytea", c.Function.Name)
+	}
+	l.add("btrim ltrim rtrim", Bytea, unsupported, Bytea, Bytea)
+	l.add("~~ !~~", Bool, unsupported, Bytea, Bytea)
 	l.add("encode", Text, dyadic(encodeBytes), Bytea, Text)
 	l.add("decode", Bytea, dyadic(decodeBytes), Text, Text)
 	l.add("convert_to", Bytea, dyadic(func(text, encoding string) []byte { return []byte(convertText(text, encoding)) }), Text, Name)

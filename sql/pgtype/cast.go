@@ -78,7 +78,10 @@ func FindCast(from, to Type, mod Mod, c Context) (Cast, error) {
 		return nil, pgparse.Errorf("42846", "cannot cast type %s to %s", from, to)
 	}
 	if from == Unknown && to == Interval { // the modifier says what the 1 in INTERVAL '1' DAY counts
-		_, last := mod.fields()
+		first, last := mod.fields()
+		if first == "minute" && last == "second" {
+			last = "minute to second"
+		}
 		convert = convertBy(func(text string) datetime.Interval { return datetime.ParseInterval(text, last) })
 	}
 	if convert = convert.then(to.fitter(mod, c)).then(to.Element().fitter(mod, c).forElements()); convert == nil {

@@ -115,10 +115,11 @@ func (l library) addDates() {
 		}), t, Text)
 		l.add("date_bin", t, ternary(binTimestamp), Interval, t, t)
 		l.add("isfinite", Bool, unary(timestamp.IsFinite), t)
-		l.add("overlaps", Bool, general(overlaps), t, t, t, t).withNulls()
+		l.addOverlaps(t)
 	}
 
-	l.add("overlaps", Bool, general(overlaps), Time, Time, Time, Time).withNulls()
+	l.addOverlaps(Time)
+	l.add("isfinite", Bool, unary(func(interval) bool { return true }), Interval)
 	l.add("isfinite", Bool, unary(datetime.Date.IsFinite), Date)
 	l.add("date_trunc", Interval, swapped(dyadic(interval.Trunc)), Text, Interval)
 	l.add("date_trunc", TimestampZ, ternary(func(unit string, at timestamp, zone string) timestamp {
@@ -128,8 +129,8 @@ func (l library) addDates() {
 	l.add("justify_hours", Interval, unary(interval.JustifyHours), Interval)
 	l.add("justify_interval", Interval, unary(interval.Justify), Interval)
 	for _, t := range [...]Type{Text, Interval} {
-		l.add("timezone", Timestamp, dyadic(func(zone Value, at timestamp) timestamp { return at.ToWall(findZone(zone)) }), t, TimestampZ)
-		l.add("timezone", TimestampZ, dyadic(func(zone Value, at timestamp) timestamp { return at.FromWall(findZone(zone)) }), t, Timestamp)
+		l.add("timezone", Timestamp, atTimeZone(timestamp.ToWall), t, TimestampZ)
+		l.add("timezone", TimestampZ, atTimeZone(timestamp.FromWall), t, Timestamp)
 	}
 
 	l.add("to_char", Text, dyadic(func(v interval, template string) Value {
@@ -149,14 +150,25 @@ func (l library) addDates() {
 		ArgNames = []string{"years", "months", "weeks", "days", "hours", "mins", "secs"}
 }
 
+func atTimeZone(shift func(timestamp, *time.Location) timestamp) evaluator {
+	return dyadic(func(zone Value, at timestamp) timestamp {
+		if !at.IsFinite() {
+			return at
+		}
+		return shift(at, findZone(zone))
+	})
+}
+
 // findZone returns the zone that a name or an interval stands for.
 func findZone(v Value) *time.Location {
 	offset, isInterval := v.(interval)
 	if !isInterval {
 		return datetime.FindZone(v.(string))
 	}
-	if offset.Months != 0 || offset.Days != 0 || max(offset.Micros, -offset.Micros) > datetime.Day {
+	if offset.Months != 0 || offset.Days != 0 {
 		panic(invalidArgument("an interval time zone must not include months or days"))
+	} else if max(offset.Micros, -offset.Micros) > datetime.Day {
+		panic(pgparse.Unsupported("a time zone that is over a day from UTC"))
 	}
 	return time.FixedZone("", int(offset.Micros/datetime.Second))
 }
@@ -191,7 +203,7 @@ func datePart(c *Call, v []Value) Value {
 		const day = 86400
 		return float64(span.Micros)/datetime.Second + 365.25*day*float64(span.Months/12) + 30*day*float64(span.Months%12) +
 			day*float64(span.Days)
-	case isEpoch:
+	case isEpoch || !n.IsFinite():
 		return n.Float()
 	}
 	whole := n.Trunc(0)
@@ -202,10 +214,19 @@ func datePart(c *Call, v []Value) Value {
 }
 
 func binTimestamp(stride interval, at, origin timestamp) timestamp {
-	if stride.Months != 0 {
+	if stride.Months != 0 && at.IsFinite() && origin.IsFinite() {
 		panic(pgparse.Errorf(pgparse.CodeUnsupported, "timestamps cannot be binned into intervals containing months or years"))
 	}
 	return at.Bin(stride, origin)
+}
+
+// addOverlaps adds OVERLAPS for periods that have an end, or a length.
+func (l library) addOverlaps(t Type) {
+	for _, first := range [...]Type{t, Interval} {
+		for _, second := range [...]Type{t, Interval} {
+			l.add("overlaps", Bool, general(overlaps), t, first, t, second).withNulls()
+		}
+	}
 }
 
 // overlaps reports whether two periods overlap. Each has its ends in either order, and one may be unknown.
@@ -213,6 +234,16 @@ func overlaps(c *Call, v []Value) Value {
 	order := func(a, b Value) int { return compare(c.Args[0], a, b) }
 	first, second := [2]Value(v[:2]), [2]Value(v[2:])
 	for _, period := range [...]*[2]Value{&first, &second} {
+		if length, ok := period[1].(interval); ok {
+			switch start := period[0].(type) {
+			case timestamp:
+				period[1] = start.Add(length, c.Env.zoneOf(c.Args[0]))
+			case datetime.Time:
+				period[1] = start.Add(length)
+			default:
+				period[1] = nil
+			}
+		}
 		if order(period[0], period[1]) > 0 {
 			period[0], period[1] = period[1], period[0]
 		}

@@ -3,7 +3,6 @@ package pgtype
 import (
 	"slices"
 	"strings"
-	"sync"
 
 	"aergo/sql/pgparse"
 )
@@ -35,7 +34,8 @@ type State interface {
 	Size() int // about how many bytes it holds
 }
 
-// Call is a function whose types are resolved for one place in a statement. It is not safe for concurrent use.
+// Call is a function whose types are resolved for one place in a statement. It is not safe for concurrent
+// use.
 type Call struct {
 	Function *Function
 	Args     []Type // to which the caller casts the arguments
@@ -110,7 +110,11 @@ func (s guardedState) Result() (v Value, err error) {
 // library holds the overloads of functions by their names, and those of operators by their symbols.
 type library map[string][]*Function
 
-var builtins = sync.OnceValue(func() library {
+var builtinLibrary = lazy[library]{}
+
+func builtins() library { return builtinLibrary.get(newLibrary) }
+
+func newLibrary() library {
 	l := library{}
 	l.addComparisons()
 	l.addIntegers()
@@ -129,7 +133,7 @@ var builtins = sync.OnceValue(func() library {
 	l.addJSONB()
 	l.addAggregates()
 	return l
-})
+}
 
 // IsAggregate reports whether a built-in function is an aggregate.
 func IsAggregate(name string) bool {

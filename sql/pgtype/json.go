@@ -4,6 +4,7 @@ import (
 	"math"
 	"slices"
 	"strconv"
+	"strings"
 
 	"aergo/sql/pgparse"
 	"aergo/sql/pgtype/numeric"
@@ -73,9 +74,11 @@ func (l library) addJSON(t Type) {
 		l.addRows(prefix+"each"+suffixes[1], RecordType, itemRows(pgjson.Object, result), t).Columns = []Field{{"key", Text}, {"value", result}}
 	}
 
-	l.addElements(prefix+"object_keys", Text, func(_ *Call, v []Value) Array { return ArrayOf(treeOfKind(v[0], pgjson.Object).Keys...) }, t)
+	l.addElements(prefix+"object_keys", Text, func(_ *Call, v []Value) Array {
+		return ArrayOf(treeOfKind(treeOf(v[0]), pgjson.Object).Keys...)
+	}, t)
 	l.add(prefix+"array_length", Int4, unary(func(v Value) int64 { return int64(len(treeOfKind(v, pgjson.Array).Items)) }), t)
-	l.add(prefix+"typeof", Text, unary(func(v Value) string { return treeOf(v).Kind.String() }), t)
+	l.add(prefix+"typeof", Text, unary(func(v Value) string { return kindOf(v).String() }), t)
 	l.add(prefix+"strip_nulls", t, unary(func(v Value) Value { return t.fromJSONText(treeOf(v).StripNulls().Append(nil, ",", ":")) }), t)
 
 	toJSON := general(func(c *Call, v []Value) Value { return t.fromJSONText(appendJSON(nil, c.Env, c.Args[0], v[0])) })
@@ -89,16 +92,27 @@ func (l library) addJSON(t Type) {
 }
 
 func treeOfKind(v Value, kind pgjson.Kind) *pgjson.Node {
-	n := treeOf(v)
-	if n.Kind != kind {
-		panic(invalidArgument("the function needs a JSON %s, and got a JSON %s", kind, n.Kind))
+	if kindOf(v) != kind {
+		panic(invalidArgument("the function needs a JSON %s, and got a JSON %s", kind, kindOf(v)))
 	}
-	return n
+	return treeOf(v)
+}
+
+// kindOf returns the kind of a json or a jsonb. It does not decode a string, which could fail.
+func kindOf(v Value) pgjson.Kind {
+	if text, ok := v.(string); ok && strings.HasPrefix(strings.TrimLeft(text, spaces), `"`) {
+		return pgjson.String
+	}
+	return treeOf(v).Kind
 }
 
 func itemRows(kind pgjson.Kind, result Type) rowSource {
 	return func(_ *Call, v []Value, yield func([]Value) bool) error {
-		n := treeOfKind(v[0], kind)
+		document := v[0]
+		if kind == pgjson.Object || result == Text { // these decode strings, and so fail on a bad one first
+			document = treeOf(document)
+		}
+		n := treeOfKind(document, kind)
 		for i, item := range n.Items {
 			row := []Value{result.fromTree(item)}
 			if kind == pgjson.Object {
@@ -198,9 +212,7 @@ func appendSeparator(dst []byte, item int, separator string) []byte {
 // appendJSONMember appends the arguments at some place and the next as a key and its value.
 func (c *Call) appendJSONMember(dst []byte, v []Value, at int) []byte {
 	t := c.Args[at]
-	if v[at] == nil && c.Result == JSON && c.Function.NewState == nil {
-		panic(pgparse.Errorf(codeNullNotAllowed, "the key of a JSON object must not be null"))
-	} else if v[at] == nil || t == JSON || t == JSONB || t == RecordType || t.Element() != 0 {
+	if v[at] == nil || t == JSON || t == JSONB || t == RecordType || t.Element() != 0 {
 		panic(invalidArgument("the key of a JSON object must be a scalar, and not null"))
 	}
 	key := appendJSON(nil, c.Env, t, v[at])

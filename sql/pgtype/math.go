@@ -152,7 +152,7 @@ func widthBucket(c *Call, v []Value) int64 {
 		x, low, high := v[0].(float64), v[1].(float64), v[2].(float64)
 		return min(int64(float64(count)*((x-low)/(high-low))), count-1) + 1
 	}
-	return Int4.roundNumeric(x.Sub(low).Mul(numeric.Int(count)).Div(high.Sub(low))) + 1
+	return Int4.roundNumeric(x.Sub(low).Mul(numeric.Int(count)).Quo(high.Sub(low)).Floor()) + 1
 }
 
 func isInf(f float64) bool { return math.IsInf(f, 0) }

@@ -13,11 +13,15 @@ import (
 const missingFunctions = "pg_ ts_ txid_ lo_ xml_ xpath range_ enum_ inet_ jsonb_path_ json_populate_ jsonb_populate_ json_to_ jsonb_to_ " +
 	"to_tsvector to_tsquery plainto_tsquery websearch_to_tsquery setweight daterange tsrange tstzrange numrange int4range int8range " +
 	"isempty normalize unistr to_ascii convert setseed timeofday current_time timetz point host get_bit set_bit jsonb_set_lax " +
+	"to_number json_object jsonb_object set_byte bit_count gen_random_bytes " +
 	"sind cosd tand cotd asind acosd atand atan2d xmlagg"
 
 // FindFunction resolves a call among the built-in functions and more, which have the same name.
 func FindFunction(name string, args []Type, more ...*Function) (*Call, error) {
 	calls := choose(slices.Concat(more, builtins()[name]), args)
+	if name == "trunc" && slices.Equal(args, []Type{Unknown}) { // Postgres also has one for addresses
+		calls = append(calls, nil)
+	}
 	if len(calls) == 1 {
 		return calls[0].finish()
 	}
@@ -81,7 +85,8 @@ func FindOperator(name string, left, right Type) (*Call, error) {
 	if left != 0 {
 		signature = left.String() + " " + signature
 	}
-	if len(calls) > 1 {
+	mayMeanRange := name == "@>" && left == Unknown || name == "<@" && right == Unknown
+	if len(calls) > 1 || mayMeanRange {
 		return nil, ambiguous("operator is not unique: %s", signature)
 	} else if name == "@@" || name == "@?" {
 		return nil, pgparse.Unsupported("the operator %s", signature)

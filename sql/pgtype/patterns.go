@@ -35,7 +35,16 @@ func (l library) addPatterns() {
 		groups := matchGroups(c, v, optional(v, 2, ""))
 		return orNull(groups, groups.Elements != nil)
 	}), Text, Text, Text).withOptional(1)
-	l.add("regexp_replace", Text, general(replaceMatches), Text, Text, Text, Text).withOptional(1)
+	l.add("regexp_replace", Text, general(func(c *Call, v []Value) string {
+		return replaceMatches(c, v, optional(v, 3, ""), 0, -1)
+	}), Text, Text, Text, Text).withOptional(1)
+	l.add("regexp_replace", Text, general(func(c *Call, v []Value) string {
+		start, occurrence := searchStart([]Value{v[0], v[1], v[3]}), int64(-1)
+		if len(v) > 4 {
+			occurrence = atLeast(v, 4, 0)
+		}
+		return replaceMatches(c, v, optional(v, 5, ""), start, occurrence)
+	}), Text, Text, Text, Int4, Int4, Text).withOptional(2)
 	l.add("regexp_count", Int4, general(countMatches), Text, Text, Int4, Text).withOptional(2)
 	l.add("regexp_substr", Text, general(matchedText), Text, Text, Int4, Int4, Text, Int4).withOptional(4)
 	l.add("regexp_instr", Int4, general(matchPosition), Text, Text, Int4, Int4, Int4, Text, Int4).withOptional(5)
@@ -95,13 +104,18 @@ func allMatchGroups(c *Call, v []Value) (all Array) {
 	return all
 }
 
-func replaceMatches(c *Call, v []Value) string {
+// replaceMatches replaces one occurrence from a byte offset on, or with 0 all. With -1 the flags decide.
+func replaceMatches(c *Call, v []Value, flags string, start int, occurrence int64) string {
 	text, with := v[0].(string), v[2].(string)
-	flags, isGlobal := cutGlobalFlag(optional(v, 3, ""))
+	flags, isGlobal := cutGlobalFlag(flags)
+	isGlobal = occurrence == 0 || isGlobal && occurrence < 0
 
 	var out []byte
 	end, work := 0, 0
-	for match := range c.compile(v[1].(string), flags).All(text, 0) {
+	for match := range c.compile(v[1].(string), flags).All(text, start) {
+		if occurrence--; occurrence > 0 {
+			continue
+		}
 		out = expandGroups(append(out, text[end:match[0]]...), with, text, match)
 		work += len(with)
 		checkTextBytes(max(len(out), work))

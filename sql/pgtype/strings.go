@@ -197,7 +197,9 @@ func leftOf(text string, n int64) string {
 }
 
 func rightOf(text string, n int64) string {
-	if n >= 0 {
+	if n == math.MinInt32 { // whose negation overflows in Postgres
+		return text
+	} else if n >= 0 {
 		n -= countRunes(text)
 	}
 	return text[runeOffset(text, -n):]
@@ -350,6 +352,9 @@ func formatNumber(c *Call, v []Value) string {
 	case int64:
 		return numeric.Int(n).Format(template, 0)
 	case float64:
+		if n == 0 && math.Signbit(n) { // which keeps its sign
+			n = -1e-300
+		}
 		return numeric.FromFloat(n, 60, 64).Format(template, map[Type]int{Float4: 6, Float8: 15}[c.Args[0]])
 	}
 	return v[0].(numeric.Number).Format(template, 0)

@@ -136,7 +136,22 @@ type typeEntry struct {
 	element Type
 }
 
-var typeEntries = sync.OnceValue(func() map[Type]typeEntry {
+// lazy holds a table that is built at its first use, so that a command which needs none starts quickly.
+type lazy[T any] struct {
+	once  sync.Once
+	table T
+}
+
+func (l *lazy[T]) get(build func() T) T {
+	l.once.Do(func() { l.table = build() })
+	return l.table
+}
+
+var typeIndex = lazy[map[Type]typeEntry]{}
+
+func typeEntries() map[Type]typeEntry { return typeIndex.get(indexTypes) }
+
+func indexTypes() map[Type]typeEntry {
 	all := map[Type]typeEntry{}
 	for _, b := range builtin {
 		all[b.OID] = typeEntry{b, map[Type]Type{Int2Vector: Int2, OIDVector: OID}[b.OID]}
@@ -145,7 +160,7 @@ var typeEntries = sync.OnceValue(func() map[Type]typeEntry {
 		}
 	}
 	return all
-})
+}
 
 // Types returns all types except array types.
 func Types() []Info { return slices.Clone(builtin[:]) }

@@ -89,7 +89,7 @@ func (t Timestamp) Sub(u Timestamp) Interval {
 // the length of the earlier timestamp's month.
 func (t Timestamp) Age(u Timestamp, zone *time.Location) Interval {
 	if !t.IsFinite() || !u.IsFinite() {
-		panic(outOfRange("timestamp"))
+		panic(pgparse.Unsupported("age of an infinite timestamp"))
 	} else if t < u {
 		return u.Age(t, zone).Neg()
 	}
@@ -153,7 +153,7 @@ func (v Interval) Scale(scale func(float64) float64) Interval {
 	roundMicro := func(f float64) float64 { return math.RoundToEven(f*1e6) / 1e6 }
 	months, monthFraction := math.Modf(scale(float64(v.Months)))
 	days, dayFraction := math.Modf(scale(float64(v.Days)))
-	if !(math.Abs(months) <= math.MaxInt32 && math.Abs(days) <= math.MaxInt32) {
+	if !(math.Abs(months) <= -math.MinInt32 && math.Abs(days) <= -math.MinInt32) {
 		panic(outOfRange("interval"))
 	}
 

@@ -2,67 +2,55 @@ package datetime
 
 import (
 	"math"
-	"slices"
-	"strconv"
 	"strings"
 	"time"
 
 	"aergo/sql/pgparse"
 )
 
-// maxInputBytes bounds the text of a date or an interval.
-const maxInputBytes = 256
+// This file reads dates and times as the appendix "Date/Time Input Interpretation" of Postgres' manual
+// describes: each token takes its meaning from its shape, and from the parts that earlier tokens have given.
 
-func isDigit(c byte) bool  { return c >= '0' && c <= '9' }
-func isLetter(c byte) bool { return c|0x20 >= 'a' && c|0x20 <= 'z' }
-func isSpace(c byte) bool  { return c == ' ' || c >= '\t' && c <= '\r' }
+// partSet is a set of the parts of a timestamp. A text may give each part once.
+type partSet uint16
 
-// span returns how many bytes at the start of a text pass a test.
-func span(text string, passes func(byte) bool) int {
-	n := 0
-	for n < len(text) && passes(text[n]) {
-		n++
-	}
-	return n
-}
+const (
+	hasYear partSet = 1 << iota
+	hasMonth
+	hasDay
+	hasClock
+	hasZone
+	hasMeridiem
+	hasEra
+	hasWeekday
 
-func isNumber(text string) bool { return text != "" && span(text, isDigit) == len(text) }
+	hasDate = hasYear | hasMonth | hasDay
+)
 
-// monthNamed returns the month with a full or short name in lower case, or 0.
-func monthNamed(word string) int {
-	for m := time.January; m <= time.December; m++ {
-		if strings.EqualFold(word, m.String()) || strings.EqualFold(word, m.String()[:3]) || word == "sept" && m == time.September {
-			return int(m)
-		}
-	}
-	return 0
-}
-
-func isWeekday(word string) bool {
-	for d := time.Sunday; d <= time.Saturday; d++ {
-		if strings.EqualFold(word, d.String()) || strings.EqualFold(word, d.String()[:3]) {
-			return true
-		}
-	}
-	return word == "tues" || word == "weds" || word == "thur" || word == "thurs"
-}
-
-// reader collects the parts of a date and a time, which may come in many orders.
+// reader collects the parts of a date and a time.
 type reader struct {
 	text, typeName string
 	now            Timestamp // on the session's wall clock
+	isTimeOnly     bool      // the type is time, so that 1230 is no year
+	isDayFirst     bool
 
-	numbers    []string // of the date, in their order
-	month      int      // if it is given by name
-	isTimeOnly bool     // the type is time, so that 1230 is no year
-	isDayFirst bool
-	hasDate    bool
-	date       Date
-	hasClock   bool
-	clock      Time
-	meridiem   string
-	isBC       bool
-	zone       *time.Location
+	parts                       partSet
+	year, month, day, dayOfYear int
+	hour, minute, second        int
+	fraction                    float64
+	isShortYear, isBC, isPM     bool
+	isMonthNamed, isComputed    bool   // isComputed: the date is today's or a Julian day
+	label                       string // "t" or "j", if the last token was that
+	zone                        *time.Location
+
+	date  Date
+	clock Time
+}
+
+func (r *reader) require(isValid bool) {
+	if !isValid {
+		panic(r.invalid())
+	}
 }
 
 func (r *reader) invalid() error {
@@ -70,205 +58,271 @@ func (r *reader) invalid() error {
 		WithHint("write a date and time as 2026-01-31 14:30:00+01")
 }
 
-func (r *reader) overflow() error {
-	return pgparse.Errorf(codeOverflow, "date/time field value out of range: %.80q", r.text)
+func (r *reader) requireRange(isInRange bool) {
+	if !isInRange {
+		panic(pgparse.Errorf(codeOverflow, "date/time field value out of range: %.80q", r.text))
+	}
 }
 
-func (r *reader) number(digits string) int {
-	if !isNumber(digits) {
-		panic(r.invalid())
-	}
-	n, err := strconv.ParseInt(digits, 10, 32)
-	if err != nil {
-		panic(r.overflow())
-	}
-	return int(n)
+func (r *reader) has(parts partSet) bool { return r.parts&parts == parts }
+
+func (r *reader) claim(parts partSet) {
+	r.require(r.parts&parts == 0)
+	r.parts |= parts
 }
 
-// scan reads all fields of the text.
+// scan reads all tokens of the text, and sets date and clock.
 func (r *reader) scan() {
-	if len(r.text) > maxInputBytes {
-		panic(r.invalid())
-	}
-	for rest := strings.ToLower(r.text); rest != ""; {
-		switch c := rest[0]; {
-		case isDigit(c):
-			rest = r.scanDigits(rest)
-		case isLetter(c):
-			rest = r.scanWord(rest)
-		case c == '+' || c == '-':
-			rest = r.scanOffset(rest)
-		case isSpace(c) || strings.IndexByte(`,()"'/;`, c) >= 0:
-			rest = rest[1:]
+	tokens, ok := tokenize(r.text)
+	r.require(ok)
+	for i, t := range tokens {
+		label := r.label
+		r.label = ""
+		leadsTime := i == 0 && len(tokens) > 1 && (tokens[1].kind == clockToken || tokens[len(tokens)-1].kind == dateToken)
+		switch {
+		case label == "j":
+			r.readJulianDay(t)
+		case t.kind == clockToken:
+			r.readClock(t.text)
+		case t.kind == numberToken:
+			r.readDigits(t.text, label == "t")
+		case t.kind == dateToken && label == "" && (leadsTime || !r.isTimeOnly && !r.has(hasMonth|hasDay)):
+			r.readDate(t.text)
+		case t.kind == dateToken:
+			r.readZoned(t.text, label == "t")
+		case label != "":
+			panic(r.invalid())
+		case t.kind == signedToken:
+			r.readOffset(t.text)
 		default:
-			panic(r.invalid())
+			r.readWord(t.text)
 		}
 	}
-
-	if r.meridiem != "" {
-		if r.clock >= 13*Hour {
-			panic(r.overflow())
-		}
-		if r.clock %= 12 * Hour; r.meridiem == "pm" {
-			r.clock += 12 * Hour
-		}
-	}
-	if len(r.numbers) > 0 || r.month != 0 {
-		r.assembleDate()
-	}
-}
-
-func (r *reader) dateParts() int { return len(r.numbers) + min(r.month, 1) }
-
-func (r *reader) scanDigits(text string) (rest string) {
-	n := span(text, isDigit)
-	var next byte
-	if n < len(text) {
-		next = text[n]
-	}
-
-	isCompactClock := (r.dateParts() == 3 || r.hasDate || r.isTimeOnly) && (n == 4 || n == 6) && (next != '-' || !r.isTimeOnly)
-	switch {
-	case next == ':':
-		n = span(text, func(c byte) bool { return isDigit(c) || c == ':' || c == '.' })
-		r.setClock(strings.Split(text[:n], ":"))
-	case isCompactClock:
-		digits := n
-		n = span(text, func(c byte) bool { return isDigit(c) || c == '.' })
-		if digits == 4 && n > digits {
-			panic(r.invalid())
-		}
-		r.setClock([]string{text[:2], text[2:4], "0" + text[4:n]})
-	case next == '-' || next == '/' || next == '.':
-		hasName := n+1 < len(text) && isLetter(text[n+1])
-		n = span(text, func(c byte) bool { return isDigit(c) || c == next || hasName && isLetter(c) })
-		r.addDateParts(text[:n], next)
-	case n >= 6 && r.dateParts() == 0:
-		r.numbers = append(r.numbers, text[:n-4], text[n-4:n-2], text[n-2:n])
-		if n == 6 { // the short year comes first here
-			r.numbers[0] = strconv.Itoa(widenYear(r.number(text[:2])))
-		}
-	default:
-		r.numbers = append(r.numbers, text[:n])
-	}
-	return text[n:]
-}
-
-func (r *reader) addDateParts(text string, separator byte) {
-	for part := range strings.FieldsFuncSeq(text, func(c rune) bool { return c == rune(separator) }) {
-		if isDigit(part[0]) {
-			r.numbers = append(r.numbers, part)
-		} else if !r.setMonth(part) {
-			panic(r.invalid())
-		}
-	}
-}
-
-func (r *reader) setMonth(word string) bool {
-	month := monthNamed(word)
-	if month == 0 || r.month != 0 {
-		return false
-	}
-	r.month = month
-	return true
-}
-
-func (r *reader) setClock(parts []string) {
-	if len(parts) == 2 && strings.Contains(parts[1], ".") { // minutes and seconds
-		parts = []string{"0", parts[0], parts[1]}
-	} else if len(parts) == 2 {
-		parts = append(parts, "0")
-	}
-	if len(parts) != 3 || r.hasClock {
-		panic(r.invalid())
-	}
-
-	whole, fraction, _ := strings.Cut(parts[2], ".")
-	hour, minute, second := r.number("0"+parts[0]), r.number("0"+parts[1]), r.number("0"+whole)
-	micros, err := strconv.ParseFloat("0."+fraction, 64)
-	if err != nil {
-		panic(r.invalid())
-	}
-	r.hasClock = true
-	r.clock = Time(hour)*Hour + Time(minute)*Minute + Time(second)*Second + Time(math.RoundToEven(micros*Second))
-	if hour > 24 || minute > 59 || second > 60 || r.clock > Day {
-		panic(r.overflow())
-	}
-}
-
-func (r *reader) scanWord(text string) (rest string) {
-	n := span(text, isLetter)
-	word := text[:n]
-	if n < len(text) && strings.IndexByte("-/.", text[n]) >= 0 && monthNamed(word) != 0 {
-		end := span(text, func(c byte) bool { return isDigit(c) || isLetter(c) || c == text[n] })
-		r.addDateParts(text[:end], text[n])
-		return text[end:]
-	}
-
-	switch word {
-	case "t", "at", "on", "ad":
-	case "am", "pm":
-		r.meridiem = word
-	case "bc":
-		r.isBC = true
-	case "allballs":
-		r.setClock([]string{"0", "0"})
-	case "today", "tomorrow", "yesterday":
-		today, _ := r.now.Split()
-		r.setDate(today + map[string]Date{"tomorrow": 1, "yesterday": -1}[word])
-	default:
-		if r.setMonth(word) || isWeekday(word) {
-			break
-		}
-		n = span(text, func(c byte) bool { return isLetter(c) || isDigit(c) || strings.IndexByte("/_+-:", c) >= 0 })
-		zone := abbreviatedZone(text[:n])
-		if zone == nil {
-			zone = namedZone(text[:n])
-		}
-		if zone == nil && strings.Contains(text[:n], "/") {
-			panic(unknownZone(text[:n]))
-		}
-		r.setZone(zone)
-	}
-	return text[n:]
+	r.require(r.label != "t")
+	r.finishDate()
+	r.finishClock()
 }
 
 func (r *reader) setDate(date Date) {
-	if r.hasDate {
-		panic(r.invalid())
+	r.claim(hasDate)
+	r.date, r.isComputed = date, true
+}
+
+func (r *reader) readJulianDay(t token) {
+	day, rest := cutNumber(t.text)
+	r.require(t.kind == numberToken || t.kind == dateToken)
+	if rest != "" {
+		panic(pgparse.Unsupported("a Julian day with a fraction or a zone"))
 	}
-	r.date, r.hasDate = date, true
+	r.setDate(CheckDate(int64(day) - julianEpoch))
+}
+
+// readDate reads a token that has a whole date. A month's name counts first, wherever it stands.
+func (r *reader) readDate(text string) {
+	var numbers []string
+	isMonthNamed := false
+	for text != "" {
+		text = text[span(text, func(c byte) bool { return !isDigit(c) && !isLetter(c) }):]
+		n := max(span(text, isDigit), span(text, isLetter))
+		if r.require(n > 0); isDigit(text[0]) {
+			numbers = append(numbers, text[:n])
+		} else {
+			r.month, isMonthNamed = monthNamed(text[:n]), true
+			r.require(r.month != 0)
+			r.claim(hasMonth)
+		}
+		text = text[min(n+1, len(text)):]
+	}
+
+	for _, number := range numbers {
+		r.readNumber(number, isMonthNamed)
+	}
+	r.require(r.parts&^hasZone == hasDate)
+}
+
+// readDigits reads a number that stands alone. followsT says that it must be a time.
+func (r *reader) readDigits(text string, followsT bool) {
+	point := strings.IndexByte(text, '.')
+	switch {
+	case followsT || r.isTimeOnly:
+		r.readCompact(text, true)
+	case point >= 0 && r.parts&hasDate == 0:
+		r.readDate(text)
+	case point > 2, len(text) >= 6 && (r.parts&hasDate == 0 || !r.has(hasClock)):
+		r.readCompact(text, r.has(hasDate))
+	default:
+		r.readNumber(text, r.isMonthNamed)
+	}
+}
+
+// readCompact reads 20260131, 1430 or 143000.5.
+func (r *reader) readCompact(text string, isClock bool) {
+	number := func(digits string) int {
+		n, _ := cutNumber(digits)
+		return n
+	}
+	n := span(text, isDigit)
+	if !isClock && n >= 6 && n == len(text) {
+		r.claim(hasDate)
+		r.year, r.month, r.day = number(text[:n-4]), number(text[n-4:n-2]), number(text[n-2:])
+		r.isShortYear = n == 6
+		return
+	}
+
+	r.require(n == 4 || n == 6)
+	r.claim(hasClock)
+	r.hour, r.minute, r.second = number(text[:2]), number(text[2:4]), number(text[4:n])
+	r.fraction, _ = parseFraction(text[n:])
+}
+
+// readNumber gives a number to the next part of the date. The year comes first if it has over two digits.
+func (r *reader) readNumber(text string, isMonthNamed bool) {
+	n, rest := cutNumber(text)
+	r.requireRange(n < math.MaxInt32)
+	r.require(rest != text)
+	if rest != "" {
+		r.fraction, _ = parseFraction(rest)
+	}
+
+	known, isLong := r.parts&hasDate, len(text) > 2
+	switch {
+	case known == hasDate:
+		r.readCompact(text, true)
+	case known == hasYear && len(text) == 3 && n >= 1 && n <= 366:
+		r.claim(hasMonth | hasDay)
+		r.month, r.day, r.dayOfYear = 1, 1, n
+	case known == hasMonth|hasDay, isLong && (known == 0 || known == hasMonth && isMonthNamed):
+		r.claim(hasYear)
+		r.year, r.isShortYear = n, !isLong
+	case known == hasYear|hasMonth && isMonthNamed && isLong && r.isShortYear:
+		r.claim(hasDay)
+		r.day, r.year, r.isShortYear = r.year, n, false
+	case known&hasMonth != 0, known == 0 && r.isDayFirst:
+		r.claim(hasDay)
+		r.day = n
+	default:
+		r.claim(hasMonth)
+		r.month = n
+	}
+}
+
+// readClock reads hours and minutes, those and seconds, or minutes and seconds with a fraction.
+func (r *reader) readClock(text string) {
+	r.hour, text = cutNumber(text)
+	r.minute, text = cutNumber(text[1:])
+	if strings.HasPrefix(text, ".") {
+		r.hour, r.minute, r.second = 0, r.hour, r.minute
+	} else if text != "" {
+		r.second, text = cutNumber(text[1:])
+	}
+
+	var ok bool
+	r.fraction, ok = parseFraction(text)
+	r.require(ok)
+	r.requireRange(r.minute < 60 && r.second <= 60 && (r.isTimeOnly || r.isClockInRange()))
+	r.claim(hasClock)
+}
+
+func (r *reader) sumClock() Time {
+	return Time(r.hour)*Hour + Time(r.minute)*Minute + Time(r.second)*Second + Time(math.RoundToEven(r.fraction*Second))
+}
+
+func (r *reader) isClockInRange() bool {
+	return r.hour <= 24 && r.minute < 60 && r.second <= 60 && r.sumClock() <= Day
+}
+
+// readZoned reads a token that looks like a date but is none: a zone's name, or a time such as 143000-05.
+func (r *reader) readZoned(text string, followsT bool) {
+	if isDigit(text[0]) || followsT {
+		at := strings.IndexByte(text, '-')
+		r.require(at >= 0 && !r.has(hasClock))
+		r.readOffset(text[at:])
+		r.readCompact(text[:at], r.isTimeOnly || r.has(hasDate))
+		return
+	}
+
+	zone := namedZone(text)
+	if zone == nil {
+		panic(unknownZone(text))
+	}
+	r.setZone(zone)
 }
 
 func (r *reader) setZone(zone *time.Location) {
-	if zone == nil || r.zone != nil {
-		panic(r.invalid())
-	}
+	r.require(zone != nil)
+	r.claim(hasZone)
 	r.zone = zone
 }
 
-// scanOffset reads +1, +0130, +01:30 or +01:30:15.
-func (r *reader) scanOffset(text string) (rest string) {
-	rest = text[1+span(text[1:], isSpace):]
-	n := span(rest, func(c byte) bool { return isDigit(c) || c == ':' })
-	parts := strings.Split(rest[:n], ":")
-	if len(parts) == 1 && n > 2 {
-		parts = []string{rest[:n-2], rest[n-2 : n]}
+// readOffset reads +1, +0130, +01:30 or +01:30:15.
+func (r *reader) readOffset(text string) {
+	var minutes, seconds int
+	hours, rest := cutNumber(text[1:])
+	if rest == "" && len(text) > 3 {
+		hours, minutes = hours/100, hours%100
 	}
-	if len(parts) > 3 {
-		panic(r.invalid())
+	for _, part := range [...]*int{&minutes, &seconds} {
+		if strings.HasPrefix(rest, ":") {
+			*part, rest = cutNumber(rest[1:])
+		}
 	}
 
-	parts = append(parts, "0", "0")
-	hours, minutes, seconds := r.number(parts[0]), r.number(parts[1]), r.number(parts[2])
-	if hours > 15 || minutes > 59 || seconds > 59 {
+	isNegative := len(rest) > 1 && rest[0] == '-' && rest[1] > '0' && strings.HasSuffix(text, ":"+rest)
+	if hours > 15 || minutes > 59 || seconds > 59 || isNegative {
 		panic(pgparse.Errorf(codeZone, "time zone displacement out of range: %.80q", r.text))
 	}
+	r.require(rest == "")
 	if seconds += 3600*hours + 60*minutes; text[0] == '-' {
 		seconds = -seconds
 	}
 	r.setZone(time.FixedZone("", seconds))
-	return rest[n:]
+}
+
+func (r *reader) readWord(word string) {
+	switch word {
+	case "at", "on":
+	case "t":
+		r.require(r.isTimeOnly || r.has(hasDate))
+		r.label = "t"
+	case "j", "jd", "julian":
+		r.label = "j"
+	case "y", "m", "d", "h", "mm", "s":
+		panic(pgparse.Unsupported("the label %s in a date", word))
+	case "am", "pm":
+		r.claim(hasMeridiem)
+		r.isPM = word == "pm"
+	case "ad", "bc":
+		r.claim(hasEra)
+		r.isBC = word == "bc"
+	case "allballs":
+		r.claim(hasClock)
+		r.setZone(time.UTC)
+	case "today", "tomorrow", "yesterday":
+		today, _ := r.now.Split()
+		r.setDate(today + map[string]Date{"tomorrow": 1, "yesterday": -1}[word])
+	default:
+		r.readName(word)
+	}
+}
+
+// readName reads the name of a month, a weekday or a zone.
+func (r *reader) readName(word string) {
+	switch month := monthNamed(word); {
+	case month != 0 && !r.isTimeOnly:
+		if r.parts&(hasMonth|hasDay) == hasMonth && !r.isMonthNamed && r.month >= 1 && r.month <= 31 {
+			r.claim(hasDay) // the 31 of "31 January" was taken for a month
+			r.day = r.month
+		} else {
+			r.claim(hasMonth)
+		}
+		r.month, r.isMonthNamed = month, true
+	case isWeekday(word) && !r.isTimeOnly:
+		r.claim(hasWeekday)
+	case abbreviatedZone(word) != nil:
+		r.setZone(abbreviatedZone(word))
+	default:
+		r.setZone(namedZone(word))
+	}
 }
 
 // widenYear returns the year from 1970 to 2069 that two digits stand for.
@@ -279,40 +333,45 @@ func widenYear(year int) int {
 	return year + 1900
 }
 
-// assembleDate decides which number is the year: the first if it has over two digits, else the last.
-func (r *reader) assembleDate() {
-	if r.dateParts() == 2 && r.month == 0 && len(r.numbers[0]) > 2 && len(r.numbers[1]) == 3 { // a day of the year
-		r.setDate(CheckDate(dayNumber(r.number(r.numbers[0]), 1, r.number(r.numbers[1]))))
+func (r *reader) finishDate() {
+	if r.isComputed {
 		return
 	}
-	if r.dateParts() != 3 {
-		panic(r.invalid())
+	if r.isShortYear && !r.isBC {
+		r.year = widenYear(r.year)
+	}
+	r.requireRange(!r.has(hasYear) || r.year > 0)
+	r.requireRange(!r.has(hasMonth) || r.month >= 1 && r.month <= 12)
+	r.requireRange(!r.has(hasDay) || r.day >= 1 && r.day <= 31)
+	if !r.has(hasDate) {
+		return
 	}
 
-	last := len(r.numbers) - 1
-	yearText, others := r.numbers[last], r.numbers[:last]
-	if len(r.numbers[0]) > 2 {
-		yearText, others = r.numbers[0], r.numbers[1:]
-	} else if r.isDayFirst {
-		slices.Reverse(others)
+	if r.isBC {
+		r.year = 1 - r.year
 	}
-	year, month, day := r.number(yearText), r.month, r.number(others[last-1])
-	if month == 0 {
-		month = r.number(others[0])
+	date, ok := MakeDate(r.year, r.month, r.day)
+	r.requireRange(ok)
+	r.date = date + Date(max(r.dayOfYear-1, 0))
+}
+
+func (r *reader) finishClock() {
+	if r.has(hasMeridiem) {
+		r.requireRange(r.hour <= 12)
+		if r.hour %= 12; r.isPM {
+			r.hour += 12
+		}
+	}
+	r.clock = r.sumClock()
+	if !r.isTimeOnly {
+		return
 	}
 
-	if len(yearText) <= 2 && !r.isBC {
-		year = widenYear(year)
-	} else if year == 0 {
-		panic(r.overflow())
-	} else if r.isBC {
-		year = 1 - year
+	r.requireRange(r.isClockInRange())
+	if r.zone != nil && !r.has(hasDate) { // only a date says which offset a region has
+		_, end := time.Time{}.In(r.zone).ZoneBounds()
+		r.require(end.IsZero())
 	}
-	date, ok := MakeDate(year, month, day)
-	if !ok {
-		panic(r.overflow())
-	}
-	r.setDate(date)
 }
 
 // Session is what the meaning of a text depends on.
@@ -340,7 +399,7 @@ func (s Session) read(text, typeName string) (r reader, at Timestamp, isSpecial 
 	}
 
 	r.scan()
-	if r.isTimeOnly && !r.hasClock || !r.isTimeOnly && !r.hasDate {
+	if r.isTimeOnly && !r.has(hasClock) || !r.isTimeOnly && !r.has(hasDate) {
 		panic(r.invalid())
 	}
 	return r, 0, false

@@ -89,16 +89,18 @@ func (r *intervalReader) overflow() error {
 	return pgparse.Errorf(codeInterval, "interval field value out of range: %.80q", r.text)
 }
 
-// ParseInterval reads an interval. A last number without a unit has the unit lastUnit, such as "second".
+// ParseInterval reads an interval. A last number without a unit has the unit lastUnit, such as "second" or
+// "minute to second".
 func ParseInterval(text, lastUnit string) Interval {
 	r := intervalReader{text: text}
-	if len(text) > maxInputBytes {
+	tokens, ok := tokenize(text)
+	if !ok {
 		panic(r.invalid())
 	}
 	if rest, ok := strings.CutPrefix(text, "P"); ok && rest != "" {
 		r.readISO(rest)
 	} else {
-		r.readFields(r.split(strings.ToLower(text)), lastUnit)
+		r.readTokens(tokens, lastUnit)
 	}
 
 	if r.days != int64(int32(r.days)) {
@@ -107,52 +109,34 @@ func ParseInterval(text, lastUnit string) Interval {
 	return makeInterval(r.months, r.days, r.micros)
 }
 
-// split cuts a text into words and signed numbers, which may hold colons and dashes.
-func (r *intervalReader) split(text string) (fields []string) {
-	for text != "" {
-		sign, n := "", 1
-		if text[0] == '+' || text[0] == '-' {
-			sign, text = text[:1], strings.TrimLeft(text[1:], " ")
-			if text == "" || !isDigit(text[0]) && text[0] != '.' {
-				panic(r.invalid())
-			}
-		}
-
-		switch c := text[0]; {
-		case isLetter(c):
-			n = span(text, isLetter)
-			fields = append(fields, text[:n])
-		case isDigit(c) || c == '.':
-			n = span(text, func(c byte) bool { return isDigit(c) || c == '.' || c == ':' || c == '-' })
-			fields = append(fields, sign+text[:n])
-		case !isSpace(c) && c != '@' && c != ',':
-			panic(r.invalid())
-		}
-		text = text[n:]
-	}
-	return fields
-}
-
-// readFields goes backwards, since a unit follows its number, and a number before a time counts days.
-func (r *intervalReader) readFields(fields []string, unit string) {
+// readTokens goes backwards, since a unit follows its number, and a number before a time counts days.
+func (r *intervalReader) readTokens(tokens []token, unit string) {
 	isAgo := false
-	for _, field := range slices.Backward(fields) {
-		switch {
+	for _, t := range slices.Backward(tokens) {
+		switch field := t.text; {
 		case field == "ago":
-			isAgo = true
-		case isLetter(field[0]):
+			isAgo, unit = true, ""
+		case t.kind == wordToken:
 			if unit = unitNamed(field); unitLength(unit) == (Interval{}) {
 				panic(r.invalid())
 			}
+		case isLetter(field[0]):
+			panic(r.invalid())
 		case strings.Contains(field, ":"):
-			r.addClock(field)
+			r.addClock(field, unit == "minute to second")
 			unit = "day"
 		case strings.Contains(field[1:], "-"):
 			r.addYearsAndMonths(field)
 			unit = "month"
+		case unit == "":
+			panic(r.invalid())
 		default:
+			unit = strings.TrimPrefix(unit, "minute to ")
+			r.add(field, unit)
 			r.claim(unit)
-			if r.add(field, unit); unit == "hour" {
+			if _, fraction, _ := strings.Cut(field, "."); unit == "second" && strings.Trim(fraction, "0") != "" {
+				r.claim("millisecond", "microsecond")
+			} else if unit == "hour" {
 				unit = "day"
 			}
 		}
@@ -182,44 +166,51 @@ func cutSign(field string) (sign, rest string) {
 	return "", field
 }
 
-func (r *intervalReader) addClock(field string) {
-	r.claim("hour", "minute", "second", "millisecond", "microsecond")
+// addClock reads 4:05 or 4:05:06.5. As in Postgres, it replaces the time that fractions after it have left.
+func (r *intervalReader) addClock(field string, endsWithSeconds bool) {
 	sign, field := cutSign(field)
 	parts := strings.Split(field, ":")
-	if len(parts) == 2 && strings.Contains(parts[1], ".") {
+	if len(parts) == 2 && (endsWithSeconds || strings.Contains(parts[1], ".")) {
 		parts = []string{"0", parts[0], parts[1]}
 	}
-	if len(parts) > 3 || !isNumber(parts[0]) || !isNumber(parts[1]) {
-		panic(r.invalid())
+	for i, part := range parts {
+		_, rest := cutNumber(part)
+		if _, ok := parseFraction(rest); !ok || i < 2 && rest != "" || i > 2 {
+			panic(r.invalid())
+		}
 	}
 
+	r.micros = 0
 	for i, part := range parts {
-		if n, _ := strconv.ParseFloat(part, 64); i > 0 && n >= float64(59+i) {
+		if n, _ := cutNumber(part); i > 0 && n >= 59+i && sign == "" {
 			panic(r.overflow())
+		} else if i > 0 && n >= 59+i {
+			panic(r.invalid())
 		}
-		r.add(sign+part, [...]string{"hour", "minute", "second"}[i])
+		r.add(sign+"0"+part, [...]string{"hour", "minute", "second"}[i])
 	}
+	r.claim("hour", "minute", "second", "millisecond", "microsecond")
 }
 
 func (r *intervalReader) addYearsAndMonths(field string) {
-	r.claim("month")
 	sign, field := cutSign(field)
 	years, months, _ := strings.Cut(field, "-")
-	if !isNumber(years) || !isNumber(months) {
+	n, rest := cutNumber(strings.TrimPrefix(months, "-"))
+	if isNumber(years) && (n > 11 || n > 0 && months[0] == '-') {
+		panic(r.overflow())
+	} else if !isNumber(years) || rest != "" {
 		panic(r.invalid())
 	}
-	if n, _ := strconv.Atoi(months); n > 11 {
-		panic(r.overflow())
-	}
 	r.add(sign+years, "year")
-	r.add(sign+months, "month")
+	r.add(sign+strconv.Itoa(n), "month")
+	r.claim("month")
 }
 
 // add adds so many of a unit. A fraction of a year becomes months, and other fractions days and time.
 func (r *intervalReader) add(number, unit string) {
 	sign, number := cutSign(number + " ")
 	wholeText, fractionText, _ := strings.Cut(strings.TrimSpace(number), ".")
-	if !isNumber(wholeText + fractionText) {
+	if !isNumber(wholeText+fractionText) && number != ". " {
 		panic(r.invalid())
 	}
 	whole, err := strconv.ParseInt(sign+"0"+wholeText, 10, 64)
@@ -259,6 +250,10 @@ func (r *intervalReader) add(number, unit string) {
 
 // readISO reads what follows the P in P1Y2M3DT4H5M6S.
 func (r *intervalReader) readISO(text string) {
+	if strings.Contains(text, ":") || spanOf(text, "-") == len(text) {
+		panic(pgparse.Unsupported("intervals in the alternative format of ISO 8601"))
+	}
+
 	letters, units := "YMWD", []string{"year", "month", "week", "day"}
 	for text != "" {
 		if text[0] == 'T' {

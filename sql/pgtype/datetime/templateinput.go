@@ -192,6 +192,9 @@ func (r *templateReader) result() (Date, Time) {
 	if !ok || v["HH"] > 23 || v["MI"] > 59 || v["SS"] > 59 || micros >= Second {
 		panic(r.overflow())
 	}
+	if v["TZH"] > 15 || v["TZM"] > 59 {
+		panic(pgparse.Errorf(codeZone, "time zone displacement out of range: %.80q", r.text))
+	}
 	return date, Time(v["HH"])*Hour + Time(v["MI"])*Minute + Time(v["SS"])*Second + Time(micros)
 }
 
@@ -205,9 +208,6 @@ func ToDate(text, template string) Date {
 func ToTimestamp(text, template string, zone *time.Location) Timestamp {
 	r := readByTemplate(text, template)
 	date, clock := r.result()
-	if r.values["TZH"] > 15 || r.values["TZM"] > 59 {
-		panic(pgparse.Errorf(codeZone, "time zone displacement out of range: %.80q", text))
-	}
 	if _, hasMinutes := r.values["TZM"]; hasMinutes || r.values["sign"] != 0 {
 		zone = time.FixedZone("", cmp.Or(r.values["sign"], 1)*(3600*r.values["TZH"]+60*r.values["TZM"]))
 	}

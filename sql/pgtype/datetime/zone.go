@@ -13,13 +13,14 @@ import (
 )
 
 // zones caches the zones of the IANA database by their names in lower case.
-var zones sync.Map
+var zones = sync.Map{}
 
 // abbreviations lists the common names of fixed offsets, each with its minutes east of UTC.
 const abbreviations = " z:0 zulu:0 ut:0 utc:0 uct:0 gmt:0 wet:0 bst:60 cet:60 cest:120 met:60 mest:120 mez:60 mesz:120" +
 	" eet:120 eest:180 msk:180 ist:120 sast:120 wat:60 eat:180 pkt:300 hkt:480 sgt:480 jst:540 kst:540 awst:480 acst:570 acdt:630" +
 	" aest:600 aedt:660 nzst:720 nzdt:780 nst:-210 ndt:-150 ast:-240 adt:-180 brt:-180 est:-300 edt:-240 cst:-360 cdt:-300" +
-	" mst:-420 mdt:-360 pst:-480 pdt:-420 akst:-540 akdt:-480 hst:-600 "
+	" mst:-420 mdt:-360 pst:-480 pdt:-420 akst:-540 akdt:-480 hst:-600" +
+	" cast:570 mmt:390 myt:480 npt:345 pht:480 ict:420 idt:180 irt:210 uyt:-180 pet:-300 cot:-300 bot:-240 "
 
 func abbreviatedZone(name string) *time.Location {
 	_, rest, ok := strings.Cut(abbreviations, " "+strings.ToLower(name)+":")
@@ -49,7 +50,8 @@ func namedZone(name string) *time.Location {
 	}
 	area, city, _ := strings.Cut(string(titled), "/")
 	upper := strings.ToUpper
-	for _, spelling := range [...]string{string(titled), name, upper(name), area + "/" + upper(city), upper(area) + "/" + city} {
+	particles := strings.NewReplacer("-Au-", "-au-", "_Es_", "_es_", "_Of_", "_of_", "Mcm", "McM")
+	for _, spelling := range [...]string{particles.Replace(string(titled)), name, upper(name), area + "/" + upper(city), upper(area) + "/" + city} {
 		if zone, err := time.LoadLocation(spelling); err == nil {
 			zones.Store(key, zone)
 			return zone

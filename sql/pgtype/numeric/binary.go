@@ -29,8 +29,12 @@ func AppendBinary(dst []byte, a Number) []byte {
 		sign = signNegative
 	}
 
+	scale := a.Scale()
+	if sign == signInfinity || sign == signNegativeInfinity {
+		scale = 32 // as Postgres sends it
+	}
 	groups, weight := a.groups()
-	for _, n := range append([]int{len(groups), weight, sign, a.Scale()}, groups...) {
+	for _, n := range append([]int{len(groups), weight, sign, scale}, groups...) {
 		dst = binary.BigEndian.AppendUint16(dst, uint16(n))
 	}
 	return dst

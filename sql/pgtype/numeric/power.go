@@ -161,7 +161,11 @@ func (a Number) inexactPower(b Number, isSmall bool) Number {
 	}
 
 	x, _ := product(0).Float64()
-	digits := int(min(max(x*math.Log10E, -1e6), 1e6))
+	if math.Abs(x) < maxExponent { // Postgres picks the scale by an estimate with eight digits
+		rough := max(8-a.logarithmDigits(), 0)
+		x = roundFloat(logarithm(a.bigFloat(rough)), rough).Mul(b).Round(rough).Float()
+	}
+	digits := int(min(max(x*0.434294481903252, -1e6), 1e6))
 	scale := chooseScale(digits, a, b)
 	if isSmall {
 		scale = chooseScale(0, a, a)

@@ -82,7 +82,7 @@ func (t *template) cells(rounded Number) []byte {
 	}
 
 	firstZero := strings.IndexByte(t.digits, '0')
-	if whole == "0" && firstZero < 0 && fraction != "" && fraction[0] != '_' {
+	if whole == "0" && (firstZero < 0 || firstZero >= t.whole) && fraction != "" && fraction[0] != '_' {
 		whole = ""
 	}
 	cells := []byte(strings.Repeat(" ", t.whole-len(whole)) + whole)

@@ -1,7 +1,7 @@
 // Package pattern matches texts against Postgres' patterns: LIKE, SIMILAR TO and regular expressions.
 //
 // Regular expressions are translated for package regexp, so matching takes linear time. Back references and
-// lookaround, which that rules out, are unsupported. Functions panic with a *pgparse.Error; see pgparse.Catch.
+// lookaround, which that rules out, are unsupported. Functions panic with a *pgparse.Error.
 package pattern
 
 import (

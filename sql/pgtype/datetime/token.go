@@ -1,0 +1,145 @@
+package datetime
+
+import (
+	"strconv"
+	"strings"
+	"time"
+)
+
+// maxInputBytes bounds the text of a date or an interval.
+const maxInputBytes = 256
+
+func isDigit(c byte) bool  { return c >= '0' && c <= '9' }
+func isLetter(c byte) bool { return c|0x20 >= 'a' && c|0x20 <= 'z' }
+func isSpace(c byte) bool  { return c == ' ' || c >= '\t' && c <= '\r' }
+
+// span returns how many bytes at the start of a text pass a test.
+func span(text string, passes func(byte) bool) int {
+	n := 0
+	for n < len(text) && passes(text[n]) {
+		n++
+	}
+	return n
+}
+
+func isNumber(text string) bool { return text != "" && span(text, isDigit) == len(text) }
+
+// monthNamed returns the month with a full or short name in lower case, or 0.
+func monthNamed(word string) int {
+	for m := time.January; m <= time.December; m++ {
+		if strings.EqualFold(word, m.String()) || strings.EqualFold(word, m.String()[:3]) || word == "sept" && m == time.September {
+			return int(m)
+		}
+	}
+	return 0
+}
+
+func isWeekday(word string) bool {
+	for d := time.Sunday; d <= time.Saturday; d++ {
+		if strings.EqualFold(word, d.String()) || strings.EqualFold(word, d.String()[:3]) {
+			return true
+		}
+	}
+	return word == "tues" || word == "weds" || word == "thur" || word == "thurs"
+}
+
+// tokenKind is what the shape of a token says about it.
+type tokenKind uint8
+
+const (
+	numberToken tokenKind = iota // 20260131, 12.5
+	clockToken                   // 14:30:00
+	dateToken                    // 2026-01-31, jan-31-2026, and europe/berlin too
+	signedToken                  // +01:30, -3
+	wordToken
+)
+
+type token struct {
+	kind tokenKind
+	text string // in lower case
+}
+
+// spanOf returns how many bytes at the start of a text are digits, or one of some others.
+func spanOf(text, others string) int {
+	return span(text, func(c byte) bool { return isDigit(c) || strings.IndexByte(others, c) >= 0 })
+}
+
+const letters = "abcdefghijklmnopqrstuvwxyz"
+
+// tokenize cuts the text of a date or an interval into tokens, and reports whether it can.
+func tokenize(text string) (tokens []token, ok bool) {
+	if len(text) > maxInputBytes {
+		return nil, false
+	}
+	for rest := strings.ToLower(text); rest != ""; {
+		kind, n, sign := numberToken, 0, ""
+		switch c := rest[0]; {
+		case isDigit(c):
+			kind, n = measureDigits(rest)
+		case c == '.':
+			n = 1 + span(rest[1:], isDigit)
+		case isLetter(c):
+			kind, n = measureWord(rest)
+		case c == '+' || c == '-':
+			sign, rest = rest[:1], rest[1+span(rest[1:], isSpace):]
+			if kind, n = wordToken, span(rest, isLetter); span(rest, isDigit) > 0 {
+				kind, n = signedToken, spanOf(rest, ":.-")
+			} else if n == 0 {
+				return nil, false
+			}
+		case isSpace(c) || isSeparator(c):
+			rest = rest[1:]
+			continue
+		default:
+			return nil, false
+		}
+		tokens, rest = append(tokens, token{kind, sign + rest[:n]}), rest[n:]
+	}
+	return tokens, true
+}
+
+func measureDigits(text string) (tokenKind, int) {
+	n := span(text, isDigit)
+	if strings.HasPrefix(text[n:], ":") {
+		return clockToken, spanOf(text, ":.")
+	} else if n == len(text) || strings.IndexByte("-/.", text[n]) < 0 {
+		return numberToken, n
+	}
+
+	separator := text[n : n+1]
+	second := span(text[n+1:], isDigit)
+	switch end := n + 1 + second; {
+	case second == 0:
+		return dateToken, spanOf(text, separator+letters)
+	case separator == "." && !strings.HasPrefix(text[end:], "."):
+		return numberToken, end
+	}
+	return dateToken, spanOf(text, separator)
+}
+
+// measureWord lets punctuation continue a word, as in a zone's name. So do digits, unless it is a keyword.
+func measureWord(text string) (tokenKind, int) {
+	const keywords = " ad allballs am at bc d dow doy epoch h infinity isodow isoyear j jd julian m mm now on pm s t today " +
+		"tomorrow y yesterday "
+	n := span(text, isLetter)
+	word, next := text[:n], (text + " ")[n]
+	isKeyword := monthNamed(word) != 0 || isWeekday(word) || strings.Contains(keywords, " "+word+" ")
+	if strings.IndexByte("-/.", next) >= 0 || (next == '+' || isDigit(next)) && !isKeyword {
+		return dateToken, spanOf(text, "+-/_.:"+letters)
+	}
+	return wordToken, n
+}
+
+// cutNumber returns the number that a text begins with, which is 0 if there is none. It is at most 2^31.
+func cutNumber(text string) (n int, rest string) {
+	digits := span(text, isDigit)
+	number, _ := strconv.ParseInt("0"+text[:digits], 10, 32)
+	return int(number), text[digits:]
+}
+
+// parseFraction reads nothing, or a point and any digits, and reports whether the text is that.
+func parseFraction(text string) (float64, bool) {
+	digits, hasPoint := strings.CutPrefix(text, ".")
+	fraction, _ := strconv.ParseFloat("0."+digits, 64)
+	return fraction, text == "" || hasPoint && span(digits, isDigit) == len(digits)
+}
