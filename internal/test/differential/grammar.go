@@ -1,0 +1,68 @@
+// Package differential generates typed SQL statements, runs them on aergo and on a real PostgreSQL, and
+// compares the answers: rows, names and types of columns and parameters, command tags, and SQLSTATE codes.
+//
+// SQL leaves some things to the plan, and the generator asks for none of them. Rows are compared in order
+// only if ORDER BY is total. Where DISTINCT or min picks one of several equal values, the values are
+// first given one spelling, so that 1.0 never meets 1.00. An expression that can fail stands only where every
+// plan evaluates it.
+package differential
+
+import (
+	_ "embed"
+	"regexp"
+	"strings"
+)
+
+//go:embed grammar.txt
+var grammarText string
+
+// symbol is a type or another part of an expression. grammar.txt explains its lists.
+type symbol struct {
+	name    string
+	sqlType string // empty if the symbol is no type
+	lists   map[string][]string
+}
+
+func (s *symbol) isComparable() bool { return s.lists["key"] != nil }
+
+// grammar is the content of grammar.txt.
+type grammar struct {
+	symbols           map[string]*symbol
+	types, comparable []*symbol
+
+	placeholder, markedParam, plainNumber *regexp.Regexp
+	blanks                                *strings.Replacer
+}
+
+func loadGrammar() *grammar {
+	g := &grammar{
+		symbols:     map[string]*symbol{},
+		placeholder: regexp.MustCompile(`<([a-zA-Z]+)([=?~!]?)([0-9]?)>`),
+		markedParam: regexp.MustCompile(`\$[0-9]+§`),
+		plainNumber: regexp.MustCompile(`^-?[0-9]{1,9}(\.[0-9]+)?$`),
+		blanks:      strings.NewReplacer("∅", "", "␣", " ", "␤", "\n"),
+	}
+	var current *symbol
+	for line := range strings.Lines(grammarText) {
+		word, rest, _ := strings.Cut(strings.TrimSpace(line), " ")
+		switch rest = strings.TrimSpace(rest); word {
+		case "", "#":
+		case "==":
+			name, sqlType, _ := strings.Cut(rest, " ")
+			current = &symbol{name: name, sqlType: sqlType, lists: map[string][]string{}}
+			g.symbols[name] = current
+			if sqlType != "" {
+				g.types = append(g.types, current)
+			}
+		default:
+			current.lists[word] = append(current.lists[word], strings.Split(rest, " ; ")...)
+		}
+	}
+
+	for _, t := range g.types {
+		if t.isComparable() {
+			g.comparable = append(g.comparable, t)
+		}
+	}
+	return g
+}

@@ -1,0 +1,57 @@
+//go:build unix
+
+// Package pgcluster runs a real PostgreSQL server for a test. It needs Debian's package postgresql.
+package pgcluster
+
+import (
+	"net"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"syscall"
+	"testing"
+
+	"aergo/internal/test/loopback"
+	"aergo/internal/test/must"
+)
+
+const (
+	programs = "/usr/lib/postgresql/15/bin"
+	nobody   = 65534 // runs the server if the test runs as root, which Postgres refuses
+)
+
+// Start starts an empty server on loopback until the test ends, and returns the address of its database. Like
+// aergo, the server sorts texts by their bytes and starts in the zone UTC.
+func Start(t testing.TB) string {
+	t.Helper()
+	folder, err := os.MkdirTemp("", "postgres") //nolint:usetesting // other users cannot enter a test's folders
+	must.Do(t, err)
+	t.Cleanup(func() { _ = os.RemoveAll(folder) })
+
+	user := new(syscall.SysProcAttr)
+	if os.Getuid() == 0 {
+		user.Credential = &syscall.Credential{Uid: nobody, Gid: nobody}
+		must.Do(t, os.Chown(folder, nobody, nobody))
+	}
+	command := func(name string, args ...string) *exec.Cmd {
+		cmd := exec.Command(filepath.Join(programs, name), args...)
+		cmd.Dir, cmd.SysProcAttr, cmd.Env = folder, user, []string{"TZ=UTC"}
+		return cmd
+	}
+
+	out, err := command("initdb", "-D", "data", "-U", "ada", "-A", "trust", "-N", "-E", "UTF8", "--locale", "C.UTF-8").CombinedOutput()
+	if err != nil {
+		t.Fatalf("initdb of Debian's package postgresql: %v\n%s", err, out)
+	}
+
+	address := loopback.FreePort(t)
+	host, port, _ := net.SplitHostPort(address)
+	server := command("postgres", "-D", "data", "-h", host, "-p", port, "-k", "", "-F", "-c", "jit=off")
+	must.Do(t, server.Start())
+	t.Cleanup(func() {
+		_ = server.Process.Signal(syscall.SIGQUIT) // which also ends the server's other processes
+		_ = server.Wait()
+	})
+	must.Become(t, "Postgres is ready", func() bool { return command("pg_isready", "-h", host, "-p", port, "-U", "ada").Run() == nil })
+	return "postgres://ada@" + address + "/postgres?sslmode=disable"
+}
