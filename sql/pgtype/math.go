@@ -150,7 +150,11 @@ func widthBucket(c *Call, v []Value) int64 {
 		return Int4.checkInteger(count + 1)
 	case t == Float8:
 		x, low, high := v[0].(float64), v[1].(float64), v[2].(float64)
-		return min(int64(float64(count)*((x-low)/(high-low))), count-1) + 1
+		scaled := float64(count) * (x - low)
+		if isInf(scaled) || isInf(high-low) {
+			panic(pgparse.Unsupported("width_bucket with bounds this far apart"))
+		}
+		return int64(scaled/(high-low) + 1)
 	}
 	return Int4.roundNumeric(x.Sub(low).Mul(numeric.Int(count)).Quo(high.Sub(low)).Floor()) + 1
 }

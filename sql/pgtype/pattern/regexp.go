@@ -35,6 +35,7 @@ type translation struct {
 	source                             []byte
 	hasGreedy, hasLazy, hasAlternation bool
 	hasWordBoundary                    bool
+	ignoresCase                        bool
 	stopsAtNewline                     bool // . and [^x] match no newline
 }
 
@@ -74,6 +75,7 @@ func Compile(pattern, flags string) *Regexp {
 		}
 	}
 	re.stopsAtNewline = !strings.Contains(lines, "s")
+	re.ignoresCase = folding != ""
 	re.translate(pattern)
 
 	re.measure()
@@ -207,7 +209,7 @@ func (t *translation) translateClass(text string) (n int) {
 			n = t.translateEscape(rest, true)
 		case strings.HasPrefix(rest, "[:") && strings.Contains(rest, ":]"):
 			n = strings.Index(rest, ":]") + 2
-			t.write(namedClass(rest[:n]))
+			t.write(t.namedClass(rest[:n]))
 		case strings.HasPrefix(rest, "[.") || strings.HasPrefix(rest, "[="):
 			panic(pgparse.Unsupported("%.2s in a regular expression", rest))
 		case rest[0] == '[' || rest[0] == ']' || rest[0] == '-' && isFirst:
@@ -221,7 +223,10 @@ func (t *translation) translateClass(text string) (n int) {
 }
 
 // namedClass widens the classes that go beyond ASCII in Postgres.
-func namedClass(name string) string {
+func (t *translation) namedClass(name string) string {
+	if t.ignoresCase && (name == "[:upper:]" || name == "[:lower:]") {
+		name = "[:alpha:]"
+	}
 	switch name {
 	case "[:alpha:]":
 		return `\p{L}`
