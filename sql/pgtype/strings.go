@@ -19,7 +19,7 @@ func countRunes(text string) int64 { return int64(utf8.RuneCountInString(text)) 
 func (l library) addStrings() {
 	for names, f := range map[string]func(string) string{
 		"lower": strings.ToLower, "upper": strings.ToUpper, "initcap": capitalizeWords, "reverse": reverseText,
-		"quote_ident": pgparse.Identifier, "quote_literal": quoteLiteral,
+		"quote_ident": quoteName, "quote_literal": quoteLiteral,
 	} {
 		l.add(names, Text, unary(f), Text)
 	}
@@ -149,6 +149,19 @@ func reverseText(text string) string {
 	runes := []rune(text)
 	slices.Reverse(runes)
 	return string(runes)
+}
+
+// columnKeywords may name a column but no function or type. Postgres quotes them too.
+const columnKeywords = " between bigint bit boolean char character coalesce dec decimal exists extract float greatest grouping inout " +
+	"int integer interval least national nchar none normalize nullif numeric out overlay position precision real row setof smallint " +
+	"substring time timestamp treat trim values varchar xmlattributes xmlconcat xmlelement xmlexists xmlforest xmlnamespaces " +
+	"xmlparse xmlpi xmlroot xmlserialize xmltable "
+
+func quoteName(name string) string {
+	if pgparse.Identifier(name) == name && strings.Contains(columnKeywords, " "+name+" ") {
+		return `"` + name + `"`
+	}
+	return pgparse.Identifier(name)
 }
 
 func quoteLiteral(text string) string {
@@ -327,7 +340,7 @@ func formatArgument(verb byte, text string, isNull bool) string {
 	case verb == 'I' && isNull:
 		panic(pgparse.Errorf(codeNullNotAllowed, "null values cannot be formatted as an SQL identifier"))
 	case verb == 'I':
-		return pgparse.Identifier(text)
+		return quoteName(text)
 	case verb == 'L' && isNull:
 		return "NULL"
 	case verb == 'L':

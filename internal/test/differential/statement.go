@@ -55,9 +55,6 @@ func Round(seed uint64, count int) (setup []string, statements []Statement) {
 	return setup, statements
 }
 
-// storedTypes are the types of columns. The others come from expressions, subqueries and functions.
-const storedTypes = "big num text bool date time stamp moment bytes"
-
 // setup creates the tables items, with a column of each type; lines, with a key of two columns and with
 // constraints; notes, with a default; and two views.
 func (g *generator) setup() []string {
@@ -69,8 +66,7 @@ func (g *generator) setup() []string {
 	}
 	items := relation{"items", typed("id", "big"), []string{"id"}}
 	definitions := []string{"id bigint PRIMARY KEY"}
-	for _, name := range strings.Fields(storedTypes) {
-		t := g.symbols[name]
+	for _, t := range g.types {
 		items.columns = append(items.columns, column{"a_" + t.name, t})
 		definitions = append(definitions, "a_"+t.name+" "+t.sqlType)
 	}
@@ -83,11 +79,11 @@ func (g *generator) setup() []string {
 		"SET TIME ZONE " + g.expand("<region>", nil, scope{}),
 		"CREATE TABLE items (" + list(definitions) + ")",
 		"CREATE TABLE lines (item bigint, day date, code text UNIQUE, n bigint NOT NULL DEFAULT 1 CHECK (n > -3), " +
-			"price numeric DEFAULT 2.5, at timestamptz, PRIMARY KEY (item, day))",
+			"price numeric(8, 2) DEFAULT 2.5, at timestamptz(0), PRIMARY KEY (item, day))",
 		"CREATE TABLE notes (id bigint PRIMARY KEY, item bigint, body text DEFAULT 'none', size bigint)",
 	}
 	for _, c := range items.columns[1:] {
-		if c.of.isComparable() && g.chance(40) {
+		if c.of.isComparable() && g.chance(25) {
 			all = append(all, "CREATE INDEX ON items ("+c.name+g.maybe(30, ", id")+")")
 		}
 	}

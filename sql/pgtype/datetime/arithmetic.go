@@ -54,7 +54,7 @@ func (d Date) Sub(e Date) int64 {
 
 // Add returns the time of day an interval later.
 func (t Time) Add(v Interval) Time {
-	_, micros := floorDiv(int64(t)+v.Micros%Day, Day)
+	_, micros := floorDiv(int64(t)+v.Micros, Day) // which wraps around at 2^63, as in Postgres
 	return Time(micros)
 }
 
