@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"aergo/internal/test/must"
+	"aergo/repo"
 )
 
 // replay runs the statements of a file, each of which is followed by the answer of PostgreSQL 15.
@@ -96,6 +97,21 @@ func TestSummariesGiveTheAnswersOfSingleRows(t *testing.T) {
 		c.check(strings.Replace(sql, "@", "true", 1), want)
 	}
 	c.check("SELECT sum(n * 9223372036854775807) FROM t", "22003")
+}
+
+func TestHugeIntegersFailOnlyWhereTheyAreNamed(t *testing.T) {
+	w := newWorld(t)
+	_, err := w.repo.Execute(t.Context(), repo.ExecuteRequest{SQL: `CREATE TABLE t (id INT PRIMARY KEY, wei INT NOT NULL, note TEXT);
+		INSERT INTO t VALUES (1, 100000000000000000000, ''), (2, 100000000000000000000, ''), (3, 100000000000000000000, '')`}, nil)
+	must.Do(t, err)
+	w.connect("shop").check(
+		"SELECT wei FROM t", "22003",
+		"UPDATE t SET wei = wei + 1", "22003",
+		"UPDATE t SET wei = NULL", "23502",
+		"UPDATE t SET note = 'a' WHERE id = 1 RETURNING note", "a",
+		"UPDATE t SET wei = 5 WHERE id = 2; DELETE FROM t WHERE id = 3", "UPDATE 1; DELETE 1",
+		"SELECT wei::numeric, note FROM t", "100000000000000000000|a; 5|",
+	)
 }
 
 func TestAdditionsStayAdditions(t *testing.T) {

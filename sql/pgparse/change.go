@@ -1,6 +1,10 @@
 package pgparse
 
-import "aergo/sql/lexer"
+import (
+	"strings"
+
+	"aergo/sql/lexer"
+)
 
 func (p *parser) isChange() bool { return p.Is("insert", "update", "delete") }
 
@@ -58,14 +62,14 @@ func (p *parser) changedTable(isBare bool) *Source {
 
 // changedColumn reads the name of a column to write. That of a nested field has dots.
 func (p *parser) changedColumn() string {
-	name := p.name()
+	names := []string{p.name()}
 	for p.Accept(".") {
-		name += "." + p.label()
+		names = append(names, p.label())
 	}
 	if p.Is("[") {
 		panic(Unsupported("assignments to elements of arrays"))
 	}
-	return name
+	return strings.Join(names, ".")
 }
 
 func (p *parser) changedColumns() []string {

@@ -11,11 +11,6 @@ func (p *parser) isQuery() bool {
 	return p.Is("select", "with", "table") || p.Is("values") && p.Peek(1).Word == "("
 }
 
-// continuesQuery reports whether the next token goes on with a query that has stood in brackets.
-func (p *parser) continuesQuery() bool {
-	return p.Is("union", "intersect", "except", "order", "limit", "offset", "fetch", "for")
-}
-
 func (p *parser) query() *Query {
 	p.enter()
 	defer p.leave()

@@ -155,7 +155,8 @@ func (ch *change) assign(x *expr, column int) *expr {
 	return derive(to.Type, func() value {
 		set()
 		if isTrue(differs.eval()) {
-			err := pgparse.Errorf(pgparse.CodeInvalidText, "column %q holds integers, and %s is not one", to.Name, pgtype.Show(c.Env, x.typ, x.eval()))
+			shown := pgtype.Show(c.Env, x.typ, x.eval())
+			err := pgparse.Errorf(pgparse.CodeInvalidText, "column %q holds integers, and %s is not one", to.Name, shown)
 			panic(failure{err.WithHint("use round(), or change the column's type to numeric with ALTER TABLE")})
 		}
 		return rounded.eval()
@@ -196,10 +197,6 @@ func (ch *change) show(row []value) {
 func (ch *change) updateOrDelete(st *pgparse.Change, outer *scope) (loop, *scope) {
 	c, j := ch.compiler, ch.compiler.newJoin()
 	ch.frame = c.addTable(j, &ch.target.Relation, ch.alias).frame
-	for at := range ch.target.Columns {
-		ch.frame.read = append(ch.frame.read, at)
-	}
-	ch.frame.markRead(ch.frame.width - 1)
 	sc := &scope{parent: outer, names: c.rangeOver(ch.alias, ch.frame, ch.target.Columns).join(c.from(j, st.From, place{outer: outer}))}
 	if st.Where != nil {
 		j.where(c.boolean(c.expr(st.Where, sc.in("WHERE")), "WHERE"))
@@ -210,6 +207,7 @@ func (ch *change) updateOrDelete(st *pgparse.Change, outer *scope) (loop, *scope
 	}
 
 	return func(yield func() bool) bool {
+		ch.readWholeRows()
 		mayRepeat := st.From != nil || c.changes != nil
 		return j.run(func() bool {
 			old := ch.frame.row
@@ -226,6 +224,19 @@ func (ch *change) updateOrDelete(st *pgparse.Change, outer *scope) (loop, *scope
 			return more
 		})
 	}, sc
+}
+
+// readWholeRows adds the values that only the writer needs to those that are read. It also asks for their
+// exceptions, so that a value which fits no type of Postgres cannot fail a statement that never names it.
+func (ch *change) readWholeRows() {
+	f, n := ch.frame, len(ch.target.Columns)
+	for at := range n {
+		if !slices.Contains(f.read, at) && ch.generated == nil {
+			f.markRead(n + at)
+		}
+		f.markRead(at)
+	}
+	f.markRead(f.width - 1)
 }
 
 // assignments compiles SET. It returns a function that updates the row in the frame, and returns the new row.

@@ -160,6 +160,12 @@ func TestStatementsAreBounded(t *testing.T) {
 func FuzzStatements(f *testing.F) {
 	f.Add("SELECT (p).*, rank() OVER (ORDER BY 1) FROM people p FULL JOIN sales USING (id) GROUP BY ROLLUP (1) ORDER BY 1")
 	f.Add("WITH RECURSIVE t AS (SELECT 1 UNION SELECT 1 FROM t) INSERT INTO sales SELECT NULL FROM t RETURNING *")
+	text, err := os.ReadFile("testdata/queries.txt")
+	musttest.Do(f, err)
+	for _, block := range strings.Split(string(text), "\n\n")[1:] {
+		sql, _, _ := strings.Cut(block, "\n")
+		f.Add(sql)
+	}
 	f.Fuzz(func(t *testing.T, sql string) {
 		st, err := pgparse.Parse(sql)
 		if err != nil {

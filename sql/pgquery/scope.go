@@ -136,7 +136,7 @@ func (c *compiler) findColumn(e *pgparse.Expr, sc *scope) binding {
 		return b
 	}
 	for _, folds := range [...]bool{false, true} {
-		for skip := 0; skip < min(len(e.Names)-1, 3); skip++ { // a database and a schema may come first
+		for skip := range min(len(e.Names)-1, 3) { // a database and a schema may come first
 			if t, at := sc.findTable(e.Names[skip]); t != nil {
 				if col := findAmong(t.columns, strings.Join(e.Names[skip+1:], "."), folds); col != nil {
 					return binding{col, at}

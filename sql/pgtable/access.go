@@ -22,7 +22,8 @@ func (p prefix) terms() []int {
 // isUsable reports whether stored values can be compared with the value of a term without decoding them.
 func (t *storedTable) isUsable(term pgquery.Term) bool {
 	c := &t.Columns[term.Column]
-	return !isWordSearch(term) && isOrdered(c) && (term.Type == c.Type || isInteger(term.Type) && isInteger(c.Type) || isText(term.Type) && isText(c.Type))
+	isAlike := term.Type == c.Type || isInteger(term.Type) && isInteger(c.Type) || isText(term.Type) && isText(c.Type)
+	return isAlike && !isWordSearch(term) && isOrdered(c)
 }
 
 func (t *storedTable) prefixOf(terms []pgquery.Term, columns []int) prefix {

@@ -144,9 +144,11 @@ func (t *storedTable) IsLocked(id string) (bool, error) {
 
 // checkRow refuses a row that breaks a constraint which the table's rules do not enforce.
 func (t *target) checkRow(row []pgtype.Value) error {
-	env, row := t.db.opts.Env, row[:len(t.columns)]
-	if err := t.CheckNotNull(env, row); err != nil {
-		return err
+	env, row, exceptions := t.db.opts.Env, row[:len(t.columns)], row[len(t.columns):]
+	for i, v := range row {
+		if c := &t.Columns[i]; v == nil && c.NotNull && !c.IsHidden && exceptions[i] == nil {
+			return t.CheckNotNull(env, row)
+		}
 	}
 	for _, c := range t.checks {
 		holds, err := c.test(row)
@@ -233,7 +235,7 @@ func (t *target) load(row []pgtype.Value, tableID string, parts []key.Component)
 		case enc == nil:
 			row[column] = nil
 		case !value.IsLong(enc) || row[column] == nil:
-			if err := t.setMisfit(row, column, enc, []byte(id), false); err != nil {
+			if err := t.setMisfit(row, column, enc, []byte(id), row[len(t.columns)+column] != nil); err != nil {
 				return false, err
 			}
 		}

@@ -83,6 +83,9 @@ type rowUpdate struct {
 // Update implements pgquery.Writer. It writes only the columns that change. An addition to a number becomes
 // an incr, which merges with those of other branches.
 func (t *target) Update(old, next []pgtype.Value, assigned []pgquery.Assigned) error {
+	for _, a := range assigned {
+		next[len(t.columns)+a.Column] = nil // an exception is overwritten
+	}
 	if err := t.checkRow(next); err != nil {
 		return err
 	}
@@ -134,7 +137,7 @@ func (t *target) compareColumn(u *rowUpdate, a pgquery.Assigned, old, next []pgt
 	name, isKey := t.columns[a.Column].Name, slices.Contains(t.Table.Key, a.Column)
 
 	// An exception reads as NULL. SET price = NULL clears it, but SET price = price * 2 leaves it.
-	mayClearException := next[a.Column] == nil && !a.ReadsRow && t.exceptions != nil
+	mayClearException := next[a.Column] == nil && !a.ReadsRow && (t.exceptions != nil || old[len(t.columns)+a.Column] != nil)
 	switch {
 	case bytes.Equal(before, after) && !mayClearException:
 		if !a.IsAddition && !isKey {
