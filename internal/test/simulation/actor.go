@@ -34,14 +34,17 @@ func (a *actor) run(line string, effects ...effect) bool {
 
 // call is run for a method of the API that no command calls. The script gets a line that does the same.
 func (a *actor) call(line string, method func(r repo.API) error, effects ...effect) bool {
-	return a.perform(line, func() outcome {
-		err := a.application(a.site).WithRepository(a.ctx, method)
-		if err == nil {
-			return outcome{}
-		}
-		class := cli.Classify(a.ctx, err)
-		return outcome{exit: class.Exit, problem: class.Problem}
-	}, effects)
+	return a.perform(line, func() outcome { return a.outcomeOf(method) }, effects)
+}
+
+// outcomeOf calls a function with the actor's repository, and returns how a command would have ended.
+func (a *actor) outcomeOf(method func(r repo.API) error) outcome {
+	err := a.application(a.site).WithRepository(a.ctx, method)
+	if err == nil {
+		return outcome{}
+	}
+	class := cli.Classify(a.ctx, err)
+	return outcome{exit: class.Exit, problem: class.Problem}
 }
 
 // must is run for a command that has no reason to fail. Crashes spare it.

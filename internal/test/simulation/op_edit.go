@@ -44,7 +44,7 @@ func (a *actor) put() bool {
 
 func (a *actor) update() bool {
 	return a.writeCell(func(table, key, column, word string) string {
-		return fmt.Sprintf(`sql "UPDATE %s SET %s = '%s' WHERE id = '%s'"`, table, column, word, key)
+		return a.sqlLine("UPDATE %s SET %s = '%s' WHERE id = '%s'", table, column, word, key)
 	})
 }
 
@@ -74,7 +74,7 @@ func (a *actor) increment() bool {
 	}
 	line := fmt.Sprintf("incr %s %s %s=%d", t.name, e.row, sold, e.amount)
 	if a.chance(8) {
-		line = fmt.Sprintf(`sql "UPDATE %[1]s SET %[2]s = %[2]s + %[3]d WHERE id = '%[4]s'"`, t.name, sold, e.amount, e.row)
+		line = a.sqlLine("UPDATE %[1]s SET %[2]s = %[2]s + %[3]d WHERE id = '%[4]s'", t.name, sold, e.amount, e.row)
 	}
 	return a.change(line, e)
 }

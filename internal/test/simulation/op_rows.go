@@ -32,6 +32,8 @@ func (a *actor) insertRow() bool {
 	if t.columns["note"] != "" && a.chance(2) {
 		edits = append(edits, a.newWrite(cell{stock, keys[0], "note"}))
 		line += fmt.Sprintf(" %s=%s", t.columns["note"], edits[1].word)
+	} else if a.chance(2) {
+		line = a.sqlLine("INSERT INTO %s (id, %s, %s) VALUES ('%s', 0, '%s')", t.name, sold, t.columns["name"], keys[0], edits[0].word)
 	}
 	return a.change(line, edits...)
 }
@@ -42,6 +44,6 @@ func (a *actor) deleteRow() bool {
 		return false
 	}
 	key := a.pickKey(t)
-	line := a.oneOf(fmt.Sprintf("del %s %s", t.name, key), fmt.Sprintf(`sql "DELETE FROM %s WHERE id = '%s'"`, t.name, key))
+	line := a.oneOf(fmt.Sprintf("del %s %s", t.name, key), a.sqlLine("DELETE FROM %s WHERE id = '%s'", t.name, key))
 	return a.change(line, edit{kind: removal, cell: cell{table: stock, row: key}})
 }

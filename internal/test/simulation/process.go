@@ -54,6 +54,10 @@ func (w *world) arguments(line string) []string {
 // execute runs a line of aergo's arguments in the actor's folder. It neither records nor checks anything.
 // Results and errors come as JSON, except for the key that a script reads as text.
 func (a *actor) execute(line string) outcome {
+	if out, ok := a.executeOverPort(line); ok {
+		return out
+	}
+
 	var stdout, stderr bytes.Buffer
 	streams := &ui.Streams{In: strings.NewReader(""), Out: &stdout, Err: &stderr}
 	streams.JSON = !strings.HasPrefix(line, "directory key")

@@ -1,0 +1,86 @@
+package simulation
+
+import (
+	"context"
+	"fmt"
+	"net"
+	"strings"
+	"sync"
+
+	"github.com/jackc/pgx/v5/pgconn"
+
+	"aergo/repo"
+	"aergo/server/postgres"
+)
+
+// portMark begins a statement that the simulation sends over the Postgres port. A script gives it to aergo
+// sql, which makes the same changes and needs no client.
+const portMark = "/* Postgres */ "
+
+// sqlLine returns the line for a statement that is valid in both dialects. Every other one goes to the port.
+func (a *actor) sqlLine(format string, args ...any) string {
+	if a.chance(2) {
+		format = portMark + format
+	}
+	return `sql "` + fmt.Sprintf(format, args...) + `"`
+}
+
+// executeOverPort runs a line as a client of aergo sql --serve, and reports whether it has. The server needs
+// the repository itself, so it cannot run where a test has put something in front of that.
+func (a *actor) executeOverPort(line string) (out outcome, ok bool) {
+	sql, isMarked := strings.CutPrefix(line, `sql "`+portMark)
+	if !isMarked || a.Wrap != nil || a.Called != nil || a.site == a.hub {
+		return outcome{}, false
+	}
+	return a.outcomeOf(func(api repo.API) error {
+		r, ok := api.(*repo.Repo)
+		if !ok {
+			return fmt.Errorf("a %T cannot be served", api)
+		}
+		return serveStatement(a.ctx, r, a.identity, strings.TrimSuffix(sql, `"`))
+	}), true
+}
+
+// serveStatement serves a repository for one statement. It returns the server's own error, which says more
+// than the client hears.
+func serveStatement(ctx context.Context, r *repo.Repo, user, sql string) error {
+	l, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		return err
+	}
+	defer l.Close()
+
+	var cause error
+	server, address, err := postgres.NewLocalServer(postgres.LocalRepository{
+		Name: "ledger", User: user,
+		Open: func(context.Context) (*repo.Repo, func(), error) { return r, func() {}, nil },
+		Report: func(report postgres.Report) {
+			if cause == nil {
+				cause = report.Err
+			}
+		},
+	}, l.Addr())
+	if err != nil {
+		return err
+	}
+
+	ctx, stop := context.WithCancel(ctx)
+	var serving sync.WaitGroup
+	serving.Go(func() { server.Serve(ctx, l) })
+	err = sendStatement(ctx, address, sql)
+	stop()
+	serving.Wait()
+	if err != nil && cause != nil {
+		return cause
+	}
+	return err
+}
+
+func sendStatement(ctx context.Context, address, sql string) error {
+	conn, err := pgconn.Connect(ctx, address+"?sslmode=disable")
+	if err != nil {
+		return err
+	}
+	defer func() { _ = conn.Close(ctx) }() // the statement has its outcome by then
+	return conn.Exec(ctx, sql).Close()
+}
