@@ -9,6 +9,8 @@ func TestReturningAndViews(t *testing.T) {
 		"UPDATE accounts SET balance = balance + 1 WHERE id = 3 RETURNING *", "3|Cy|3",
 		"CREATE OR REPLACE VIEW few AS SELECT owner AS left, CAST(balance AS int) AS balance FROM accounts WHERE id > 2", "CREATE VIEW",
 		`SELECT median(balance), variance(balance), max("left") FROM few`, "2|2|Di",
+		"CREATE VIEW public.some_more AS SELECT owner AS left, balance::int FROM public.accounts WHERE id > 2", "CREATE VIEW",
+		`SELECT sum(balance), max("left") FROM some_more`, "4|Di",
 		"DROP VIEW few", "DROP VIEW",
 	)
 
