@@ -65,7 +65,7 @@ func (d *Database) takingName(f pgtype.Function) *pgtype.Function {
 	eval := f.Eval
 	f.Args = append([]pgtype.Type{pgtype.Text}, f.Args[1:]...)
 	f.Eval = func(c *pgtype.Call, args []any) (any, error) {
-		oid, err := d.Find(pgtype.RegClass, args[0].(string))
+		oid, err := pgtype.Parse(&pgtype.Env{Catalog: d}, pgtype.RegClass, args[0].(string)) // it may be an OID in quotes
 		if err != nil {
 			return nil, err
 		}
