@@ -32,17 +32,17 @@ func convertBy[A, R any](f func(A) R) conversion {
 	return func(_ *Env, v Value) Value { return f(v.(A)) }
 }
 
-func (first conversion) then(second conversion) conversion {
-	if first == nil {
-		return second
-	} else if second == nil {
-		return first
+func (convert conversion) then(next conversion) conversion {
+	if convert == nil {
+		return next
+	} else if next == nil {
+		return convert
 	}
 	return func(env *Env, v Value) Value {
-		if v = first(env, v); v == nil {
+		if v = convert(env, v); v == nil {
 			return nil
 		}
-		return second(env, v)
+		return next(env, v)
 	}
 }
 

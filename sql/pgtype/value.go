@@ -275,7 +275,8 @@ func AppendKey(dst []byte, t Type, v Value) []byte {
 
 // Size returns about how many bytes of memory a value holds.
 func Size(v Value) int {
-	size, parts := 48, []Value(nil)
+	var parts []Value
+	size := 48
 	switch v := v.(type) {
 	case string:
 		return 32 + len(v)

@@ -165,11 +165,12 @@ func (g *generator) filtered(outer []column) (clauses string, sc scope, keys []s
 
 // query returns a query whose columns have some types, and are keys in the sense of generator.key.
 func (g *generator) query(types []*symbol, outer []column) string {
-	text := g.selection(types, outer)
+	terms := []string{g.selection(types, outer)}
 	for g.subqueries > 0 && g.chance(15) {
 		g.subqueries--
-		text += " " + g.oneOf("UNION", "UNION", "INTERSECT", "EXCEPT") + g.maybe(50, " ALL") + " (" + g.query(types, outer) + ")"
+		terms = append(terms, g.oneOf("UNION", "UNION", "INTERSECT", "EXCEPT")+g.maybe(50, " ALL"), "("+g.query(types, outer)+")")
 	}
+	text := strings.Join(terms, " ")
 	if g.chance(20) {
 		text += g.orderByAll(len(types)) + g.limit()
 	}

@@ -72,7 +72,8 @@ func tokenize(text string) (tokens []token, ok bool) {
 		return nil, false
 	}
 	for rest := strings.ToLower(text); rest != ""; {
-		kind, n, sign := numberToken, 0, ""
+		var n int
+		kind, sign := numberToken, ""
 		switch c := rest[0]; {
 		case isDigit(c):
 			kind, n = measureDigits(rest)

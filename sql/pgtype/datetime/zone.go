@@ -51,7 +51,8 @@ func namedZone(name string) *time.Location {
 	area, city, _ := strings.Cut(string(titled), "/")
 	upper := strings.ToUpper
 	particles := strings.NewReplacer("-Au-", "-au-", "_Es_", "_es_", "_Of_", "_of_", "Mcm", "McM")
-	for _, spelling := range [...]string{particles.Replace(string(titled)), name, upper(name), area + "/" + upper(city), upper(area) + "/" + city} {
+	usual := particles.Replace(string(titled))
+	for _, spelling := range [...]string{usual, name, upper(name), area + "/" + upper(city), upper(area) + "/" + city} {
 		if zone, err := time.LoadLocation(spelling); err == nil {
 			zones.Store(key, zone)
 			return zone
