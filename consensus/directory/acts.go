@@ -80,8 +80,11 @@ func (v *View) SharedAddress() (address string, names [2]string, shared bool) {
 
 // checkAddressesFree fails if another server has one of the addresses of a server.
 func (a *specBuilder) checkAddressesFree(i Identity) error {
+	if i.Kind != Server {
+		return nil
+	}
 	for _, other := range a.Identities() {
-		if other.Name == i.Name || other.Kind != Server || other.Key == (Key{}) || i.Kind != Server {
+		if other.Name == i.Name || other.Kind != Server || other.Key == (Key{}) {
 			continue
 		}
 		for _, at := range i.Addresses {

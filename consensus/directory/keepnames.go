@@ -2,6 +2,7 @@ package directory
 
 import (
 	"fmt"
+	"strings"
 
 	"aergo/internal/hint"
 	"aergo/internal/problem"
@@ -65,7 +66,7 @@ func (d *Directory) mayAdd(name string, k Key) error {
 	switch known := d.identities[name]; {
 	case known != nil && known.Key != Key{}:
 		return nil // it keeps its key, or Specs refuses the change
-	case len(d.Keys(name)) > 0:
+	case known != nil && len(d.Keys(name)) > 0:
 		return taken(rotate, "it stays reserved for the person whose key was revoked, along with everything it owns in contracts")
 	case name == d.Founder.Name && d.keys[d.Founder.Key] == nil && k != d.Founder.Key:
 		return taken("choose another name for this key: aergo directory add NAME --key KEY", "it belongs to the owner")
@@ -94,7 +95,7 @@ func (d *Directory) nameConflict(v *View, name string, k Key) string {
 		similar = d.Founder.Name
 	}
 	for other := range v.identities {
-		if other != name && len(other) == len(name) && foldCase(other) == foldCase(name) {
+		if other != name && len(other) == len(name) && strings.EqualFold(other, name) && foldCase(other) == foldCase(name) {
 			similar = max(similar, other)
 		}
 	}
