@@ -43,7 +43,7 @@ func Verify(pub Public, d Domain, lineage, id object.Hash, sig Signature) error 
 type Cache struct {
 	keys   cache.Cache
 	points lruCache[Public, *curve.EdwardsPoint]
-	good   lruCache[object.Hash, signedMessage] // by what they sign
+	good   signatureSet
 }
 
 // lruCache is an *lru.Cache. Behind an interface, its generic code is compiled once, and not again in each of
@@ -51,26 +51,14 @@ type Cache struct {
 type lruCache[K comparable, V any] interface {
 	Get(K) (V, bool)
 	Add(K, V) (evicted bool)
-	Purge()
 }
-
-// maxGood is the number of good signatures that one Verifier adds to a Cache, which holds twice as many.
-// Each takes about 300 bytes.
-const maxGood = 1 << 13
 
 // NewCache returns a cache of at most keys expanded keys, and twice as many points; below 1 counts as 1.
 func NewCache(keys int) *Cache {
 	keys = max(keys, 1)
 	c := &Cache{keys: cache.NewLRUCache(keys)}
 	c.points, _ = lru.New[Public, *curve.EdwardsPoint](2 * keys) // fails only for a size below 1
-	c.good, _ = lru.New[object.Hash, signedMessage](2 * maxGood)
 	return c
-}
-
-// isKnownValid reports whether a signature has been verified before.
-func (c *Cache) isKnownValid(s *signedMessage) bool {
-	known, is := c.good.Get(s.id)
-	return is && known == *s
 }
 
 // expanded returns the expanded form of pub, or nil if pub is no point of the curve.
@@ -91,13 +79,13 @@ func (c *Cache) expanded(pub Public) *ed25519.ExpandedPublicKey {
 // the second signature by one key on.
 func (c *Cache) Verify(pub Public, d Domain, lineage, id object.Hash, sig Signature) error {
 	s := signedMessage{pub: pub, domain: d, lineage: lineage, id: id, sig: sig}
-	if c.isKnownValid(&s) {
+	if c.good.has(&s) {
 		return nil
 	}
 	if !c.verify(&s) {
 		return fmt.Errorf("%s of %s by %s: %w", d, id.Short(), pub.Short(), ErrBadSignature)
 	}
-	c.good.Add(id, s)
+	c.good.add(s)
 	return nil
 }
 
@@ -146,7 +134,7 @@ func NewVerifier(c *Cache) *Verifier { return &Verifier{cache: c} }
 // Add queues one signature; nothing is checked before VerifyAll.
 func (v *Verifier) Add(pub Public, d Domain, lineage, id object.Hash, sig Signature) {
 	s := signedMessage{pub: pub, domain: d, lineage: lineage, id: id, sig: sig}
-	if !v.cache.isKnownValid(&s) {
+	if !v.cache.good.has(&s) {
 		v.items, v.index = append(v.items, s), append(v.index, v.added)
 	}
 	v.added++
@@ -214,9 +202,7 @@ func (v *Verifier) VerifyAll(ctx context.Context, workers int) error {
 		it := &v.items[i]
 		return &BatchError{Index: v.index[i], Public: it.pub, Domain: it.domain, ID: it.id}
 	}
-	for _, s := range v.items[max(0, len(v.items)-maxGood):] {
-		v.cache.good.Add(s.id, s)
-	}
+	v.cache.good.add(v.items[max(0, len(v.items)-maxGood):]...)
 	return nil
 }
 

@@ -266,7 +266,7 @@ func BenchmarkVerifySingle(b *testing.B) {
 	})
 	b.Run("cached", func(b *testing.B) {
 		for b.Loop() {
-			cache.good.Purge()
+			cache.good = signatureSet{}
 			must.Do(b, cache.Verify(priv.Public(), DomainBatch, testLineage, testID, sig))
 		}
 	})

@@ -1,0 +1,37 @@
+package key
+
+import (
+	"encoding/binary"
+	"testing"
+)
+
+// A set knows a signature only with all that it was verified for, and only the newest ones.
+func TestSignatureSet(t *testing.T) {
+	var set signatureSet
+	first := signedMessage{domain: DomainBatch}
+	set.add(first)
+	for name, change := range map[string]func(*signedMessage){
+		"key":       func(s *signedMessage) { s.pub[0]++ },
+		"domain":    func(s *signedMessage) { s.domain = DomainBlock },
+		"lineage":   func(s *signedMessage) { s.lineage[0]++ },
+		"record":    func(s *signedMessage) { s.id[0]++ },
+		"signature": func(s *signedMessage) { s.sig[0]++ },
+	} {
+		other := first
+		if change(&other); set.has(&other) {
+			t.Errorf("it is known with another %s", name)
+		}
+	}
+
+	for i := range uint32(2 * maxGood) {
+		if i <= maxGood && !set.has(&first) {
+			t.Fatalf("it is forgotten after %d others", i)
+		}
+		next := first
+		binary.BigEndian.PutUint32(next.id[:], i+1)
+		set.add(next)
+	}
+	if set.has(&first) {
+		t.Error("it is never forgotten")
+	}
+}
