@@ -188,6 +188,10 @@ func (w *diskWriter) recordFrame(f *pendingFrame, s *slot) {
 	g := w.grown[len(w.grown)-1]
 	f.grown, f.number = g, uint32(len(g.slots))
 	g.slots, g.frames = append(g.slots, s), append(g.frames, f)
+	if f.isKept {
+		w.mu.Unlock()
+		return
+	}
 	plain := f.plain
 	f.plain, f.seals, f.stored = nil, nil, nil
 	w.mu.Unlock()
@@ -214,7 +218,7 @@ func (w *diskWriter) openPack() error {
 	}
 	o := &w.out
 	if o.buf == nil {
-		if used, ok := w.d.buffers.Get().(*[]byte); ok {
+		if used, ok := w.d.outputs.Get().(*[]byte); ok {
 			o.buf = *used
 		}
 	}
@@ -342,7 +346,7 @@ func (w *diskWriter) finish() error {
 	}
 	used := w.out.buf
 	w.out.buf = nil
-	w.d.buffers.Put(&used) // a store that commits small blocks needs it again soon
+	w.d.outputs.Put(&used) // a store that commits small blocks needs it again soon
 	if slices.ContainsFunc(grown, func(g *packAppend) bool { return g.fresh }) {
 		if err := w.d.dir.SyncNames(); err != nil {
 			return hint.With(fmt.Errorf("sync folder of packs: %w", err),

@@ -26,6 +26,7 @@ type Disk struct {
 	raw   sync.Pool // of *[]byte: frames as read
 
 	buffers sync.Pool // of *[]byte: frames being filled
+	outputs sync.Pool // of *[]byte: the buffers of appenders, which are much larger
 
 	hint     atomic.Pointer[pack]                        // where the last object was found
 	oldHint  atomic.Pointer[pack]                        // the hint before that; it may be no pack of the store any more

@@ -25,6 +25,36 @@ func UseFastCompression(w Writer) {
 	}
 }
 
+// A block of a network counts as large from largeBlockFrames on, and its writer keeps at most
+// maxKeptBytes of frames in memory.
+const (
+	largeBlockFrames = 4
+	maxKeptBytes     = 32 << 20
+)
+
+// ExpectNetworkBlock tunes a writer for a block that the nodes of a network are waiting for. All but the
+// smallest blocks are compressed fast, until Compact rewrites them. Batches and chunks stay in memory while
+// the writer lasts, since executing the block reads them back at once.
+func ExpectNetworkBlock(w Writer) {
+	if w, ok := w.(*diskWriter); ok {
+		w.mu.Lock()
+		defer w.mu.Unlock()
+
+		w.fastFrom = uint32(len(w.frames)) + largeBlockFrames
+		w.largeChunks = max(w.largeChunks, lightAfterChunks)
+		w.keepBytes = maxKeptBytes
+	}
+}
+
+// keepIfNeeded marks a frame that stays in memory because of an object that is added to it. The caller holds
+// mu.
+func (w *diskWriter) keepIfNeeded(f *pendingFrame, e packfile.DirEntry) {
+	if !f.isKept && w.keepBytes > 0 && (e.Kind == object.KindBatch || e.Kind == object.KindChunk) {
+		f.isKept = true
+		w.keepBytes -= max(int(e.Size), cap(f.plain))
+	}
+}
+
 // useFastCompression reports whether to compress a frame quickly. The caller holds mu.
 func (w *diskWriter) useFastCompression(f *pendingFrame) bool {
 	return w.fastFrom > 0 && f.id >= w.fastFrom && len(f.entries) > 1

@@ -2,6 +2,7 @@ package store
 
 import (
 	"fmt"
+	"math/rand/v2"
 	"strings"
 	"testing"
 
@@ -104,5 +105,43 @@ func TestCompactionRewritesLightChunks(t *testing.T) {
 		if got := lightFrames(t, d); got > 0 {
 			t.Errorf("%d frames are light after a compaction", got)
 		}
+	}
+}
+
+// The writer of a network's block returns batches and chunks from memory, which later frames do not overwrite.
+func TestNetworkBlocksAreReadBack(t *testing.T) {
+	o := small()
+	d := mustOpen(t, faultfs.New(), o)
+	w := begin(t, d)
+	ExpectNetworkBlock(w)
+
+	all, early := many(3*largeBlockFrames, o), map[object.Hash][]byte{}
+	for _, each := range randomObjects(rand.New(rand.NewPCG(1, 2)), 300) {
+		if _, twice := all[each.hash()]; twice {
+			continue
+		}
+		put(t, w, each)
+		data, err := w.Get(bg, each.hash())
+		must.Do(t, err)
+		all[each.hash()], early[each.hash()] = each, data
+	}
+	for _, each := range all {
+		put(t, w, each)
+	}
+	for h := range all {
+		if data, err := w.Get(bg, h); err != nil || object.Sum(data) != h {
+			t.Errorf("%s is not read back before the commit: %v", h.Short(), err)
+		}
+	}
+	must.Do(t, w.Commit(bg))
+	all.check(t, d)
+
+	for h, data := range early {
+		if object.Sum(data) != h {
+			t.Errorf("%s has changed since it was read", h.Short())
+		}
+	}
+	if got := codecs(t, d); got[packfile.CodecS2] == 0 {
+		t.Errorf("frames by codec: %v", got)
 	}
 }

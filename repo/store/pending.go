@@ -44,8 +44,8 @@ func (w *diskWriter) read(ctx context.Context, h object.Hash) (data, seal []byte
 		w.mu.Unlock()
 		return nil, nil, err
 	}
-	if p, ok := w.pending[h]; ok && w.frames[p.frame].grown == nil {
-		data, seal = w.frames[p.frame].copy(int(p.pos))
+	if p, ok := w.pending[h]; ok && w.frames[p.frame].isInMemory() {
+		data, seal = w.frames[p.frame].object(int(p.pos))
 		w.mu.Unlock()
 		return data, seal, ctx.Err()
 	}
@@ -70,17 +70,22 @@ func (w *diskWriter) read(ctx context.Context, h object.Hash) (data, seal []byte
 	return f.Data(int(at.Pos)), f.Seal(int(at.Pos)), ctx.Err()
 }
 
-// copy returns an object and its seal in memory of their own.
-func (f *pendingFrame) copy(pos int) (data, seal []byte) {
+func (f *pendingFrame) isInMemory() bool { return f.grown == nil || f.isKept }
+
+// object returns an object and its seal, in memory that is not written again.
+func (f *pendingFrame) object(pos int) (data, seal []byte) {
 	at, sealAt := 0, 0
 	for _, e := range f.entries[:pos] {
 		at += int(e.Size)
 		sealAt += int(e.SealBytes)
 	}
 	e := f.entries[pos]
-	data = slices.Clone(f.plain[at : at+int(e.Size)])
+	data = slices.Clip(f.plain[at : at+int(e.Size)])
 	if e.SealBytes > 0 {
-		seal = slices.Clone(f.seals[sealAt : sealAt+int(e.SealBytes)])
+		seal = slices.Clip(f.seals[sealAt : sealAt+int(e.SealBytes)])
 	}
-	return data, seal
+	if f.isKept {
+		return data, seal
+	}
+	return slices.Clone(data), slices.Clone(seal)
 }

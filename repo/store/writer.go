@@ -41,6 +41,7 @@ type diskWriter struct {
 	lastFound   *packAppend                     // where findComplete found an object last
 	fastFrom    uint32                          // the frame from which on small ones are compressed quickly; 0 for none
 	largeChunks int                             // how many were put
+	keepBytes   int                             // room for more frames that stay in memory
 
 	jobs    chan *pendingFrame // nil until the first frame is full
 	sending sync.WaitGroup     // goroutines that send to jobs
@@ -60,9 +61,10 @@ type pendingFrame struct {
 	stored  []byte // plain as it is stored, if it came so
 	codec   byte   // of stored
 	isLight bool   // to be compressed lightly
+	isKept  bool   // plain and seals stay after it is appended, and their memory is never used again
 	entries []packfile.DirEntry
 	id      uint32      // among the frames of the writer
-	grown   *packAppend // where it was appended; then plain and seals are gone
+	grown   *packAppend // where it was appended; then plain and seals are gone, unless it is kept
 	number  uint32      // among the frames there
 
 	// packedBytes is the size that plain would have, of a frame that has not been unpacked. Nobody reads from
@@ -248,6 +250,7 @@ func (w *diskWriter) holds(h object.Hash) (bool, error) {
 
 func (w *diskWriter) addToFrame(f *pendingFrame, e packfile.DirEntry, data, seal []byte) {
 	w.pending[e.Hash] = pendingLocation{f.id, uint32(len(f.entries))}
+	w.keepIfNeeded(f, e)
 	f.plain = append(f.plain, data...)
 	f.seals = append(f.seals, seal...)
 	f.entries = append(f.entries, e)
