@@ -38,6 +38,9 @@ type Directory struct {
 	followed *Directory // later block of Upstream that this chain has absorbed last; nil for none
 	once     sync.Once
 	known    *roster // made when it is first needed
+
+	editionOnce sync.Once
+	edition     uint64
 }
 
 // Block is the id and time of a block.

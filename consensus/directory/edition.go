@@ -78,6 +78,11 @@ func (v *View) NotReadyFor(edition uint64) []string {
 // published. One that was chosen stays, whoever becomes a candidate later, since the Directory's own blocks
 // are of it from then on. Without a network there is no limit.
 func (d *Directory) Edition() uint64 {
+	d.editionOnce.Do(func() { d.edition = d.findEdition() }) // a daemon asks several times for each request
+	return d.edition
+}
+
+func (d *Directory) findEdition() uint64 {
 	edition := uint64(math.MaxUint64)
 	if d.network == nil {
 		return edition

@@ -128,6 +128,9 @@ func sendSubmissions(all []repo.Submission, send func(message []byte)) {
 	}
 }
 
+// DirectoryChanged returns a channel that is closed when the final Directory next changes.
+func (n *Node) DirectoryChanged() <-chan struct{} { return n.directoryChanged.changed() }
+
 // notifier wakes goroutines that wait for a change of the final Directory.
 type notifier struct {
 	mu   sync.Mutex

@@ -107,7 +107,7 @@ func (n *Node) runTurn(ctx context.Context, parent *blockState, deadline time.Ti
 		changes, limit := n.changes.take(), n.slotDuration()/turnShare
 		result.calls, err = n.calls.run(ctx, sandbox, n.calls.take(), limit)
 		if err == nil {
-			result.tree, err = sandbox.PrepareProposal(ctx, changes, limit)
+			result.tree, err = sandbox.PrepareProposal(ctx, changes, n.submissionTime())
 		}
 	}
 	if err == nil {
@@ -127,6 +127,16 @@ func (n *Node) runTurn(ctx context.Context, parent *blockState, deadline time.Ti
 // turnShare limits the time of a turn: submissions may take 1/turnShare of a slot, and so may calls. Peers
 // need the rest of the slot to execute them.
 const turnShare = 3
+
+// submissionTime returns how long the submissions of a turn may take. With Genesis.Prompt no slot ends before
+// peers have executed them, and larger blocks rewrite fewer tree nodes for each row. From half a slot on,
+// peers would have to be told that this node is busy.
+func (n *Node) submissionTime() time.Duration {
+	if n.rules.Load().Genesis().Prompt {
+		return n.slotDuration() / 2
+	}
+	return n.slotDuration() / turnShare
+}
 
 // openSubmissions returns the submissions that were accepted here and are not final, and updates
 // hasOpenSubmissions.

@@ -86,7 +86,13 @@ func consensusMessage(m consensus.Message, contents [][]byte) []byte {
 
 // submissionsMessage encodes submissions.
 func submissionsMessage(all []repo.Submission) []byte {
-	b := object.AppendArray(nil, 3)
+	const headBytes = 24 // of the arrays and strings of a submission, as a rule
+	size := headBytes
+	for i := range all {
+		size += headBytes + len(all[i].Branch) + len(all[i].Seal) + all[i].SizeBytes()
+	}
+
+	b := object.AppendArray(make([]byte, 0, size), 3)
 	b = object.AppendUint(b, wireVersion)
 	b = object.AppendUint(b, msgSubmissions)
 	b = object.AppendArray(b, len(all))

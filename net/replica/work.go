@@ -19,12 +19,17 @@ type workWatch struct {
 	foundNothing bool // the last turn found nothing to do, and nothing has arrived since
 	sweeping     bool // sweepTask is queued
 	sweptAt      time.Time
+	fullSweepAt  time.Time // of the last sweep that looked at all submissions
 }
 
 // sweepsPerSlot is how often per slot a node checks whether its submissions still need a block. It must be
 // more than twice, because an engine takes work that has waited half a slot as a sign that the leader lacks
 // it.
 const sweepsPerSlot = 4
+
+// fullSweepSlots is the time between sweeps of all submissions while some of them do need a block. Final
+// blocks drop their own submissions, so only those are left that came after their block, or can enter none.
+const fullSweepSlots = 16
 
 // hasWork reports whether any call, submission or amendment may need a block.
 func (n *Node) hasWork() bool {
@@ -64,24 +69,31 @@ func (n *Node) sweep(now time.Time) {
 		return
 	}
 	n.work.sweeping = true
-	n.worker.enqueue(n.sweepTask)
+	isFullDue := now.Sub(n.work.fullSweepAt).Abs() >= fullSweepSlots*n.slotDuration()
+	n.worker.enqueue(func(ctx context.Context) func() { return n.sweepTask(ctx, isFullDue) })
 }
 
-// sweepTask drops the submissions that final blocks have decided. A turn does that too, but a node may go
-// without a turn for a long time.
-func (n *Node) sweepTask(ctx context.Context) func() {
-	err := n.opts.Repo.DropDecided(ctx)
-	if err == nil {
-		_, err = n.openSubmissions(ctx)
-	}
-	if err != nil && ctx.Err() == nil {
-		n.log.Error("cannot remove finished submissions", "error", err)
+// sweepTask drops the submissions that final blocks have decided, so that hasWork is right. A turn does that
+// too, but a node may go without a turn for a long time.
+func (n *Node) sweepTask(ctx context.Context, isFullDue bool) func() {
+	isFull := isFullDue || !n.opts.Repo.IsNewestRelayedOpen(ctx)
+	if isFull {
+		err := n.opts.Repo.DropDecided(ctx)
+		if err == nil {
+			_, err = n.openSubmissions(ctx)
+		}
+		if err != nil && ctx.Err() == nil {
+			n.log.Error("cannot remove finished submissions", "error", err)
+		}
 	}
 	n.changes.add(n.filterApplicable(ctx, n.changes.take()))
 
 	return func() {
 		n.work.sweeping = false
 		n.work.sweptAt = n.opts.Clock()
+		if isFull {
+			n.work.fullSweepAt = n.work.sweptAt
+		}
 		n.work.foundNothing = false
 		n.reportWork()
 	}

@@ -96,6 +96,12 @@ func (m Machine) AddRelayed(all []repo.Submission) { mempool.RelayedTo(m.Inside(
 // HasRelayed reports whether the mempool holds batches of other nodes that may still need a block.
 func (m Machine) HasRelayed() bool { return !mempool.RelayedTo(m.Inside()).IsEmpty() }
 
+// IsNewestRelayedOpen reports whether the batch that was relayed last is known to need a block. HasRelayed
+// would then be true after DropDecided, too, which takes much longer.
+func (m Machine) IsNewestRelayedOpen(ctx context.Context) bool {
+	return mempool.RelayedTo(m.Inside()).IsNewestOpen(ctx, m.Inside())
+}
+
 // DropDecided drops the batches of other nodes that final blocks have decided, or whose branch is gone.
 func (m Machine) DropDecided(ctx context.Context) error {
 	r := m.Inside()

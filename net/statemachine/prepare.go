@@ -20,6 +20,7 @@ import (
 	"aergo/repo/key"
 	"aergo/repo/object"
 	"aergo/repo/ref"
+	"aergo/repo/store"
 )
 
 // Execute runs an operation of the repository in the sandbox, with the keys, the identity and the checked out
@@ -160,6 +161,8 @@ func (s *Sandbox) sealBatches(ctx context.Context, within time.Duration) (batche
 	if err != nil {
 		return 0, err
 	}
+	mempool.Of(s.home).RelayNow()
+
 	l, err := s.repo.Ledger(ctx)
 	if err != nil {
 		return 0, err
@@ -292,10 +295,21 @@ func (s *Sandbox) seal(ctx context.Context, name ref.Name, batches []*branch.Acc
 	defer func() { s.pace.record(transactions, time.Since(began)) }()
 
 	err = s.repo.Update(ctx, "seal", func(c *plumbing.Change) (err error) {
-		out, _, err = mempool.Seal(ctx, s.repo, c, name, batches)
+		if err = beginBlocks(ctx, c); err == nil {
+			out, _, err = mempool.Seal(ctx, s.repo, c, name, batches)
+		}
 		return err
 	})
 	return out, err
+}
+
+// beginBlocks readies a change for the objects of a proposal.
+func beginBlocks(ctx context.Context, c *plumbing.Change) error {
+	_, w, err := c.Begin(ctx)
+	if err == nil {
+		store.ExpectNetworkBlock(w)
+	}
+	return err
 }
 
 // earlyCalls finds the batches that wait for a later block because a call is signed ahead of this node's

@@ -18,6 +18,7 @@ import (
 	"aergo/ops/walk"
 	"aergo/repo/key"
 	"aergo/repo/object"
+	"aergo/repo/ref"
 )
 
 // ProcessProposal checks whether a delegate may lead from the sandbox's tree to the next one; nil if so. It
@@ -73,7 +74,13 @@ func (s *Sandbox) process(
 	var rc *remote.Receiver
 	began := time.Now()
 	err = remote.UpdateReceived(ctx, r, "examine", func(c *plumbing.Change) error {
-		var err error
+		err := beginBlocks(ctx, c)
+		if err == nil {
+			err = putRelayed(ctx, c, from, change.Branches)
+		}
+		if err != nil {
+			return err
+		}
 		if rc, err = receive(ctx, r, c, from, &change); err != nil {
 			return err
 		}
@@ -109,6 +116,36 @@ func (s *Sandbox) process(
 		return fmt.Errorf("%w: %w", directorytree.ErrInvalid, err)
 	}
 	return err
+}
+
+// putRelayed stores the relayed batches that the new heads of branches hold. It only saves time: receive gets
+// all that it leaves out, and reports a block that cannot be read.
+func putRelayed(ctx context.Context, c *plumbing.Change, from exchange.Source, branches []ref.Branch) error {
+	r := c.Repo
+	if r.Partial() != nil {
+		return nil
+	}
+	chain := (&walk.Walker{From: remote.CheckedSource{From: from}}).Chain()
+	erasures := r.Erasures()
+	erased := func(h object.Hash) bool { return erasures.Resolve(h) != h }
+
+	for _, b := range branches {
+		if has, err := c.Writer.Has(ctx, b.Head); has || err != nil {
+			continue
+		}
+		head, err := chain.Block(ctx, b.Head)
+		if err != nil {
+			continue
+		}
+		body, err := chain.Body(ctx, head)
+		if err != nil {
+			continue
+		}
+		if err := mempool.RelayedTo(r).Put(ctx, c.Writer, body.Entries, erased); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // sourceError returns an error with the same text that wraps nothing: the answer of another node must not

@@ -125,3 +125,47 @@ func TestRelayedBatchesOfAnotherRepository(t *testing.T) {
 		t.Errorf("%d batches are in a block, and there are more: %v, %v", n, machine(r).HasRelayed(), err)
 	}
 }
+
+// A final block drops its relayed batches and no others. A relayed batch whose chunk or signature is not the
+// author's is not stored with the block: it comes from the proposer.
+func TestFinalBlocksDropRelayedBatches(t *testing.T) {
+	t.Parallel()
+	w, ctx := repotest.NewWorld(t), t.Context()
+	r, sandbox := delegateAt(w, "origin")
+	draft := func(key string) repo.Submission { return repotest.Draft(t, r, "master", repotest.PutLine(key, 1)) }
+	whole, chunk, seal, later := draft("whole"), draft("chunk"), draft("seal"), draft("later")
+	other, _, err := repo.Replicate(ctx, w.Folder(), w.Options("bob", "other"), "origin", 0)
+	must.Do(t, err)
+	defer other.Close()
+	there, err := machine(other).Sandbox(ctx, sandbox.Tree())
+	must.Do(t, err)
+
+	machine(r).AddRelayed([]repo.Submission{whole, chunk, seal})
+	next, err := sandbox.PrepareProposal(ctx, nil, time.Minute)
+	must.Do(t, err)
+
+	chunk.Chunks, seal.Seal = later.Chunks, later.Seal
+	machine(other).AddRelayed([]repo.Submission{whole, chunk, seal})
+	if machine(other).IsNewestRelayedOpen(ctx) {
+		t.Error("a batch with a bad signature needs a block")
+	}
+	must.Do(t, there.ProcessProposal(ctx, next, repotest.Key("ada").Public(), repo.AsRemote(r).Objects()))
+	must.Do(t, machine(other).FinalizeBlock(ctx, next, next))
+	for _, key := range []string{"whole", "chunk", "seal"} {
+		repotest.WantField(t, other, key, "n", "1")
+	}
+	if machine(other).HasRelayed() {
+		t.Error("batches of a final block are still held")
+	}
+
+	machine(other).AddRelayed([]repo.Submission{whole})
+	if machine(other).IsNewestRelayedOpen(ctx) {
+		t.Error("a batch that came after its block needs another one")
+	}
+
+	machine(r).AddRelayed([]repo.Submission{whole, later})
+	must.Do(t, machine(r).FinalizeBlock(ctx, next, next))
+	if !machine(r).IsNewestRelayedOpen(ctx) {
+		t.Error("a batch that no block holds needs none")
+	}
+}

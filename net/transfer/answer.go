@@ -46,11 +46,16 @@ type request struct {
 // The error is io.EOF at an orderly end. Requests are read ahead, so that the other side need not wait for
 // answers; no more than maxAhead of them are held.
 func (a *objectServer) serve(ctx context.Context, maxBytes int, wait time.Duration) (message, error) {
+	first, err := a.w.receive(maxBytes, wait)
+	switch first.(type) {
+	case *submit, *follow: // they come by the thousand, and need no goroutine that reads ahead
+		return first, nil
+	}
+
 	requests := make(chan request, maxAhead)
 	go func() {
 		defer close(requests)
-		for {
-			m, err := a.w.receive(maxBytes, wait)
+		for m := first; ; m, err = a.w.receive(maxBytes, wait) {
 			requests <- request{m, err}
 			switch m.(type) {
 			case *want, *history:

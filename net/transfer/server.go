@@ -167,6 +167,7 @@ func (s *Server) converse(ctx context.Context, w *wire, peer string, report *Rep
 		return err
 	}
 	a := &objectServer{w: w, codec: s.codec, source: r.Objects()}
+	var last permit
 	for {
 		m, err := a.serve(ctx, w.limits.askedBytes, w.timeouts.Idle)
 		if isEnd(err) {
@@ -176,7 +177,7 @@ func (s *Server) converse(ctx context.Context, w *wire, peer string, report *Rep
 			return err
 		}
 		// A permission can be revoked during a conversation.
-		if err := s.mayRead(ctx, peer, name); err != nil {
+		if err := s.checkRequest(ctx, peer, name, m, &last); err != nil {
 			return err
 		}
 		switch m := m.(type) {

@@ -67,7 +67,13 @@ const (
 )
 
 // backlog is the transactions of open batches.
-type backlog struct{ all, recent uint64 }
+type backlog struct {
+	all, recent uint64
+
+	// The number of batches and the last of them, if the backlog is that of one branch.
+	batches int
+	last    *branch.AcceptedBatch
+}
 
 // Regulate sets the time within which what is accepted is to become final. It has to be longer than finality
 // takes without load. halt says why nothing can become final, and turns all submissions away; it is empty
@@ -152,22 +158,30 @@ func (g *Gate) admit(ahead uint64, keepsUp bool) error {
 	return &busy
 }
 
-// recordOpen notes the open batches of a branch. nowMillis is by the clock of their receipts.
+// recordOpen notes the open batches of a branch, which are in the order of their receipts. nowMillis is by
+// the clock of those receipts.
 func (g *Gate) recordOpen(name ref.Name, open []*branch.AcceptedBatch, nowMillis uint64) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 
-	var now backlog
-	staleMillis := uint64(staleWindows * g.window.Milliseconds())
-	for _, a := range open {
-		now.all += a.Batch.Count
-		if a.Receipt.TimeMillis+staleMillis >= nowMillis {
-			now.recent += a.Batch.Count
-		}
+	// This runs for every group, and between blocks batches are only appended: those counted before are
+	// still there if the last of them is in its place.
+	before := g.backlogs[name]
+	now := backlog{batches: len(open)}
+	if n := before.batches; n > 0 && n <= len(open) && open[n-1] == before.last {
+		now.all = before.all + transactionsOf(open[n:])
+	} else {
+		now.all = transactionsOf(open)
+	}
+	if len(open) > 0 {
+		now.last = open[len(open)-1]
 	}
 
+	staleMillis := uint64(staleWindows * g.window.Milliseconds())
+	stale := sort.Search(len(open), func(i int) bool { return open[i].Receipt.TimeMillis+staleMillis >= nowMillis })
+	now.recent = now.all - transactionsOf(open[:stale])
+
 	g.advance()
-	before := g.backlogs[name]
 	g.total = backlog{all: g.total.all - before.all + now.all, recent: g.total.recent - before.recent + now.recent}
 	if g.backlogs == nil {
 		g.backlogs = map[ref.Name]backlog{}

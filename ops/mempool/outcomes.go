@@ -13,9 +13,14 @@ import (
 )
 
 // RecordFinalOutcomes records the outcomes of the batches that were accepted here for branches whose final
-// heads have moved, if a final block has decided them, or no later block can hold them.
+// heads have moved, if a final block has decided them, or no later block can hold them. It also drops
+// the relayed batches of those blocks.
 func RecordFinalOutcomes(ctx context.Context, r *plumbing.Repository, moved []ref.Name) error {
 	for _, name := range moved {
+		if err := RelayedTo(r).forgetFinal(ctx, r, name); err != nil {
+			return err
+		}
+
 		open, err := Of(r).OpenOn(ctx, name)
 		if err != nil {
 			return err

@@ -38,7 +38,9 @@ type Pool struct {
 	relaying    bool          // AwaitSubmissions was called
 	nextRelay   time.Time     // earliest time of its next answer
 	wanting     int           // callers who wait for the lock
+	holding     *queue        // holds the lock while it waits for a group; nil if none does
 	unrelayedIn chan struct{} // holds a token when unrelayed has grown
+	relayNow    chan struct{} // holds a token when unrelayed is not to wait for nextRelay
 	sealers     int           // number of loops, here or in the network, that seal accepted batches
 	closed      bool
 	working     sync.WaitGroup
@@ -51,6 +53,7 @@ func newPool(home *plumbing.Repository) *Pool {
 	return &Pool{
 		lock: home.Opts.MempoolLock, home: home, maxGroup: home.Opts.Limits.Together, gate: Gate{clock: time.Now}, queues: map[ref.Name]*queue{},
 		settled: make(chan struct{}), accepted: make(chan struct{}, 1), unrelayedIn: make(chan struct{}, 1),
+		relayNow: make(chan struct{}, 1),
 	}
 }
 
@@ -122,7 +125,14 @@ func (p *Pool) submit(ctx context.Context, by *plumbing.Repository, name ref.Nam
 // add appends a request. The caller holds the pool's mu.
 func (q *queue) add(req *request) {
 	q.waiting = append(q.waiting, req)
-	if q.full != nil && len(q.waiting) >= q.group {
+	if len(q.waiting) >= q.group {
+		q.endWait()
+	}
+}
+
+// endWait lets takeGroup go on, if it waits. The caller holds the pool's mu.
+func (q *queue) endWait() {
+	if q.full != nil {
 		close(q.full)
 		q.full = nil
 	}
@@ -149,6 +159,22 @@ func (p *Pool) lookupQueue(name ref.Name) *queue {
 // gain by sharing a write.
 const groupWait = 4 * time.Millisecond
 
+// In a network a group waits for memberWait for each request that it expects, up to maxGroupWait. Callers
+// need longer to come again there, a small group costs all nodes a message, and a block takes longer anyway.
+const (
+	memberWait   = 3 * time.Millisecond
+	maxGroupWait = 20 * time.Millisecond
+)
+
+// patience returns the longest time that the next group waits. The caller holds the pool's mu, and is the
+// goroutine that accepts.
+func (q *queue) patience() time.Duration {
+	if !q.at.from.network {
+		return groupWait
+	}
+	return min(max(groupWait, time.Duration(q.group-1)*memberWait), maxGroupWait)
+}
+
 // acceptLoop accepts requests in groups until none is waiting.
 func (p *Pool) acceptLoop(ctx context.Context, name ref.Name, q *queue) {
 	for more := true; more; {
@@ -160,20 +186,30 @@ func (p *Pool) acceptLoop(ctx context.Context, name ref.Name, q *queue) {
 // takeGroup removes and returns the waiting requests. If several callers submit at the same time, again and
 // again, it waits a little until all of them are there, as databases delay a commit among others
 // (commit_delay in PostgreSQL). A caller who submits alone never waits. again says that a group was just
-// answered, whose callers may come again.
+// answered, whose callers may come again. The lock is held then, so the wait ends when somebody wants it.
 func (p *Pool) takeGroup(q *queue, again bool) []*request {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if n := len(q.waiting); (n > 0 || again && q.group > 1) && n < min(q.group, p.maxGroup) {
-		full := make(chan struct{})
+	n := len(q.waiting)
+	expectsMore := (n > 0 || again && q.group > 1) && n < min(q.group, p.maxGroup)
+	if expectsMore && (!again || p.wanting == 0) {
+		full, timeout := make(chan struct{}), time.After(q.patience())
 		q.full = full
+		if again {
+			p.holding = q
+		}
+
 		p.mu.Unlock()
 		select {
 		case <-full:
-		case <-time.After(groupWait):
+		case <-timeout:
 		}
 		p.mu.Lock()
+
 		q.full = nil
+		if again {
+			p.holding = nil
+		}
 	}
 	group := q.waiting[:min(len(q.waiting), p.maxGroup)]
 	q.waiting = q.waiting[len(group):]
@@ -182,7 +218,7 @@ func (p *Pool) takeGroup(q *queue, again bool) []*request {
 }
 
 // lockedFor is how long groups that follow each other share the lock, unless somebody else wants it before.
-const lockedFor = 50 * time.Millisecond
+const lockedFor = 200 * time.Millisecond
 
 // accept accepts the batches of a group, and of those that wait then, and answers their requests. It says
 // whether others may be waiting.
@@ -267,6 +303,9 @@ func (p *Pool) hasLockWaiters() bool {
 func (p *Pool) addLockWaiters(change int) {
 	p.mu.Lock()
 	p.wanting += change
+	if change > 0 && p.holding != nil {
+		p.holding.endWait()
+	}
 	p.mu.Unlock()
 }
 

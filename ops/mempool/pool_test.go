@@ -15,6 +15,7 @@ func TestGroupsAreTakenTogether(t *testing.T) {
 		crowd, first int             // of the last time, and of those who are there at once
 		later        []time.Duration // when others come
 		again        bool            // they were just answered
+		network      bool
 		taken        int
 		after        time.Duration
 	}{
@@ -27,6 +28,9 @@ func TestGroupsAreTakenTogether(t *testing.T) {
 		"nobody again":     {crowd: 3, again: true, after: groupWait},
 		"alone again":      {crowd: 1, again: true},
 		"all come again":   {crowd: 2, later: []time.Duration{1000, 2000}, again: true, taken: 2, after: 2000},
+		"in a network":     {crowd: 4, first: 1, network: true, taken: 1, after: 3 * memberWait},
+		"alone in one":     {crowd: 1, first: 1, network: true, taken: 1},
+		"many in one":      {crowd: 99, first: 1, network: true, taken: 1, after: maxGroupWait},
 		"too many":         {crowd: 9, first: 8, taken: 5},
 		"all that may":     {crowd: 9, first: 5, taken: 5},
 	} {
@@ -34,6 +38,7 @@ func TestGroupsAreTakenTogether(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				p, q, began := newPool(&plumbing.Repository{Opts: plumbing.Options{Limits: plumbing.Limits{Together: 5}}}),
 					&queue{group: c.crowd, busy: true}, time.Now()
+				q.at.from.network = c.network
 				for range c.first {
 					q.add(&request{})
 				}
@@ -53,4 +58,23 @@ func TestGroupsAreTakenTogether(t *testing.T) {
 			})
 		})
 	}
+}
+
+// A group that is waited for under the lock does not keep a block from taking it.
+func TestWaitingEndsWhenTheLockIsWanted(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		p := newPool(&plumbing.Repository{Opts: plumbing.Options{Limits: plumbing.Limits{Together: 5}}})
+		began := time.Now()
+		time.AfterFunc(time.Microsecond, func() { p.addLockWaiters(1) })
+
+		p.takeGroup(&queue{group: 3, busy: true}, true)
+		if after := time.Since(began); after != time.Microsecond {
+			t.Errorf("it has waited for %s", after)
+		}
+
+		p.takeGroup(&queue{group: 3, busy: true}, true)
+		if after := time.Since(began); after != time.Microsecond {
+			t.Errorf("it has waited until %s, though the lock was wanted before", after)
+		}
+	})
 }

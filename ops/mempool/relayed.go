@@ -14,6 +14,7 @@ import (
 	"aergo/repo/key"
 	"aergo/repo/object"
 	"aergo/repo/ref"
+	"aergo/repo/store"
 )
 
 // RelayedBatches holds, in memory only, the batches that nodes of the network have accepted and that may need
@@ -35,6 +36,9 @@ type relayedBatch struct {
 	seal     key.Signature
 	verified bool
 	own      bool // it was accepted here
+	dropped  bool
+
+	hasChunks bool // the submission's chunks are the ones that the batch names
 }
 
 // RelayedTo returns the batches that were relayed to an open repository.
@@ -71,8 +75,14 @@ func (m *RelayedBatches) add(all []Submission, own bool) {
 			continue
 		}
 		m.batches[id], m.order, m.bytes = b, append(m.order, b), m.bytes+b.SizeBytes()
-		for _, data := range s.Chunks {
-			m.chunks[object.Sum(data)] = data
+		b.hasChunks = true
+		for i, data := range s.Chunks {
+			kind, _ := object.KindOf(data) // none if it is malformed
+			if kind != object.KindChunk || object.Sum(data) != record.Chunks[i].Hash {
+				b.hasChunks = false
+				continue
+			}
+			m.chunks[record.Chunks[i].Hash] = data
 		}
 	}
 	for m.bytes > m.maxBytes {
@@ -81,11 +91,35 @@ func (m *RelayedBatches) add(all []Submission, own bool) {
 	}
 }
 
-// IsEmpty reports whether no batch is held. Batches stay until Forget, even if a block holds them by now.
+// IsEmpty reports whether no batch is held. A batch that was relayed after its block became final stays
+// until Forget.
 func (m *RelayedBatches) IsEmpty() bool {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	return len(m.order) == 0
+}
+
+// IsNewestOpen reports whether the newest batch has a good signature, and transactions that the head of its
+// branch in r has not decided. It returns false after any error.
+func (m *RelayedBatches) IsNewestOpen(ctx context.Context, r *plumbing.Repository) bool {
+	m.mu.Lock()
+	if len(m.order) == 0 {
+		m.mu.Unlock()
+		return false
+	}
+	b := m.order[len(m.order)-1]
+	m.mu.Unlock()
+
+	l, err := r.Ledger(ctx)
+	if err != nil || b.Lineage != l.Directory.Lineage || checkSeal(l.Keys, &branch.AcceptedBatch{Batch: b.Batch, Seal: b.seal}) != nil {
+		return false
+	}
+	on, head, err := SealingHead(ctx, r, l, b.Submission.Branch)
+	if err != nil || on.Name == "" {
+		return false
+	}
+	undecided, err := l.Undecided(ctx, head, b.Batch)
+	return err == nil && len(undecided) > 0
 }
 
 // FromOthers returns the number of transactions in the batches that other nodes have accepted. See IsEmpty.
@@ -103,6 +137,7 @@ func (m *RelayedBatches) FromOthers() (transactions uint64) {
 
 // drop removes a batch from all but order. The caller holds mu.
 func (m *RelayedBatches) drop(b *relayedBatch) {
+	b.dropped = true
 	delete(m.batches, b.ID)
 	for _, c := range b.Batch.Chunks {
 		delete(m.chunks, c.Hash)
@@ -121,7 +156,12 @@ func (m *RelayedBatches) Verify(ctx context.Context, l *branch.Ledger) error {
 		}
 	}
 	m.mu.Unlock()
+	if len(fresh) == 0 {
+		return nil
+	}
+
 	v := key.NewVerifier(l.Keys)
+	v.Grow(len(fresh))
 	for _, b := range fresh {
 		v.Add(key.Public(b.Author.Key), key.DomainBatch, b.Lineage, b.ID, b.seal)
 	}
@@ -138,18 +178,13 @@ func (m *RelayedBatches) Verify(ctx context.Context, l *branch.Ledger) error {
 	}
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	order := m.order[:0:0]
-	for _, b := range m.order {
-		if bad[b] {
-			m.drop(b)
-			continue
-		}
-		order = append(order, b)
-	}
 	for _, b := range fresh {
 		b.verified = true
+		if bad[b] && !b.dropped {
+			m.drop(b)
+		}
 	}
-	m.order = order
+	m.order = slices.DeleteFunc(m.order, func(b *relayedBatch) bool { return b.dropped })
 	return nil
 }
 
@@ -173,8 +208,6 @@ func (m *RelayedBatches) Open(ctx context.Context, l *branch.Ledger) (map[ref.Na
 
 // Forget drops batches, except for those that are postponed to a later block.
 func (m *RelayedBatches) Forget(batches, postponed []*branch.AcceptedBatch) {
-	m.mu.Lock()
-	defer m.mu.Unlock()
 	gone := make(map[object.Hash]bool, len(batches))
 	for _, a := range batches {
 		gone[a.Batch.ID] = true
@@ -182,15 +215,64 @@ func (m *RelayedBatches) Forget(batches, postponed []*branch.AcceptedBatch) {
 	for _, a := range postponed {
 		delete(gone, a.Batch.ID)
 	}
-	left := m.order[:0:0]
-	for _, b := range m.order {
-		if gone[b.ID] {
+	m.forget(slices.Collect(maps.Keys(gone)))
+}
+
+// forget drops batches by their IDs, and reports whether it has held any of them.
+func (m *RelayedBatches) forget(ids []object.Hash) (found bool) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+
+	for _, id := range ids {
+		if b := m.batches[id]; b != nil {
 			m.drop(b)
-			continue
+			found = true
 		}
-		left = append(left, b)
 	}
-	m.order = left
+	m.order = slices.DeleteFunc(m.order, func(b *relayedBatch) bool { return b.dropped })
+	return found
+}
+
+// forgetFinal drops the batches that the newest final blocks of a branch hold. It reads blocks from the head
+// back, up to the first that has none of the batches here.
+func (m *RelayedBatches) forgetFinal(ctx context.Context, r *plumbing.Repository, name ref.Name) error {
+	if m.IsEmpty() {
+		return nil
+	}
+	l, err := r.Ledger(ctx)
+	if err != nil {
+		return err
+	}
+	b, at, err := SealingHead(ctx, r, l, name)
+
+	for err == nil && b.Name != "" {
+		var body *object.Body
+		if body, err = l.Body(ctx, at); err != nil {
+			break
+		}
+
+		ids := m.submittedTo(name, body.Entries)
+		if !m.forget(ids) || at.Parent.IsZero() {
+			break
+		}
+		at, err = l.Block(ctx, at.Parent)
+	}
+	return plumbing.Ignore(err, store.ErrNotFound) // a node that has joined from a snapshot lacks older blocks
+}
+
+// submittedTo returns the batches of a block's entries that were submitted to a branch. A block may also hold
+// a batch that still waits for another branch.
+func (m *RelayedBatches) submittedTo(name ref.Name, entries []object.Entry) []object.Hash {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+
+	ids := make([]object.Hash, 0, len(entries))
+	for i := range entries {
+		if b := m.batches[entries[i].Batch]; b != nil && b.Submission.Branch == name {
+			ids = append(ids, b.ID)
+		}
+	}
+	return ids
 }
 
 // object returns the bytes and the seal of a batch, or the bytes of a chunk; nil if it is not held.
@@ -201,6 +283,41 @@ func (m *RelayedBatches) object(id object.Hash) (data, seal []byte) {
 		return b.Submission.Batch, b.Submission.Seal
 	}
 	return m.chunks[id], nil
+}
+
+// Put writes those batches of a block's entries that are held and verified, with their chunks, and so saves
+// receiving them one by one. Whoever finds an object in a store relies on all that it refers to being there.
+// So Put leaves out batches that name long values, whose mark is missing, or of which erased reports a chunk.
+func (m *RelayedBatches) Put(ctx context.Context, w store.Writer, entries []object.Entry, erased func(object.Hash) bool) error {
+	m.mu.Lock()
+	held := make([]*relayedBatch, 0, len(entries))
+	for i := range entries {
+		if b := m.batches[entries[i].Batch]; b != nil && b.verified && b.hasChunks && !b.NamesValues() {
+			held = append(held, b)
+		}
+	}
+	m.mu.Unlock()
+
+	hasMark := map[object.Hash]bool{}
+	for _, b := range held {
+		has, known := hasMark[b.Mark.Block]
+		if !known {
+			var err error
+			if has, err = w.Has(ctx, b.Mark.Block); err != nil {
+				return err
+			}
+			hasMark[b.Mark.Block] = has
+		}
+		if !has || slices.ContainsFunc(b.Batch.Chunks, func(c object.ChunkRef) bool { return erased(c.Hash) }) {
+			continue
+		}
+
+		a := branch.AcceptedBatch{Batch: b.Batch, Record: b.Submission.Batch, Seal: b.seal, Data: b.Submission.Chunks}
+		if err := a.Put(w); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // Over returns a source with the relayed batches, which gets all other objects from another source.
@@ -260,7 +377,7 @@ func (s relayedSource) Gather(ctx context.Context, w exchange.Walk) error {
 // batch of that answer, up to maxRelayPause. A batch that comes alone does not wait.
 const (
 	relayPause    = 4 * time.Millisecond
-	maxRelayPause = 25 * time.Millisecond
+	maxRelayPause = 80 * time.Millisecond
 )
 
 // AwaitSubmissions waits until batches are accepted here, and returns those since the last call. It is for
@@ -283,6 +400,7 @@ func AwaitSubmissions(ctx context.Context, r *plumbing.Repository) ([]Submission
 	case <-ctx.Done():
 		return nil, ctx.Err()
 	case <-timer.C:
+	case <-p.relayNow:
 	}
 	p.mu.Lock()
 	fresh := p.unrelayed
@@ -290,6 +408,17 @@ func AwaitSubmissions(ctx context.Context, r *plumbing.Repository) ([]Submission
 	p.mu.Unlock()
 	RelayedTo(r).add(fresh, true)
 	return fresh, nil
+}
+
+// RelayNow ends the pause of AwaitSubmissions, if batches wait for it. A delegate calls it before it makes a
+// block of them: other nodes would have to fetch them, and check their signatures one by one.
+func (p *Pool) RelayNow() {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+
+	if len(p.unrelayed) > 0 && len(p.relayNow) == 0 {
+		p.relayNow <- struct{}{}
+	}
 }
 
 // OpenSubmissions returns the batches that were accepted here and are in no final block.

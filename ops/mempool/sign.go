@@ -172,6 +172,10 @@ type lineWriter struct {
 	unchanged  uint64
 }
 
+// lineCacheBytes bounds the tree nodes that a lineWriter keeps, if its ledger has no cache. Every line looks
+// up a row, and would decode the upper levels again.
+const lineCacheBytes = 8 << 20
+
 // newLineWriter returns a writer on a base state, which has written the transactions of a request.
 func newLineWriter(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, on BaseState, req SubmitRequest) (*lineWriter, error) {
 	scratch, err := store.NewScratch(ctx, l.Objects)
@@ -181,7 +185,11 @@ func newLineWriter(ctx context.Context, r *plumbing.Repository, l *branch.Ledger
 	p := branch.NewPendingBatch(on.Mark)
 	l.SetTime(p, r.Now())
 
-	tree := l.State(on.Head)
+	nodes := l.Nodes
+	if nodes == nil {
+		nodes = state.NewBriefCache(l.Objects, lineCacheBytes)
+	}
+	tree := l.State(on.Head).Cached(nodes)
 	overlay := branch.NewOverlay(ctx, l.Runtime, tree).WithRows(on.Changes).WithBlock(p.Next(on.Head))
 	w := &lineWriter{
 		ledger: l, overlay: overlay, pending: p, scratch: scratch, state: tree, author: table.NewAuthor(p.Open).Follow(l.Edition),

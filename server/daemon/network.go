@@ -232,6 +232,10 @@ const nodeWait = time.Minute
 
 // await is like lookup, but waits for a node that is about to start, unless the last attempt has failed.
 func (n *networkSet) await(ctx context.Context, name string) *membership {
+	if m := n.lookup(name); m != nil {
+		return m // every submission asks, and a timer costs more than the answer
+	}
+
 	ctx, cancel := context.WithTimeout(ctx, nodeWait)
 	defer cancel()
 	for {

@@ -93,6 +93,15 @@ func (h transferHost) Allow(ctx context.Context, from, name string, action trans
 	return err
 }
 
+// RightsChanged implements transfer.RightsWatcher. Only in a network does every change of the Directory pass
+// through this process.
+func (h transferHost) RightsChanged(name string) <-chan struct{} {
+	if m := h.d.networks.lookup(name); m != nil {
+		return m.node.DirectoryChanged()
+	}
+	return nil
+}
+
 // servedRepo is a repository as peers see it. It is opened anew for each operation.
 type servedRepo struct {
 	d    *Daemon

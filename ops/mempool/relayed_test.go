@@ -1,0 +1,104 @@
+package mempool
+
+import (
+	"testing"
+	"testing/synctest"
+
+	"aergo/branch"
+	"aergo/consensus/directory"
+	"aergo/dtt"
+	"aergo/internal/test/must"
+	"aergo/ops/plumbing"
+	"aergo/repo/key"
+	"aergo/repo/object"
+	"aergo/repo/store"
+)
+
+// relayedCase is a batch of one chunk, before it is signed and relayed.
+type relayedCase struct {
+	batch                      object.Batch
+	chunk                      []byte
+	forged, unverified, erased bool
+}
+
+// Put stores a relayed batch only if receiving it would have stored the same objects.
+func TestPutRelayed(t *testing.T) {
+	chunkOf := func(payload string) []byte {
+		return (&object.Chunk{Transactions: []object.Transaction{{Payload: []byte(payload)}}}).Encode()
+	}
+	private, lineage, mark := key.FromSeed([key.SeedSize]byte{1}), object.Hash{1}, (&object.Body{}).Encode()
+	by := branch.Signer{Identity: object.Identity{Key: private.Public(), Name: "ada"}, Private: private}
+	workers := dtt.NewPool(1)
+	defer workers.Close()
+	l := &branch.Ledger{Keys: key.NewCache(1), Workers: workers, Directory: &directory.Directory{Lineage: lineage}}
+
+	for name, change := range map[string]func(*relayedCase){
+		"good":            func(*relayedCase) {},
+		"not verified":    func(c *relayedCase) { c.unverified = true },
+		"bad signature":   func(c *relayedCase) { c.forged = true },
+		"another lineage": func(c *relayedCase) { c.batch.Lineage[0]++ },
+		"another chunk":   func(c *relayedCase) { c.chunk = chunkOf("other") },
+		"no chunk":        func(c *relayedCase) { c.chunk, c.batch.Chunks[0].Hash = mark, object.Sum(mark) },
+		"long values":     func(c *relayedCase) { c.batch.Extensions = []object.Extension{{ID: object.ExtensionValues}} },
+		"missing mark":    func(c *relayedCase) { c.batch.Mark.Block[0]++ },
+		"erased chunk":    func(c *relayedCase) { c.erased = true },
+	} {
+		t.Run(name, func(t *testing.T) {
+			ctx, c := t.Context(), relayedCase{chunk: chunkOf("row")}
+			c.batch = object.Batch{
+				Lineage: lineage, Mark: object.Mark{Block: object.Sum(mark), Height: 1},
+				Count: 1, Chunks: []object.ChunkRef{{Hash: object.Sum(c.chunk), Count: 1}},
+			}
+			change(&c)
+			batch, record, seal, err := branch.SignBatch(&c.batch, by)
+			must.Do(t, err)
+			if c.forged {
+				seal[0] ^= 1
+			}
+
+			m := &RelayedBatches{maxBytes: 1 << 20}
+			m.Add([]Submission{{Branch: "master", Batch: record, Seal: seal[:], Chunks: [][]byte{c.chunk}}})
+			if m.IsEmpty() {
+				t.Fatal("the batch is malformed")
+			}
+			if !c.unverified {
+				must.Do(t, m.Verify(ctx, l))
+			}
+
+			w, err := store.NewMemory().Begin(ctx)
+			must.Do(t, err)
+			must.Do(t, w.Put(object.KindBody, object.Sum(mark), mark))
+			must.Do(t, m.Put(ctx, w, []object.Entry{{Batch: batch.ID}}, func(object.Hash) bool { return c.erased }))
+			if has, err := w.Has(ctx, batch.ID); err != nil || has != (name == "good") {
+				t.Errorf("stored: %v, %v", has, err)
+			}
+		})
+	}
+}
+
+// A block that holds a batch does not end its wait for another branch.
+func TestRelayedBatchesWaitForTheirBranch(t *testing.T) {
+	b := &relayedBatch{Submission: Submission{Branch: "master"}, Batch: branch.Batch{ID: object.Hash{1}}}
+	m := &RelayedBatches{batches: map[object.Hash]*relayedBatch{b.ID: b}}
+	entries := []object.Entry{{Batch: b.ID}, {Batch: object.Hash{2}}}
+
+	if own, other := m.submittedTo("master", entries), m.submittedTo("draft", entries); len(own) != 1 || len(other) != 0 {
+		t.Errorf("of its branch: %v; of another: %v", own, other)
+	}
+}
+
+// RelayNow never blocks, and ends a pause only if batches wait for it.
+func TestRelayNow(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		p := newPool(&plumbing.Repository{})
+		if p.RelayNow(); len(p.relayNow) != 0 {
+			t.Error("the next pause ends, though no batch waits")
+		}
+
+		p.unrelayed = make([]Submission, 1)
+		p.RelayNow()
+		if p.RelayNow(); len(p.relayNow) != 1 {
+			t.Error("the pause does not end")
+		}
+	})
+}
