@@ -90,8 +90,13 @@ type cometNode struct {
 	stop    func()
 }
 
-// buildComet builds the program and returns its path. The first time that takes minutes.
+// buildComet builds the program, unless AERGO_COMETBFT names it, and returns its path. The first time that
+// takes minutes.
 func buildComet(b *testing.B) string {
+	if program := os.Getenv("AERGO_COMETBFT"); program != "" {
+		return program
+	}
+
 	folder := b.TempDir()
 	cmd := exec.CommandContext(b.Context(), "go", "install", cometProgram)
 	cmd.Dir = folder // outside of this module

@@ -318,8 +318,12 @@ func (c *leagueClient) Submit(ctx context.Context, rows []networkRow) error {
 
 func (c *leagueClient) Close() error { return errors.Join(c.to.Close(), c.host.Close()) }
 
-// buildAergo builds the program that is measured.
+// buildAergo builds the program that is measured, unless AERGO_PROGRAM names one, such as an earlier release.
 func buildAergo(b *testing.B) string {
+	if program := os.Getenv("AERGO_PROGRAM"); program != "" {
+		return program
+	}
+
 	program := filepath.Join(b.TempDir(), "aergo")
 	if out, err := exec.Command("go", "build", "-o", program, ".").CombinedOutput(); err != nil {
 		b.Fatalf("build: %v\n%s", err, out)

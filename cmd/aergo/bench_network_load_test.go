@@ -76,7 +76,7 @@ type networkFigures struct {
 	blocks                    int     // that had any
 	answered, included, final latencies
 	processors                float64 // busy, of all validators together
-	rows                      int     // that were submitted meanwhile
+	rowMillis                 float64 // their processor time for a row, from the first submission until all are final
 	rssBytes                  int64   // largest resident sets, of all together, so far
 	height                    uint64  // of the last final block
 }
@@ -130,6 +130,9 @@ func runNetwork(b *testing.B, c contestant, l networkLoad, height uint64) networ
 			b.Fatalf("%s, %s: %v", c.Name(), l.name, err)
 		}
 	}
+	busyFirst, _, err := usage(c.Processes())
+	fail(err)
+
 	failed := make(chan error, l.clients+1)
 	go func() { failed <- r.watch(ctx) }()
 	for client := range l.clients {
@@ -146,10 +149,11 @@ func runNetwork(b *testing.B, c contestant, l networkLoad, height uint64) networ
 	}
 	stop()
 	<-failed
+	busyLast, _, err := usage(c.Processes())
+	fail(err)
+
 	f := r.figures()
-	if f.perSecond == 0 {
-		b.Fatalf("%s, %s: no block with rows in %s", c.Name(), l.name, l.lasts)
-	}
+	f.rowMillis = millis(busyLast-busyFirst) / float64(len(r.rows))
 	f.processors, f.rssBytes = (busyThen-busy).Seconds()/l.lasts.Seconds(), rssBytes
 	return f
 }
@@ -290,7 +294,6 @@ func (r *networkRun) figures() networkFigures {
 		included = append(included, s.included.Sub(s.due))
 		final = append(final, s.final.Sub(s.due))
 	}
-	f.rows = len(answered)
 	f.answered, f.included, f.final = latenciesOf(answered), latenciesOf(included), latenciesOf(final)
 
 	// Blocks may be large and few: the rate is that from one block to another, and not of the load's time.

@@ -13,10 +13,13 @@ import (
 // networkReport is a table of networks under load.
 type networkReport struct {
 	load    string // of the machine when the run began
+	rounds  []timeRound
 	figures []networkFigures
 	joined  *joinTimes
 	died    []*death
 	costs   []agreement
+
+	roundsLoad string // of the machine after the rounds
 }
 
 func newNetworkReport() *networkReport { return &networkReport{load: loadAverage()} }
@@ -33,6 +36,9 @@ func (r *networkReport) measure(b *testing.B, c contestant, loads []networkLoad)
 			through = own.gathering(b)
 		}
 		f := runNetwork(b, through, l, height)
+		if f.perSecond == 0 {
+			b.Fatalf("%s, %s: no block with rows in %s", c.Name(), l.name, l.lasts)
+		}
 		r.figures, height = append(r.figures, f), f.height
 	}
 }
@@ -41,6 +47,7 @@ func (r *networkReport) measure(b *testing.B, c contestant, loads []networkLoad)
 func (r *networkReport) print(b *testing.B) {
 	var out bytes.Buffer
 	r.head(&out)
+	r.processorTime(&out)
 	r.alike(&out)
 	r.batches(&out)
 	r.gathered(&out)
@@ -83,15 +90,15 @@ func (r *networkReport) table(out *bytes.Buffer) {
 	out.WriteString(`
 ## Every load
 
-| network | load | rows a second | blocks | answered ms | p99 | in a block ms | p99 | final ms | p99 | processors | ms a row | MiB |
-|---|---|--:|--:|--:|--:|--:|--:|--:|--:|--:|--:|--:|
+| network | load | rows a second | blocks | answered ms | p99 | in a block ms | p99 | final ms | p99 | processors | MiB |
+|---|---|--:|--:|--:|--:|--:|--:|--:|--:|--:|--:|
 `)
 	ms := func(d time.Duration) string { return number(millis(d)) }
 	for _, f := range r.figures {
-		fmt.Fprintf(out, "| %s | %s | %s | %d | %s | %s | %s | %s | %s | %s | %.2f | %.2f | %s |\n",
+		fmt.Fprintf(out, "| %s | %s | %s | %d | %s | %s | %s | %s | %s | %s | %.2f | %s |\n",
 			f.contestant, f.load, number(f.perSecond), f.blocks,
 			ms(f.answered.median), ms(f.answered.p99), ms(f.included.median), ms(f.included.p99), ms(f.final.median), ms(f.final.p99),
-			f.processors, 1000*f.processors*networkTime.Seconds()/float64(f.rows), number(mebi(f.rssBytes)))
+			f.processors, number(mebi(f.rssBytes)))
 	}
 }
 

@@ -46,13 +46,14 @@ type finalBlock struct {
 // in one run and with the same loads; how fast a node catches up that joins; and what agreeing
 // costs with more delegates. The outcome is a page on standard output, and in the file that
 // AERGO_NETWORK_REPORT names. The first time it builds CometBFT, which takes minutes; then all of it
-// takes eight, or three with -network-time 5s. Nothing of CometBFT is in go.mod.
+// takes twelve, or five with -network-time 5s. Nothing of CometBFT is in go.mod.
 //
 //	go test -run '^$' -bench 'Network$' -benchtime 1x -timeout 60m ./cmd/aergo
 func BenchmarkNetwork(b *testing.B) {
 	program, peer := buildAergo(b), buildComet(b)
 	for b.Loop() {
 		r := newNetworkReport()
+		r.measureProcessorTime(b, program, peer)
 		r.measureOwn(b, program)
 		r.measurePeer(b, peer)
 		for _, n := range agreementSizes() {
