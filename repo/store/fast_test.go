@@ -108,7 +108,7 @@ func TestCompactionRewritesLightChunks(t *testing.T) {
 	}
 }
 
-// The writer of a network's block returns batches and chunks from memory, which later frames do not overwrite.
+// The writer of a network's block returns batches and chunks from memory that is not written again.
 func TestNetworkBlocksAreReadBack(t *testing.T) {
 	o := small()
 	d := mustOpen(t, faultfs.New(), o)
