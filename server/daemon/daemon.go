@@ -13,6 +13,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"aergo/internal/bytesize"
 	"aergo/internal/hint"
 	"aergo/internal/problem"
 	"aergo/net/peer"
@@ -107,6 +108,7 @@ func Start(ctx context.Context, opts Options) (*Daemon, error) {
 	d := &Daemon{opts: opts, log: newLogger(opts, level), streams: map[*trackedStream]bool{}, unlock: func() {}}
 	d.repositories = NewRepositories(opts.Settings.Root, opts.Settings.OpenRepositories, d.repositoryOptions)
 	d.repositories.tend = d.runSealer
+	d.repositories.cacheBytes, _ = bytesize.Parse(opts.Settings.StoreCache) // Load has checked it
 	d.hosting, d.networks = newServiceHost(d), newNetworkSet(d)
 	d.people = service.Find[*signin.Service](opts.Settings.Services)
 	d.quotas = service.Find[*quota.Service](opts.Settings.Services)

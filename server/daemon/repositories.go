@@ -30,6 +30,8 @@ type Repositories struct {
 	root    string
 	options func(folder string) (repo.Options, error)
 	limit   int
+	// cacheBytes is the size of the cache of each repository in an object store; 0 is the default.
+	cacheBytes int64
 	// tend runs as long as a repository is open, until ctx ends; nil is nothing.
 	tend func(ctx context.Context, name string, r *repo.Repo)
 
@@ -200,7 +202,7 @@ func (r *Repositories) load(o *openRepo, name, at string) {
 	opts, err := r.options(at)
 	var files billy.Filesystem
 	if err == nil {
-		files, err = backend.Open(at, nil)
+		files, err = backend.OpenWithCache(at, r.cacheBytes, nil)
 	}
 	if err == nil {
 		o.repo, err = repo.Open(files, opts)

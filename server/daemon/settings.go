@@ -6,6 +6,7 @@ import (
 	"net/netip"
 	"time"
 
+	"aergo/internal/bytesize"
 	"aergo/server/daemon/service"
 	"aergo/server/daemon/setting"
 	"aergo/server/gateway/cors"
@@ -15,6 +16,7 @@ import (
 type Settings struct {
 	Root             string
 	Stores           []string
+	StoreCache       string
 	Listen           []string
 	Public           bool
 	Readable         []string
@@ -43,7 +45,7 @@ type Settings struct {
 // Defaults returns the default settings. The root is empty.
 func Defaults() Settings {
 	return Settings{
-		Listen: []string{"127.0.0.1:7846"}, LogFormat: "text", LogLevel: "info",
+		Listen: []string{"127.0.0.1:7846"}, LogFormat: "text", LogLevel: "info", StoreCache: "1GiB",
 		OpenRepositories: 16, Conversations: 256, PushBytes: 16 << 30, StopWait: 15 * time.Second,
 		Services: newServices(),
 	}
@@ -56,6 +58,7 @@ func (s *Settings) settings() []setting.Setting {
 		{
 			Name: "store", Help: "also serve the repository at `ADDRESS`, such as s3://BUCKET/PATH, under the last part of its path; may be repeated", Into: &s.Stores,
 		},
+		{Name: "store_cache", Help: "cache at most `SIZE` of each repository in an object store", Into: &s.StoreCache},
 		{Name: "listen", Help: "listen at `IP:PORT` with TCP and QUIC; port 0 picks a free port; may be repeated", Into: &s.Listen},
 		{Name: "public", Help: "allow listening on addresses that other machines can reach", Into: &s.Public},
 		{
@@ -155,6 +158,9 @@ func (s Settings) check() error {
 			ErrBadSetting)
 	case s.StopWait < 0:
 		return fmt.Errorf("stop_wait: %w: it must not be negative", ErrBadSetting)
+	}
+	if _, err := bytesize.Parse(s.StoreCache); err != nil {
+		return setting.Invalidf("store_cache", "%v", err)
 	}
 	if _, err := s.level(); err != nil {
 		return err

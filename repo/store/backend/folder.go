@@ -44,6 +44,11 @@ func ParseAddress(typed string, getenv func(string) string) (bucket.Address, err
 // Open returns the files of the repository whose folder is at a path. detail, which may be nil, is called
 // with the cost of the requests when a folder in an object store is closed.
 func Open(path string, detail func(line string)) (billy.Filesystem, error) {
+	return OpenWithCache(path, 0, detail)
+}
+
+// OpenWithCache is Open with a size for the cache of an object store; 0 is the default of package bucket.
+func OpenWithCache(path string, cacheBytes int64, detail func(line string)) (billy.Filesystem, error) {
 	at, err := StoreOf(path)
 	if err != nil {
 		return nil, err
@@ -51,7 +56,7 @@ func Open(path string, detail func(line string)) (billy.Filesystem, error) {
 	if at == nil {
 		return durable.Disk(path), nil
 	}
-	return OpenBucket(*at, filepath.Join(path, cacheFolder), detail), nil
+	return openBucket(*at, filepath.Join(path, cacheFolder), cacheBytes, detail), nil
 }
 
 // StoreOf returns the object store that has a repository's files, nil if they are in its own folder.
@@ -111,6 +116,10 @@ func Check(ctx context.Context, at bucket.Address, rounds int) (bucket.CheckResu
 
 // OpenBucket returns the folder at a location in an object store, with a local cache.
 func OpenBucket(at bucket.Address, cache string, detail func(line string)) *bucket.FS {
+	return openBucket(at, cache, 0, detail)
+}
+
+func openBucket(at bucket.Address, cache string, cacheBytes int64, detail func(line string)) *bucket.FS {
 	var mu sync.Mutex
 	var clients []*s3.Client
 	reach := func(at bucket.Address) *s3.Client {
@@ -132,14 +141,15 @@ func OpenBucket(at bucket.Address, cache string, detail func(line string)) *buck
 			detail(fmt.Sprintf("%d requests to the object store, %d bytes sent, %d bytes received", all.Requests, all.Sent, all.Received))
 		}
 	})
-	return bucket.New(context.Background(), reach(at),
-		bucket.Options{Cache: cache, Closed: closed, Location: at.String(), Open: func(place string) (bucket.Objects, error) {
-			at, err := bucket.ParseAddress(place)
-			if err != nil {
-				return nil, err
-			}
-			return reach(at), nil
-		}})
+	open := func(place string) (bucket.Objects, error) {
+		at, err := bucket.ParseAddress(place)
+		if err != nil {
+			return nil, err
+		}
+		return reach(at), nil
+	}
+	opts := bucket.Options{Cache: cache, CacheBytes: cacheBytes, Closed: closed, Location: at.String(), Open: open}
+	return bucket.New(context.Background(), reach(at), opts)
 }
 
 // Extend adds another location to a repository that is in an object store, and returns all its locations.

@@ -5,6 +5,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"hash/crc32"
+	"math/rand/v2"
 	"os"
 	"path/filepath"
 	"slices"
@@ -31,6 +32,16 @@ type cache struct {
 
 	mu    sync.Mutex
 	added int64 // bytes since the folder was measured
+}
+
+// measureShare says how often the folder is measured: after this share of the limit has been added. As much
+// is kept free, so that the limit holds in between.
+const measureShare = 16
+
+// newCache returns a cache whose count begins at a random point. Otherwise commands that each add little
+// would never measure the folder, and it would grow without bound.
+func newCache(folder string, limit int64) *cache {
+	return &cache{folder: folder, limit: limit, added: rand.Int64N(limit/measureShare + 1)}
 }
 
 func blockName(object string, n int64) string { return object + "." + strconv.FormatInt(n, 10) }
@@ -83,7 +94,7 @@ func (c *cache) save(name string, data []byte) {
 	}
 	c.mu.Lock()
 	c.added += int64(len(data))
-	full := c.added > c.limit/16
+	full := c.added > c.limit/measureShare
 	if full {
 		c.added = 0
 	}
@@ -147,7 +158,7 @@ func (c *cache) evict() {
 			total += info.Size()
 		}
 	}
-	if total <= c.limit {
+	if total <= c.limit-c.limit/measureShare {
 		return
 	}
 	slices.SortFunc(all, func(a, b cachedFile) int { return cmp.Or(a.at.Compare(b.at), cmp.Compare(a.name, b.name)) })

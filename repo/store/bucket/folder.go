@@ -119,7 +119,7 @@ func New(ctx context.Context, objects Objects, opts Options) *FS {
 	}
 	from, sender := &stores{open: opts.Open, home: opts.Location, root: objects, opened: map[string]Objects{}}, newUploader()
 	return &FS{Folder: &Folder{
-		ctx: ctx, stores: from, opts: opts, sender: sender, reader: newReader(from, sender, &cache{folder: blocks, limit: opts.CacheBytes}),
+		ctx: ctx, stores: from, opts: opts, sender: sender, reader: newReader(from, sender, newCache(blocks, opts.CacheBytes)),
 		files: map[string]*inode{}, folders: map[string]map[string]bool{"": {}}, dirty: map[string]*file{}, held: map[string]*lease{},
 	}}
 }
