@@ -53,6 +53,24 @@ func (d *Draft) Size() (n int) {
 	return n
 }
 
+// SizeBytes is an upper estimate of the draft's size as transactions. Each cell and each deleted row has a
+// precondition, which is a hash.
+func (d *Draft) SizeBytes() (n int) {
+	const rowOverhead, cellOverhead = 48, 44
+	for _, r := range d.Rows {
+		n += rowOverhead + len(r.Table) + max(len(r.ID)/2, len(r.Key))
+		for _, c := range r.Cells {
+			n += cellOverhead + len(c.Field) + len(c.Value)
+		}
+	}
+	return n
+}
+
+// DropSent removes the rows that the batch in Sent has.
+func (d *Draft) DropSent() {
+	d.Rows = slices.DeleteFunc(d.Rows, func(r *Row) bool { return !r.Unsent })
+}
+
 // IsNew reports whether the draft adds the row.
 func (r *Row) IsNew() bool { return strings.HasPrefix(r.ID, NewPrefix) }
 

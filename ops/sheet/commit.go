@@ -58,27 +58,43 @@ func (d *Session) Commit(ctx context.Context, to API, message string) (CommitRes
 	err = d.updateDraft(ctx, func(f *draft.Draft) (err error) {
 		status, out.Rows, err = d.submit(ctx, to, f, message)
 		out.Columns = d.removedColumns(f)
+		if err != nil || f.SentTo == "" {
+			return err
+		}
+
+		// The draft stays locked until the proposal exists, since an edit meanwhile would keep its rows.
+		if status, err = awaitBlock(ctx, to, status); err == nil {
+			out.Proposal, err = d.propose(ctx, to, status.Branch, message)
+		}
+		if err == nil {
+			f.DropSent()
+			f.Sent, f.SentTo = object.Hash{}, ""
+		}
 		return err
 	})
-	if err == nil {
-		status, err = to.Submission(ctx, status.Branch, status.Batch, mempool.UntilFinal)
+	if err == nil && out.Proposal == 0 {
+		if status, err = awaitBlock(ctx, to, status); err == nil {
+			err = d.updateDraft(ctx, func(*draft.Draft) error { return nil }) // which resolves it
+		}
 	}
 	if err != nil {
 		return out, err
 	}
-	if status.Refusal != "" {
-		return out, userErrorf("your draft is unchanged", "the commit was rejected: %s", status.Refusal)
-	}
-	if status.State == mempool.SubmissionTakenBack {
-		return out, userErrorf("your draft is unchanged", "the branch was reset before the commit finished")
-	}
-
 	out.Block, out.Excluded = status.Block, len(status.Excluded)
-	err = d.updateDraft(ctx, func(*draft.Draft) error { return nil }) // which resolves it
-	if err == nil && status.Branch != d.Branch {
-		out.Proposal, err = d.propose(ctx, to, status.Branch, message)
+	return out, nil
+}
+
+// awaitBlock waits until a submitted draft is in a final block.
+func awaitBlock(ctx context.Context, to API, submitted mempool.SubmitResult) (mempool.SubmitResult, error) {
+	status, err := to.Submission(ctx, submitted.Branch, submitted.Batch, mempool.UntilFinal)
+	switch {
+	case err != nil:
+	case status.Refusal != "":
+		err = userErrorf("your draft is unchanged", "the commit was rejected: %s", status.Refusal)
+	case status.State == mempool.SubmissionTakenBack:
+		err = userErrorf("your draft is unchanged", "the branch was reset before the commit finished")
 	}
-	return out, err
+	return status, err
 }
 
 // removedColumns returns the columns that a draft has cells of, and their tables no longer have. Those have

@@ -1,7 +1,6 @@
 package sheet
 
 import (
-	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
@@ -11,6 +10,7 @@ import (
 	"aergo/ops/draft"
 	"aergo/ops/mempool"
 	"aergo/ops/plumbing"
+	"aergo/ops/proposal"
 	"aergo/repo/object"
 	"aergo/repo/ref"
 )
@@ -34,12 +34,28 @@ func (d *Session) loadDraft(ctx context.Context, name draft.Name) (*draft.Draft,
 		return f, err
 	}
 
-	status, err := mempool.Await(ctx, d.r, cmp.Or(f.SentTo, d.Branch), f.Sent, mempool.UntilNow)
-	if err == nil && status.Refusal == "" && status.State != mempool.SubmissionTakenBack {
-		f.Rows = slices.DeleteFunc(f.Rows, func(r *draft.Row) bool { return !r.Unsent })
+	isOver, err := d.hasArrived(ctx, f)
+	if isOver {
+		f.DropSent()
 	}
 	f.Sent, f.SentTo = object.Hash{}, ""
-	return f, plumbing.Ignore(plumbing.Ignore(err, ref.ErrNotFound), mempool.ErrNoSubmission)
+	return f, err
+}
+
+// recentProposals is how far back hasArrived looks for the proposal of an interrupted commit.
+const recentProposals = 50
+
+// hasArrived reports whether the batch that was made of a draft is where its author will find it: on the
+// branch, or in a proposal. A branch that was made for a proposal is not enough, since nobody is told of it.
+func (d *Session) hasArrived(ctx context.Context, f *draft.Draft) (bool, error) {
+	if f.SentTo != "" {
+		recent, err := proposal.Of(d.r).Proposals(ctx, proposal.Query{All: true, Limit: recentProposals})
+		return slices.ContainsFunc(recent, func(p proposal.Proposal) bool { return p.From == f.SentTo }), err
+	}
+
+	status, err := mempool.Await(ctx, d.r, d.Branch, f.Sent, mempool.UntilNow)
+	isHeld := err == nil && status.Refusal == "" && status.State != mempool.SubmissionTakenBack
+	return isHeld, plumbing.Ignore(plumbing.Ignore(err, ref.ErrNotFound), mempool.ErrNoSubmission)
 }
 
 // updateDraft lets fn change the user's draft, and makes the result durable. If fn fails, nothing changes.

@@ -57,7 +57,7 @@ func (d *Session) Edit(ctx context.Context, tableName string, edits []Edit) (und
 	}
 
 	err = d.updateDraft(ctx, func(f *draft.Draft) error {
-		e := newEditor(g, f)
+		e, bytesBefore := newEditor(g, f), f.SizeBytes()
 		for _, edit := range edits {
 			if err := e.apply(ctx, edit); err != nil {
 				return err
@@ -67,6 +67,9 @@ func (d *Session) Edit(ctx context.Context, tableName string, edits []Edit) (und
 		f.Rows = slices.DeleteFunc(f.Rows, e.isVoid)
 		if undo = e.undo; f.Size() > MaxCells {
 			return tooMany
+		}
+		if f.SizeBytes() > max(MaxBytes, bytesBefore) { // a draft that is too large already may shrink
+			return userError{plumbing.ErrTooLarge, fmt.Sprintf("a draft can hold at most %d MiB", MaxBytes>>20), tooMany.hint}
 		}
 		return nil
 	})

@@ -45,7 +45,7 @@ func (d *Session) propose(ctx context.Context, to API, from ref.Name, title stri
 	p, err := to.Review(ctx, proposal.Request{Kind: proposal.Open, From: from, Into: d.Branch, Title: title})
 	if err != nil {
 		return 0, hint.With(fmt.Errorf("committed the draft on branch %s, but could not open a proposal: %w", from, err),
-			"your changes are safe on that branch; check it out, and run aergo propose")
+			"your draft is unchanged; commit it again, and delete that branch")
 	}
 	return p.Number, nil
 }

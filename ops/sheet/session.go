@@ -20,6 +20,7 @@ import (
 // Limits of what is typed and shown.
 const (
 	MaxCells     = 20_000   // in a draft; a deleted row counts as one
+	MaxBytes     = 3 << 20  // of a draft, so that its commit stays below mempool.MaxSubmissionBytes
 	MaxCellBytes = 32 << 10 // of a text that is edited
 	MaxRows      = 1000     // of a window
 )

@@ -463,6 +463,58 @@ func TestOnAProtectedBranchACommitIsAProposal(t *testing.T) {
 	}
 }
 
+// cutOff is a repository whose process ends just before, or just after, it opens a proposal.
+type cutOff struct {
+	*repo.Repo
+	opens bool
+}
+
+func (c cutOff) Review(ctx context.Context, req proposal.Request) (p proposal.Proposal, err error) {
+	if c.opens {
+		p, err = c.Repo.Review(ctx, req)
+	}
+	return p, errors.Join(err, errors.New("killed"))
+}
+
+func TestADraftStaysUntilItsProposalExists(t *testing.T) {
+	s := newShop(t)
+	change, err := proposal.RuleChange(t.Context(), s.r.Inside(), proposal.RuleRequest{Branch: "master", Approvals: 1})
+	must.Do(t, err)
+	_, err = s.r.ChangeDirectory(t.Context(), change)
+	must.Do(t, err)
+	s.edit("Bo", s.set("a1", "name", "Paste"))
+
+	for proposals, opens := range []bool{false, true} {
+		if _, err := s.session("Bo").Commit(t.Context(), cutOff{s.r, opens}, "Another name"); err == nil {
+			t.Fatal("the commit has succeeded")
+		}
+		d := s.session("Bo")
+		f, err := d.loadDraft(t.Context(), d.ownDraftName())
+		must.Do(t, err)
+		all, err := s.r.Proposals(t.Context(), proposal.Query{})
+		if err != nil || len(all) != proposals || len(f.Rows) != 1-proposals {
+			t.Errorf("%d proposals, and %d rows in the draft: %v", len(all), len(f.Rows), err)
+		}
+	}
+}
+
+func TestTheLargestDraftCanBeCommitted(t *testing.T) {
+	s := newShop(t)
+	for n := 0; ; n += 10 {
+		var edits []Edit
+		for i := n; i < n+10; i++ {
+			row := fmt.Sprint(draft.NewPrefix, i)
+			edits = append(edits, s.set(row, "sku", fmt.Sprint("s", i)), s.set(row, "name", strings.Repeat("n", 16<<10)))
+		}
+		_, err := s.session("Bo").Edit(t.Context(), "prices", edits)
+		if errors.Is(err, repo.ErrTooLarge) {
+			break
+		}
+		must.Do(t, err)
+	}
+	must.Do(t, s.commit("Bo"))
+}
+
 func TestWhatIsTypedIntoATableThatIsGoneStays(t *testing.T) {
 	s := newShop(t)
 	s.add("stock", "sku,n\nink,1\n", "sku")
