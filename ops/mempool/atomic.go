@@ -53,6 +53,15 @@ func sealAlone(
 		return out, err
 	}
 
+	l, err := r.Ledger(ctx)
+	if err != nil {
+		return out, err
+	}
+	// A refusal would invite the caller to try again, which can never succeed.
+	if err := plumbing.CheckUnprotected(l.Directory, b); err != nil {
+		return out, err
+	}
+
 	// With a receipt that predicts nothing, Seal reports all verdicts.
 	a.Receipt = branch.PoolReceipt{PoolReceipt: &object.PoolReceipt{Branch: b.ID, Batch: a.Batch.ID}}
 	_, settled, err := Seal(ctx, r, c, s.Branch, []*branch.AcceptedBatch{a})

@@ -19,6 +19,9 @@ func (r *Repository) CheckQuota(moreBytes int64) error {
 	return nil
 }
 
+// HasQuota reports whether a host limits the repository's size.
+func (r *Repository) HasQuota() bool { return r.opener.Opts.CheckQuota != nil }
+
 // checkQuota fails if the change makes the repository exceed its quota. The new objects are already in the
 // folder and so are measured; the rollback removes them.
 func (c *Change) checkQuota(op string) error {

@@ -68,7 +68,7 @@ func (r *Repository) Undo(ctx context.Context, req UndoRequest) ([]oplog.Entry, 
 				return fmt.Errorf("%s: %s: %w", describeOperations(undone), ch.Name, err)
 			}
 		}
-		if err := c.checkErasureTags(); err != nil {
+		if err := errors.Join(c.checkErasureTags(), c.checkHeadsStored(ctx)); err != nil {
 			return fmt.Errorf("%s: %w", describeOperations(undone), err)
 		}
 		for _, ch := range sum.Pools {
@@ -98,6 +98,26 @@ func (r *Repository) Undo(ctx context.Context, req UndoRequest) ([]oplog.Entry, 
 		undone = undone[n:]
 	}
 	return commands, nil
+}
+
+// checkHeadsStored refuses to restore a branch whose commits garbage collection has removed.
+func (c *Change) checkHeadsStored(ctx context.Context) error {
+	for _, e := range c.Branches {
+		if e.New.Head.IsZero() {
+			continue
+		}
+		chain, err := c.Repo.Chain()
+		if err != nil {
+			return err
+		}
+		if has, err := chain.Objects.Has(ctx, e.New.Head); err != nil {
+			return err
+		} else if !has {
+			return hint.With(fmt.Errorf("%w: gc has removed the commits of branch %s", ErrCannotUndo, e.New.Name),
+				"nothing was undone; push the branch again from a clone or a restored backup that has it")
+		}
+	}
+	return nil
 }
 
 func describeOperations(undone []oplog.Entry) string {

@@ -96,6 +96,15 @@ func findReachableCounting(ctx context.Context, r *plumbing.Repository, step fun
 	return all, walkRetained(ctx, r, w)
 }
 
+// CheckComplete fails if a repository lacks an object that it has to keep.
+func CheckComplete(ctx context.Context, r *plumbing.Repository) error {
+	if _, err := r.Ledger(ctx); err != nil {
+		return err
+	}
+	_, err := findReachable(ctx, r)
+	return err
+}
+
 // LiveValues returns the objects of the long values that a repository has to keep, each after those that it
 // names.
 func LiveValues(ctx context.Context, r *plumbing.Repository) ([]object.Hash, error) {

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"strings"
 
 	"aergo/branch"
 	"aergo/branch/journal"
@@ -81,14 +82,25 @@ func (roots *Roots) AddRefs(ctx context.Context, r *plumbing.Repository, fault f
 
 // addOperations adds the blocks, tags and pools to which an undo of the newest operations would return, as
 // far as they are still here.
+//
+// Under a quota it leaves out the heads of deleted branches. Otherwise deleting a branch would free nothing
+// for plumbing.MaxUndoable operations, which a full repository does not accept. Undo refuses to restore a
+// head that is gone. A partial clone is exempt: there a stored header does not imply a whole block.
 func (roots *Roots) addOperations(ctx context.Context, r *plumbing.Repository) error {
 	roots.poolFiles = map[ref.Name]map[uint64]bool{}
 	left := plumbing.MaxUndoable
+	deleted := map[string]bool{}
 	for entry, err := range r.Log.List(ctx) {
 		if err != nil {
 			return err
 		}
 		for _, ch := range entry.Refs {
+			if IsBranchDeletion(ch) && r.HasQuota() && r.Partial() == nil {
+				deleted[ch.Name] = true
+			}
+			if deleted[ch.Name] {
+				continue
+			}
 			for _, state := range [...]json.RawMessage{ch.Before, ch.After} {
 				if err := roots.addUndoRef(ctx, r, ch.Name, state); err != nil {
 					return fmt.Errorf("operation %d: %s: %w", entry.N, ch.Name, err)
@@ -107,6 +119,11 @@ func (roots *Roots) addOperations(ctx context.Context, r *plumbing.Repository) e
 		}
 	}
 	return nil
+}
+
+// IsBranchDeletion reports whether a change in the operation log deletes a branch.
+func IsBranchDeletion(ch oplog.Change) bool {
+	return strings.HasPrefix(ch.Name, "branches/") && len(ch.After) == 0
 }
 
 // addUndoRef adds the block or tag that the record of a ref names.

@@ -2,7 +2,8 @@
 // together, and the number of repositories that one person creates.
 //
 // It measures folders on the daemon's disk, and so does not count volumes and object stores. It removes
-// nothing, and does not limit commands that write to a folder while no daemon serves it.
+// only what deleted branches have left, and does not limit commands that write to a folder while no daemon
+// serves it.
 package quota
 
 import (
@@ -16,6 +17,7 @@ import (
 	"sync"
 	"time"
 
+	"aergo/internal/bytesize"
 	"aergo/internal/problem"
 	"aergo/ops/plumbing"
 	"aergo/server/daemon/service"
@@ -41,6 +43,7 @@ type Service struct {
 	host      service.Host
 	rules     []rule
 	hostBytes int64
+	reclaimed map[string]uint64 // the newest operation that reclaim has seen, by repository; for noteChange alone
 
 	mu        sync.Mutex
 	usage     map[string]usage // by the repository's name
@@ -84,14 +87,14 @@ func (s *Service) Check() (err error) {
 		if _, err := path.Match(r.pattern, ""); err != nil {
 			return setting.Invalidf("quota_repository", "%q is not a valid pattern", r.pattern)
 		}
-		if r.bytes, err = parseSize(size); err != nil {
+		if r.bytes, err = bytesize.Parse(size); err != nil {
 			return setting.Invalidf("quota_repository", "%v", err)
 		}
 		s.rules = append(s.rules, r)
 	}
 
 	if s.Host != "" {
-		if s.hostBytes, err = parseSize(s.Host); err != nil {
+		if s.hostBytes, err = bytesize.Parse(s.Host); err != nil {
 			return setting.Invalidf("quota_host", "%v", err)
 		}
 	}
@@ -108,7 +111,8 @@ func (s *Service) Start(host service.Host) error {
 		return err
 	}
 
-	host.OnChange(func(_ context.Context, repository string) { s.recordSize(repository, sizeOf(s.folder(repository))) })
+	s.reclaimed = map[string]uint64{}
+	host.OnChange(s.noteChange)
 	host.Go(s.measureLoop)
 	return s.measureAll()
 }
@@ -256,9 +260,9 @@ type fullError struct {
 
 func (e *fullError) Error() string {
 	if e.repository == "" {
-		return fmt.Sprintf("%v: the host's repositories are limited to %s in total", plumbing.ErrQuota, formatSize(e.limitBytes))
+		return fmt.Sprintf("%v: the host's repositories are limited to %s in total", plumbing.ErrQuota, bytesize.Format(e.limitBytes))
 	}
-	return fmt.Sprintf("%v: %s is limited to %s", plumbing.ErrQuota, e.repository, formatSize(e.limitBytes))
+	return fmt.Sprintf("%v: %s is limited to %s", plumbing.ErrQuota, e.repository, bytesize.Format(e.limitBytes))
 }
 
 func (e *fullError) Unwrap() error { return plumbing.ErrQuota }

@@ -1,16 +1,22 @@
 package host_test
 
 import (
+	"crypto/rand"
 	"errors"
+	"fmt"
 	"math"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"aergo/internal/test/hosttest"
 	"aergo/internal/test/must"
+	"aergo/internal/test/repotest"
+	"aergo/ops/mempool"
 	"aergo/ops/plumbing"
+	"aergo/ops/proposal"
 	"aergo/server/daemon/setting"
 	"aergo/server/quota"
 )
@@ -98,5 +104,57 @@ func TestQuotasThatMakeNoSense(t *testing.T) {
 		if err := (&quota.Service{Repository: []string{typed}}).Check(); !errors.Is(err, setting.ErrBad) {
 			t.Errorf("%q: %v", typed, err)
 		}
+	}
+}
+
+func TestDeletingABranchFreesItsQuota(t *testing.T) {
+	t.Parallel()
+	h, s := hosttest.New(t), &quota.Service{Repository: []string{"300kB"}}
+	h.Room = func(moreBytes int64) error { return s.SpaceCheck("shop")(moreBytes) }
+	h.Start(s)
+	r := h.Init("shop")
+	repotest.Put(t, r, "a", "n", 1)
+	_, err := r.CreateBranch(t.Context(), "big", "")
+	must.Do(t, err)
+
+	var lines []string
+	for n := range 50 {
+		random := make([]byte, 2000)
+		rand.Read(random)
+		lines = append(lines, fmt.Sprintf(`{"op":"put","table":"t","key":"k%d","fields":{"v":"%x"}}`, n, random))
+	}
+	repotest.Submit(t, r, repotest.Draft(t, r, "big", lines...))
+	_, err = r.SealSubmissions(t.Context(), "big")
+	must.Do(t, err)
+	full, _ := s.Remaining("shop")
+
+	_, err = r.DeleteBranch(t.Context(), "big", true)
+	must.Do(t, err)
+	for tick, deadline := time.Tick(time.Millisecond), time.After(time.Minute); !strings.Contains(h.Logged(), "freed the space"); {
+		select {
+		case <-tick:
+		case <-deadline:
+			t.Fatalf("nothing is freed: %s", h.Logged())
+		}
+	}
+	if left, _ := s.Remaining("shop"); left < full+150_000 {
+		t.Errorf("%d bytes were left, and now %d", full, left)
+	}
+	if _, err := r.Undo(t.Context()); !errors.Is(err, plumbing.ErrCannotUndo) {
+		t.Errorf("undoing the deletion: %v", err)
+	}
+	repotest.Sound(t, r)
+}
+
+func TestAProtectedBranchRefusesAnAtomicSubmissionForGood(t *testing.T) {
+	t.Parallel()
+	r := hosttest.New(t).Init("shop")
+	repotest.Put(t, r, "a", "n", 1)
+	_, err := r.SetRule(t.Context(), proposal.RuleRequest{Branch: "master", Approvals: 1})
+	must.Do(t, err)
+
+	_, err = mempool.SealAtomically(t.Context(), r.Inside(), repotest.Draft(t, r, "master", repotest.PutLine("b", 2)))
+	if !errors.Is(err, plumbing.ErrProtected) {
+		t.Errorf("got %v", err)
 	}
 }

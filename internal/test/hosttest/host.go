@@ -37,6 +37,9 @@ const Owner = "ada"
 
 // Host implements service.Host.
 type Host struct {
+	// Room is repo.Options.Room of the repositories that are made from now on.
+	Room func(moreBytes int64) error
+
 	// People is the people, as a command on the host's machine sees them.
 	People *people.Registry
 	// Edition is that of new repositories; nil is the newest.
@@ -212,7 +215,7 @@ func (h *Host) options(name string) repo.Options {
 		}
 	}
 	held := lock.NewFile(filepath.Join(h.root, name, ".aergo", "lock"), "test")
-	return repo.Options{Keys: h.ring, Identity: Owner, Who: Owner, Workers: 1, Edition: h.Edition, Lock: held, Changed: changed}
+	return repo.Options{Keys: h.ring, Identity: Owner, Who: Owner, Workers: 1, Edition: h.Edition, Lock: held, Changed: changed, Room: h.Room}
 }
 
 // Create implements service.Host.
