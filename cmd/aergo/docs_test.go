@@ -14,6 +14,7 @@ import (
 	"aergo/cmd/aergo/sqlcommand"
 	"aergo/cmd/aergo/tables"
 	"aergo/cmd/aergo/web"
+	"aergo/ops/backup"
 	"aergo/server/agent"
 	"aergo/server/audit"
 	"aergo/server/hostbackup"
@@ -151,6 +152,7 @@ func shapes() map[string]any {
 		"store check":              &maintenancecmd.StoreJSON{},
 		"store extend":             &maintenancecmd.LocationsJSON{},
 		"backup":                   &maintenancecmd.BackupJSON{},
+		"backup verify":            &backup.Verdict{},
 		"backup restore":           &maintenancecmd.RestoredJSON{},
 		"bundle create":            &maintenancecmd.BundleJSON{},
 		"prove":                    &network.ProvedJSON{},

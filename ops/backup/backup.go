@@ -357,7 +357,8 @@ func (j *backupJob) copyPack(p openPack) error {
 	return nil
 }
 
-// verify reads the backup again, and computes the hash of every object in the packs that were copied.
+// verify reads the backup again, computes the hash of every object in the packs that were copied, and checks
+// that no object is missing.
 func (j *backupJob) verify(ctx context.Context) error {
 	all, err := archive.Open(j.fs, j.out.Archive)
 	if err != nil {
@@ -383,6 +384,10 @@ func (j *backupJob) verify(ctx context.Context) error {
 		if tornBytes > 0 && folder == plumbing.PacksFolder {
 			return &store.CorruptError{File: path.Base(j.last), Reason: fmt.Sprintf("the last %d bytes are an incomplete write", tornBytes)}
 		}
+	}
+
+	if err := checkComplete(ctx, all); err != nil {
+		return fmt.Errorf("no backup was made: %w", err)
 	}
 	return nil
 }
@@ -427,7 +432,7 @@ func listFiles(fs billy.Filesystem, folder string) ([]string, error) {
 func isExcluded(name string) bool {
 	switch name {
 	case "lock", "intake", "incoming", "erasing", "spool", "derived", "files", plumbing.VolumesFolder,
-		plumbing.OperationsNote, plumbing.IntentFile, plumbing.NetworkFolder + "/journal":
+		plumbing.OperationsNote, plumbing.IntentFile, plumbing.NetworkFolder + "/journal", restoredFile:
 		return true
 	}
 	switch path.Ext(name) {

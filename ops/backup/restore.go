@@ -2,8 +2,15 @@ package backup
 
 import (
 	"context"
+	"crypto/sha256"
+	"encoding/hex"
+	"errors"
+	"io"
+	"io/fs"
 	"os"
 	"path"
+	"path/filepath"
+	"time"
 
 	"github.com/go-git/go-billy/v5"
 
@@ -12,12 +19,63 @@ import (
 	"aergo/repo/durable"
 )
 
+// stageSuffix ends the name of a repository's folder until all of it is restored.
+const stageSuffix = ".restoring"
+
+// restoredFile is in the folder of a network's node from its restore until a daemon starts the node. It has
+// the time of the backup.
+const restoredFile = plumbing.NetworkFolder + "/restored"
+
 // Restore writes the repository that a backup holds into an empty folder, and checks every file. The
 // configuration comes last: a folder without it is no repository.
 func Restore(ctx context.Context, from *archive.Folder, to billy.Filesystem) error {
 	if err := plumbing.CheckUnused(to); err != nil {
 		return err
 	}
+	return restoreFiles(ctx, from, to)
+}
+
+// RestoreInto is Restore for a folder on disk that does not exist yet. The folder appears only when it is
+// complete. If an earlier call was interrupted, the files that it has restored are checked and kept.
+func RestoreInto(ctx context.Context, from *archive.Folder, folder string) error {
+	stage := folder + stageSuffix
+	if err := os.MkdirAll(stage, 0o777); err != nil {
+		return err
+	}
+	err := removeStrangers(from, stage)
+	if err == nil {
+		err = restoreFiles(ctx, from, durable.Disk(stage))
+	}
+	if archive.IsBroken(err) { // another attempt would end in the same way
+		return errors.Join(err, os.RemoveAll(stage))
+	}
+	if err != nil {
+		return err
+	}
+
+	if err := os.Rename(stage, folder); err != nil {
+		return err
+	}
+	return durable.Folder(durable.Disk(filepath.Dir(folder)), ".")
+}
+
+// removeStrangers removes the files that the interrupted restore of another backup has left in a folder.
+func removeStrangers(from *archive.Folder, stage string) error {
+	return fs.WalkDir(os.DirFS(stage), ".", func(name string, d fs.DirEntry, err error) error {
+		if err != nil || name == "." {
+			return err
+		}
+		if info, err := from.Stat(name); err == nil && info.IsDir() == d.IsDir() {
+			return nil
+		}
+		if err := os.RemoveAll(filepath.Join(stage, filepath.FromSlash(name))); err != nil || !d.IsDir() {
+			return err
+		}
+		return fs.SkipDir
+	})
+}
+
+func restoreFiles(ctx context.Context, from *archive.Folder, to billy.Filesystem) error {
 	folders := map[string]bool{".": true}
 	var config *archive.Entry
 	for i, e := range from.Manifest.Files {
@@ -38,6 +96,12 @@ func Restore(ctx context.Context, from *archive.Folder, to billy.Filesystem) err
 	if config == nil {
 		return archive.ErrIncomplete
 	}
+
+	if IsOfNode(from) {
+		if err := durable.Replace(to, restoredFile, []byte(from.Manifest.Made.Format(time.RFC3339)), 0o644); err != nil {
+			return err
+		}
+	}
 	for folder := range folders {
 		if err := durable.Folder(to, folder); err != nil {
 			return err
@@ -49,10 +113,40 @@ func Restore(ctx context.Context, from *archive.Folder, to billy.Filesystem) err
 	return durable.Folder(to, ".")
 }
 
+// restoreFile copies a file durably, unless the folder has it already.
 func restoreFile(from *archive.Folder, to billy.Filesystem, e archive.Entry) error {
+	if f, err := to.OpenFile(e.Name, os.O_RDWR, 0); err == nil {
+		sum := sha256.New()
+		if _, err := io.Copy(sum, f); err == nil && hex.EncodeToString(sum.Sum(nil)) == e.SHA256 {
+			return durable.Close(f, nil) // the earlier restore may have ended before it synced the file
+		}
+		_ = f.Close()
+	}
+
 	f, err := to.OpenFile(e.Name, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o644)
 	if err != nil {
 		return err
 	}
 	return durable.Close(f, from.Copy(f, e))
+}
+
+// IsOfNode reports whether a backup holds a node of a network.
+func IsOfNode(from *archive.Folder) bool {
+	c, err := plumbing.ReadConfig(from)
+	return err == nil && c.Network
+}
+
+// DelegateWarning says why a restored node must not simply be started.
+const DelegateWarning = "a backup lacks a delegate's votes, so a restored delegate can contradict them and lose its seat; " +
+	"give it a new key with aergo network replace, unless all delegates are being restored"
+
+// TakeRestoreMark returns the time of the backup from which a network's node was restored. It does so once:
+// for later calls, and for other repositories, it returns "".
+func TakeRestoreMark(r *plumbing.Repository) (made string) {
+	text, err := plumbing.ReadFile(r.FS, restoredFile, 64)
+	if err != nil {
+		return ""
+	}
+	_ = r.FS.Remove(restoredFile) // if it stays, the caller warns once more
+	return string(text)
 }

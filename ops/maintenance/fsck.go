@@ -188,7 +188,7 @@ func (f *fsck) checkPacksIn(ctx context.Context, folder string, disk plumbing.St
 	stats, err := disk.Fsck(ctx, func(e *store.CorruptError) error {
 		p := Problem{File: path.Join(folder, e.File), Offset: e.Offset, What: e.Reason, Object: e.Object}
 		if !reported[p.File] {
-			p.What, reported[p.File] = p.What+f.describeSharers(p.File), true
+			p.What, reported[p.File] = p.What+describeSharers(f.repo, p.File), true
 		}
 		f.out.Problems = append(f.out.Problems, p)
 		return nil
@@ -201,8 +201,8 @@ func (f *fsck) checkPacksIn(ctx context.Context, folder string, disk plumbing.St
 }
 
 // describeSharers describes the clones that share a damaged file; empty if there are none.
-func (f *fsck) describeSharers(file string) string {
-	names, more := durable.OtherNames(f.repo.FS, file)
+func describeSharers(r *plumbing.Repository, file string) string {
+	names, more := durable.OtherNames(r.FS, file)
 	if more > 0 {
 		names = append(names, fmt.Sprintf("%d in unknown folders", more))
 	}

@@ -5,7 +5,9 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io/fs"
 	"path"
+	"slices"
 	"strings"
 
 	"aergo/branch/wal"
@@ -15,6 +17,7 @@ import (
 	"aergo/ops/plumbing"
 	"aergo/ops/remote"
 	"aergo/ops/walk"
+	"aergo/repo/durable"
 	"aergo/repo/object"
 	"aergo/repo/oplog"
 	"aergo/repo/ref"
@@ -185,7 +188,12 @@ func (rj *repairJob) repairPacks(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	shared, err := rj.findSharedDamage(ctx, disk)
+	if err != nil {
+		return err
+	}
 	fixed, err := disk.Repair(ctx)
+	rj.out.Done = append(rj.out.Done, shared...)
 	if fixed.Packs > 0 {
 		rj.reportf("%s: rewrote %s with %s; corrected %s", plumbing.PacksFolder, words.Count(int64(fixed.Packs), "pack", ""),
 			words.Count(int64(fixed.Objects), "object", ""), words.Count(int64(fixed.Bits), "flipped bit", ""))
@@ -194,6 +202,26 @@ func (rj *repairJob) repairPacks(ctx context.Context) error {
 		rj.reportf("%s: partly unreadable; the file is kept", path.Join(plumbing.PacksFolder, name))
 	}
 	return err
+}
+
+// findSharedDamage returns a line for each damaged pack that other clones share. The repair writes new packs
+// here, and so leaves those clones with the damage.
+func (rj *repairJob) findSharedDamage(ctx context.Context, disk plumbing.Store) (lines []string, err error) {
+	names, err := durable.Names(rj.repo.FS, plumbing.PacksFolder)
+	isShared := func(name string) bool { return describeSharers(rj.repo, path.Join(plumbing.PacksFolder, name)) != "" }
+	if err != nil || !slices.ContainsFunc(names, isShared) {
+		return nil, plumbing.Ignore(err, fs.ErrNotExist)
+	}
+
+	seen := map[string]bool{}
+	_, err = disk.Fsck(ctx, func(e *store.CorruptError) error {
+		if file := path.Join(plumbing.PacksFolder, e.File); !seen[file] && isShared(e.File) {
+			seen[file] = true
+			lines = append(lines, file+": run aergo fsck --repair in the other clones too"+describeSharers(rj.repo, file))
+		}
+		return nil
+	})
+	return lines, err
 }
 
 // restoreRefs sets the refs that are gone to what the newest operation on each says. lost are the files of

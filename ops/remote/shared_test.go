@@ -110,4 +110,10 @@ func TestDamageOfASharedPackNamesTheClones(t *testing.T) {
 	if said := fmt.Sprint(report.Problems); strings.Count(said, pack("up")) != 1 || strings.Count(said, pack("second")) != 1 {
 		t.Errorf("the problems are %s", said)
 	}
+
+	repaired, err := first.RepairStorage(t.Context())
+	must.Do(t, err)
+	if said := fmt.Sprint(repaired.Done); strings.Count(said, pack("up")) != 1 || strings.Count(said, pack("second")) != 1 {
+		t.Errorf("the repair says %s", said)
+	}
 }

@@ -18,6 +18,7 @@ import (
 	"aergo/net/replica"
 	"aergo/net/statemachine"
 	"aergo/net/transfer"
+	"aergo/ops/backup"
 	"aergo/repo"
 	"aergo/repo/durable"
 	"aergo/repo/key"
@@ -289,6 +290,9 @@ func (m *membership) options(ctx context.Context) (replica.Options, error) {
 	who, err := m.repo.Delegate(ctx)
 	switch {
 	case err == nil:
+		if made := backup.TakeRestoreMark(m.repo.Inside()); made != "" {
+			m.log.Warn("starting a delegate from a backup", "made", made, "risk", backup.DelegateWarning)
+		}
 		o.Signer = who.Private
 		o.Renew = func(ctx context.Context, anchor object.Hash) error {
 			return m.renewHashChain(ctx, who.Identity.Name, anchor)

@@ -48,7 +48,7 @@ type Backup struct {
 // restorable ones; 0 keeps all. It makes no backup from which the host could not be restored with its keys.
 //
 // If a repository cannot be copied, the others still are. The backup then refers to that repository's last
-// copy, if there is one, nothing is removed, and the error names the repository.
+// intact copy, if there is one, nothing is removed, and the error names the repository.
 func Make(ctx context.Context, h Host, into string, keep int, now time.Time) (Backup, error) {
 	if err := os.MkdirAll(into, 0o700); err != nil {
 		return Backup{}, err
@@ -288,11 +288,10 @@ func (c *backupJob) copyRepositories(ctx context.Context) error {
 
 		if err != nil {
 			c.failed = errors.Join(c.failed, fmt.Errorf("cannot back up %s: %w", name, err))
-			earlier, _ := archive.SeriesNumbers(durable.Disk(seriesDir(c.into, name)))
-			if len(earlier) == 0 {
+			held.Archive = backup.FindIntact(ctx, seriesDir(c.into, name))
+			if held.Archive == "" {
 				continue
 			}
-			held.Archive = archive.SeriesName(earlier[len(earlier)-1])
 		} else {
 			c.out.Repositories++
 		}

@@ -98,7 +98,11 @@ func findOldestNeeded(folder string, numbers []uint64) (map[string]string, error
 			return nil, err
 		}
 		for _, r := range held.Repositories {
-			oldest[seriesDir(folder, r.Name)] = r.Archive
+			// A later backup has an earlier copy if the repository was damaged, and its last copy too.
+			series := seriesDir(folder, r.Name)
+			if known, ok := oldest[series]; !ok || r.Archive < known {
+				oldest[series] = r.Archive
+			}
 		}
 	}
 	return oldest, nil

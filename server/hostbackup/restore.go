@@ -20,11 +20,9 @@ import (
 	"aergo/ops/backup"
 	"aergo/repo"
 	"aergo/repo/durable"
+	"aergo/repo/object"
 	"aergo/repo/store/backend"
 )
-
-// stageFolder, in the root, has a host until all of it is checked.
-const stageFolder = ".restoring"
 
 // RestoreResult describes a host that is back.
 type RestoreResult struct {
@@ -32,68 +30,178 @@ type RestoreResult struct {
 	Made         time.Time         `json:"made"` // when the backup began
 	Identity     string            `json:"identity"`
 	Repositories int               `json:"repositories"`
-	Settings     map[string]string `json:"settings"` // where each file of settings was, by where it lies now
+	Settings     map[string]string `json:"settings"`          // where each file of settings was, by where it lies now
+	Nodes        []string          `json:"nodes,omitempty"`   // repositories that are nodes of networks
+	Damaged      []DamagedCopy     `json:"damaged,omitempty"` // repositories that were left out
+}
+
+// DamagedCopy is a repository that cannot be restored from a backup.
+type DamagedCopy struct {
+	Name    string `json:"name"`
+	Problem string `json:"problem"`
+	Intact  string `json:"intact,omitempty"` // the path of its newest intact copy in another backup
 }
 
 // Restore brings a host back into a root, which is empty or not there, and its keys into a home. from is a
 // folder of backups, of which the newest is taken, or an archive in it. Every file is checked before any is
-// moved into place.
+// moved into place. If Restore is interrupted, the next call continues its work.
+//
+// Repositories whose copies are damaged are left out, rather than replaced by older copies that nobody has
+// asked for. The rest of the host is restored, the result lists them, and the error wraps archive.ErrDamaged.
 func Restore(ctx context.Context, from, root, home string) (RestoreResult, error) {
-	backups, name := from, ""
-	if info, err := os.Stat(from); err != nil {
-		return RestoreResult{}, err
-	} else if !info.IsDir() {
-		backups, name = filepath.Split(from)
-	}
-	held, all, err := openArchive(backups, name)
+	backups, names, err := backup.List(from)
 	if err != nil {
 		return RestoreResult{}, err
 	}
+	job := restoreJob{backups: backups, root: root, home: home}
+	if err := job.open(names[len(names)-1]); err != nil {
+		if archive.IsBroken(err) {
+			err = problem.WithHint("aergo backup verify "+backups+" finds the intact backups; aergo backup restore restores one repository", err)
+		}
+		return RestoreResult{}, err
+	}
 
-	ofDaemon, ofHome, err := unpack(held)
-	if err != nil {
+	if err := job.begin(); err != nil {
 		return RestoreResult{}, err
 	}
-	if err := errors.Join(checkEmpty(root), checkHome(home, ofHome)); err != nil {
-		return RestoreResult{}, err
-	}
-
-	stage := filepath.Join(root, stageFolder)
-	if err := os.RemoveAll(stage); err != nil { // of a restore that was killed
-		return RestoreResult{}, err
-	}
-	defer func() { _ = os.RemoveAll(stage) }()
-	if err := writeFiles(filepath.Join(stage, daemonFolder), ofDaemon); err != nil {
-		return RestoreResult{}, err
-	}
-	for _, r := range all.Repositories {
-		if err := restoreRepository(ctx, backups, stage, r); err != nil {
-			if archive.IsBroken(err) {
-				err = problem.WithHint("restore an earlier backup: aergo daemon restore "+filepath.Join(backups, "NUMBER.tar"), err)
-			}
-			return RestoreResult{}, fmt.Errorf("%s: %w", r.Name, err)
+	if job.Staged == nil {
+		if err := job.stage(ctx); err != nil {
+			return RestoreResult{}, err
 		}
 	}
-	if err := writeFiles(home, ofHome); err != nil {
+	if err := job.finish(); err != nil {
 		return RestoreResult{}, err
 	}
-
-	out := RestoreResult{
-		Root: root, Made: held.Manifest.Made, Identity: all.Identity, Repositories: len(all.Repositories), Settings: map[string]string{},
-	}
-	for name, was := range all.Settings {
-		out.Settings[filepath.Join(home, settingsPart, name)] = was
-	}
-	return out, moveAll(stage, root)
+	return *job.Staged, job.Staged.damageError()
 }
 
-// openArchive opens an archive of a host in a folder, the newest if the name is empty.
-func openArchive(backups, name string) (held *archive.Folder, all index, err error) {
-	if name == "" {
-		held, err = archive.OpenNewest(durable.Disk(backups))
-	} else {
-		held, err = archive.Open(durable.Disk(backups), name)
+func (r *RestoreResult) damageError() error {
+	if len(r.Damaged) == 0 {
+		return nil
 	}
+	var names []string
+	for _, d := range r.Damaged {
+		names = append(names, d.Name)
+	}
+	what := "restored the host without " + strings.Join(names, ", ")
+	return problem.Explain(fmt.Errorf("%s: %w", what, archive.ErrDamaged), what+": the backup is damaged",
+		"restore each from another copy: aergo backup restore BACKUP "+filepath.Join(r.Root, "NAME"))
+}
+
+// restoreJob holds the state of a restore in progress.
+type restoreJob struct {
+	backups, root, home string
+	progress
+
+	made             time.Time
+	index            index
+	ofDaemon, ofHome files
+}
+
+// open reads and checks the host's archive.
+func (j *restoreJob) open(name string) error {
+	held, all, err := openArchive(j.backups, name)
+	if err != nil {
+		return err
+	}
+	manifest, err := json.Marshal(held.Manifest)
+	if err != nil {
+		return err
+	}
+	j.Path, j.Manifest = filepath.Join(j.backups, name), object.Sum(manifest)
+	j.made, j.index = held.Manifest.Made, all
+	j.ofDaemon, j.ofHome, err = unpack(held)
+	return err
+}
+
+// begin records that the restore has begun, or takes over the progress of an interrupted one.
+func (j *restoreJob) begin() error {
+	earlier, err := readProgress(j.root)
+	if err != nil {
+		return err
+	}
+	isResumed := earlier != nil && earlier.Manifest == j.Manifest
+	if earlier != nil && earlier.Staged != nil {
+		if !isResumed {
+			return unfinishedError{j.root, earlier.Path}
+		}
+		j.Staged = earlier.Staged
+		return nil
+	}
+
+	if err := errors.Join(checkEmpty(j.root), checkHome(j.home, j.ofHome)); err != nil || isResumed {
+		return err
+	}
+	if err := errors.Join(os.RemoveAll(filepath.Join(j.root, stageFolder)), os.MkdirAll(j.root, 0o700)); err != nil {
+		return err
+	}
+	return j.write(j.root)
+}
+
+// stage writes the host into stageFolder, and its keys into the home.
+func (j *restoreJob) stage(ctx context.Context) error {
+	stage := filepath.Join(j.root, stageFolder)
+	if err := writeFiles(filepath.Join(stage, daemonFolder), j.ofDaemon); err != nil {
+		return err
+	}
+
+	out := &RestoreResult{Root: j.root, Made: j.made, Identity: j.index.Identity, Settings: map[string]string{}}
+	for _, r := range j.index.Repositories {
+		isNode, err := restoreRepository(ctx, j.backups, stage, r)
+		switch {
+		case ignoreBroken(err) != nil:
+			return fmt.Errorf("%s: %w", r.Name, err)
+		case err != nil:
+			out.Damaged = append(out.Damaged, j.describeDamage(ctx, r, err))
+			continue
+		case isNode:
+			out.Nodes = append(out.Nodes, r.Name)
+		}
+		out.Repositories++
+	}
+
+	if err := writeFiles(j.home, j.ofHome); err != nil {
+		return err
+	}
+	for name, was := range j.index.Settings {
+		out.Settings[filepath.Join(j.home, settingsPart, name)] = was
+	}
+	if err := durable.Folder(durable.Disk(stage), "."); err != nil {
+		return err
+	}
+	j.Staged = out
+	return j.write(j.root)
+}
+
+func (j *restoreJob) describeDamage(ctx context.Context, r Repository, cause error) DamagedCopy {
+	damaged, series := DamagedCopy{Name: r.Name, Problem: cause.Error()}, seriesDir(j.backups, r.Name)
+	if name := backup.FindIntact(ctx, series); name != "" {
+		damaged.Intact = filepath.Join(series, name)
+	}
+	return damaged
+}
+
+// finish moves the staged host into the root.
+func (j *restoreJob) finish() error {
+	stage, root := filepath.Join(j.root, stageFolder), durable.Disk(j.root)
+	all, err := os.ReadDir(stage)
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+	for _, e := range all {
+		if err := os.Rename(filepath.Join(stage, e.Name()), filepath.Join(j.root, e.Name())); err != nil {
+			return err
+		}
+	}
+	if err := errors.Join(durable.Folder(root, "."), os.RemoveAll(stage)); err != nil {
+		return err
+	}
+	return errors.Join(root.Remove(progressFile), durable.Folder(root, "."))
+}
+
+// openArchive opens an archive of a host in a folder.
+func openArchive(backups, name string) (held *archive.Folder, all index, err error) {
+	held, err = archive.Open(durable.Disk(backups), name)
 	if err != nil {
 		return nil, all, fmt.Errorf("%s: %w", backups, err)
 	}
@@ -143,7 +251,7 @@ func checkEmpty(root string) error {
 		return nil
 	}
 	for _, e := range there {
-		if e.Name() != stageFolder && e.Name() != "lost+found" {
+		if !strings.HasPrefix(e.Name(), stageFolder) && e.Name() != "lost+found" {
 			return errOverwrite(filepath.Join(root, e.Name()), "stop the daemon and empty the root, or choose another root with --root DIR")
 		}
 	}
@@ -192,34 +300,38 @@ func writeFiles(top string, all files) error {
 	return nil
 }
 
-func restoreRepository(ctx context.Context, backups, root string, r Repository) error {
+// restoreRepository restores a repository below root, unless an interrupted restore has done so. It reports
+// whether the repository is a node of a network.
+func restoreRepository(ctx context.Context, backups, root string, r Repository) (isNode bool, err error) {
 	if transfer.CheckRepository(r.Name) != nil || !filepath.IsLocal(filepath.FromSlash(r.Name)) {
-		return fmt.Errorf("%w: that is not a valid repository name", archive.ErrDamaged)
+		return false, fmt.Errorf("%w: that is not a valid repository name", archive.ErrDamaged)
 	}
 	at := filepath.Join(root, filepath.FromSlash(r.Name), repositoryFolder)
-	if err := os.MkdirAll(at, 0o777); err != nil {
-		return err
-	}
 	if r.Store != nil {
-		return errors.Join(backend.SetStore(at, *r.Store), syncUpTo(root, at))
+		if err := os.MkdirAll(at, 0o777); err != nil {
+			return false, err
+		}
+		return false, errors.Join(backend.SetStore(at, *r.Store), syncUpTo(root, at))
 	}
 
-	from, err := archive.Open(durable.Disk(seriesDir(backups, r.Name)), r.Archive)
-	if err != nil {
-		return err
-	}
-	return errors.Join(backup.Restore(ctx, from, durable.Disk(at)), syncUpTo(root, at))
-}
-
-func moveAll(from, to string) error {
-	all, err := os.ReadDir(from)
-	if err != nil {
-		return err
-	}
-	for _, e := range all {
-		if err := os.Rename(filepath.Join(from, e.Name()), filepath.Join(to, e.Name())); err != nil {
-			return err
+	if _, err := os.Stat(at); err != nil {
+		from, err := archive.Open(durable.Disk(seriesDir(backups, r.Name)), r.Archive)
+		if err == nil {
+			err = backup.RestoreInto(ctx, from, at)
+		}
+		if err != nil {
+			removeEmptyParents(root, at)
+			return false, err
 		}
 	}
-	return durable.Folder(durable.Disk(to), ".")
+	isNode, err = repo.IsDelegatedAt(durable.Disk(at))
+	return isNode, errors.Join(err, syncUpTo(root, at))
+}
+
+// removeEmptyParents removes the empty folders between top and a path below it, so that the name of a
+// repository that was left out stays free.
+func removeEmptyParents(top, below string) {
+	for at := filepath.Dir(below); at != top; at = filepath.Dir(at) {
+		os.Remove(at)
+	}
 }

@@ -2,6 +2,7 @@ package hostcmd
 
 import (
 	"context"
+	"errors"
 	"maps"
 	"path/filepath"
 	"slices"
@@ -11,6 +12,7 @@ import (
 
 	"aergo/cmd/aergo/cli"
 	"aergo/cmd/aergo/ui"
+	"aergo/ops/backup"
 	"aergo/server/hostbackup"
 )
 
@@ -25,7 +27,8 @@ and the settings with the files that they name.
 
 Each backup in DIR copies only what the earlier ones lack, and is checked as a
 whole. Run it with the daemon's AERGO_HOME; it fails if a key that the host
-needs is missing. --keep counts only backups that can be restored.
+needs is missing. --keep counts only backups that can be restored, and aergo
+backup verify DIR checks them later.
 
 Anyone who can read DIR can sign as the host and as all its people, so protect
 it like the host itself.`,
@@ -80,6 +83,10 @@ or one of the archives in it. Every file is checked, and nothing is overwritten.
 Settings files from outside AERGO_HOME go into AERGO_HOME/settings, and the
 output says where they belong.
 
+A repository whose copy is damaged is left out: the rest is restored, and the
+command exits with 5. If it is interrupted, run it again to continue; the daemon
+does not start until then.
+
 Anyone who was revoked after the backup has access again. Revoke them before you
 start the daemon.`,
 		Example: "  aergo daemon restore /var/backups/aergo\n  aergo daemon restore /var/backups/aergo/00000017.tar --root /srv/ledgers",
@@ -103,13 +110,22 @@ func (a *commands) restoreHost(ctx context.Context, typed string) error {
 	}
 
 	out, err := hostbackup.Restore(ctx, from, location.Root, user.Home)
-	if err != nil {
+	if err != nil && len(out.Damaged) == 0 {
 		return err
 	}
+	for _, name := range out.Nodes {
+		a.UI.Note("before you start the daemon: %s is a node of a network; %s", ui.Clean(name), backup.DelegateWarning)
+	}
 	if a.UI.JSON {
-		return a.UI.PrintJSON(out)
+		return errors.Join(a.UI.PrintJSON(out), err)
 	}
 
+	for _, d := range out.Damaged {
+		a.UI.Note("%s is left out: %s", ui.Clean(d.Name), ui.Clean(d.Problem))
+		if d.Intact != "" {
+			a.UI.Note("another copy of it is intact: aergo backup restore %s %s", ui.Clean(d.Intact), ui.Clean(filepath.Join(out.Root, d.Name)))
+		}
+	}
 	if out.Identity != user.Identity {
 		a.UI.Note("the daemon ran as %[1]s: start it with AERGO_IDENTITY=%[1]s", ui.Clean(out.Identity))
 	}
@@ -118,5 +134,5 @@ func (a *commands) restoreHost(ctx context.Context, typed string) error {
 	}
 	count := cli.Count(out.Repositories, "repository", "repositories")
 	a.UI.Printf("Restored the host and %s into %s, as they were at %s\n", count, out.Root, out.Made.Format(time.RFC3339))
-	return nil
+	return err
 }

@@ -19,6 +19,7 @@ import (
 	"aergo/ops/backup"
 	"aergo/repo"
 	"aergo/repo/ref"
+	"aergo/server/hostbackup"
 )
 
 // BackupJSON is a backup that was made.
@@ -54,7 +55,7 @@ Private keys are not included: back up AERGO_HOME/keys separately.`,
 			return a.backup(c.Context(), args[0], keep)
 		},
 	}
-	c.AddCommand(a.restoreCommand())
+	c.AddCommand(a.restoreCommand(), a.verifyBackupCommand())
 	c.Flags().IntVar(&keep, "keep", 0, "keep only the newest `N` backups in a folder (default: all)")
 	return c
 }
@@ -107,7 +108,7 @@ func (a Commands) restoreCommand() *cobra.Command {
 		Short: "Restore a repository from a backup",
 		Long: `Restore a repository from a backup into DIR or the current folder. BACKUP is a
 file, or a folder of backups, in which case the newest is used. Every file is
-checked.
+checked. If the command is interrupted, run it again to continue.
 
 Nothing is overwritten: move a damaged repository away first.`,
 		Example: "  aergo backup restore /media/usb/ledger.backup ledger\n  aergo backup restore /srv/backups/ledger\n  aergo backup restore /srv/backups/ledger/00000017.tar ledger",
@@ -130,19 +131,55 @@ func (a Commands) restore(ctx context.Context, typed, dir string) error {
 	if err != nil {
 		return err
 	}
-	if err := os.MkdirAll(filepath.Dir(path), 0o777); err != nil {
-		return err
-	}
-	if err := os.Mkdir(path, 0o777); errors.Is(err, os.ErrExist) {
+	if _, err := os.Lstat(path); err == nil {
 		return cli.WithHint("move it away first, or repair it: aergo fsck --repair --from "+typed, fmt.Errorf("%s: %w", path, repo.ErrExists))
-	} else if err != nil {
-		return err
 	}
-	if err := backup.Restore(ctx, from, cli.OpenFolder(path)); err != nil {
-		return errors.Join(err, os.RemoveAll(path))
+	if backup.IsOfNode(from) {
+		a.UI.Note("this is a node of a network: %s", backup.DelegateWarning)
+	}
+	if err := backup.RestoreInto(ctx, from, path); err != nil {
+		return err
 	}
 	return a.UI.Result(RestoredJSON{path, from.Manifest.Made},
 		"Restored %s as it was at %s\n", path, from.Manifest.Made.Format(time.RFC3339))
+}
+
+func (a Commands) verifyBackupCommand() *cobra.Command {
+	return &cobra.Command{
+		Use:   "verify BACKUP",
+		Short: "Check that backups can be restored, by reading them",
+		Long: `Read every byte of a backup, or of all backups in a folder, and compare it with
+its checksum. The newest backup is also searched for missing data. BACKUP may be
+that of a repository, or of a whole host. Exit with 5 if any backup is damaged.
+
+No keys are needed, and nothing is written.`,
+		Example: "  aergo backup verify /media/usb/ledger.backup\n  aergo backup verify /var/backups/aergo",
+		Args:    cli.ExpectArgs(1, 1),
+		RunE:    func(c *cobra.Command, args []string) error { return a.verifyBackups(c.Context(), args[0]) },
+	}
+}
+
+func (a Commands) verifyBackups(ctx context.Context, typed string) error {
+	path, err := a.Path(typed)
+	if err != nil {
+		return err
+	}
+	verdicts, err := hostbackup.Verify(ctx, path)
+	if err != nil {
+		return err
+	}
+
+	problems := 0
+	for _, v := range verdicts {
+		problems += len(v.Problems)
+		if err := a.UI.Result(v, "%s: %s\n", v.Path, ui.Clean(cmp.Or(strings.Join(v.Problems, "; "), "intact"))); err != nil {
+			return err
+		}
+	}
+	if problems > 0 {
+		return cli.WithHint("make a new backup in the same place, which also replaces the damaged packs that it shares", &damagedError{problems})
+	}
+	return nil
 }
 
 // openArchive opens a backup or a bundle.

@@ -229,6 +229,9 @@ func (a Commands) showSettings(all []setting.Setting) error {
 
 // serve runs a daemon until ctx ends, which is no failure.
 func (a Commands) serve(ctx context.Context, settings daemon.Settings, config string) error {
+	if err := hostbackup.CheckRestored(settings.Root); err != nil {
+		return err
+	}
 	for _, typed := range settings.Stores {
 		if err := a.joinStore(ctx, typed, settings.Root); err != nil {
 			return err

@@ -17,7 +17,10 @@ import (
 	"aergo/internal/test/repotest"
 	"aergo/ops/archive"
 	"aergo/ops/backup"
+	"aergo/ops/plumbing"
 	"aergo/repo"
+	"aergo/repo/object"
+	"aergo/repo/store"
 )
 
 // restored opens what a backup brings back, and checks all of it.
@@ -331,5 +334,44 @@ func TestDamagedBackupsDoNotCountAsKept(t *testing.T) {
 	backUp(5)
 	if numbers, _ := archive.SeriesNumbers(to); !slices.Equal(numbers, []uint64{4, 5}) {
 		t.Errorf("backups %v are left, want 4 and 5", numbers)
+	}
+}
+
+func TestNoBackupOfARepositoryThatLacksObjects(t *testing.T) {
+	t.Parallel()
+	w := repotest.NewWorld(t)
+	r := w.Init("a", "ada")
+	repotest.Put(t, r, "first", "n", 1)
+	must.Do(t, r.Close())
+	repotest.Lose(t, w.Paths["a"], object.KindChunk)
+
+	r, err := repo.Open(w.Paths["a"], w.Options("ada"))
+	must.Do(t, err)
+	defer r.Close()
+	if _, err := backup.ToFolder(t.Context(), r.Inside(), faultfs.New(), 1); !errors.Is(err, store.ErrCorrupt) {
+		t.Errorf("got %v", err)
+	}
+}
+
+func TestARestoredNodeIsMarkedOnce(t *testing.T) {
+	t.Parallel()
+	w := repotest.NewWorld(t)
+	r := w.Init("a", "ada")
+	config := r.Inside().Config()
+	config.Network = true
+	must.Do(t, plumbing.WriteConfig(w.Paths["a"], config))
+	to := faultfs.New()
+	_, err := backup.ToFile(t.Context(), r.Inside(), to, "a.backup")
+	must.Do(t, err)
+	from, err := archive.Open(to, "a.backup")
+	must.Do(t, err)
+
+	folder := faultfs.New()
+	must.Do(t, backup.Restore(t.Context(), from, folder))
+	again, err := repo.Open(folder, w.Options("ada"))
+	must.Do(t, err)
+	defer again.Close()
+	if first, second := backup.TakeRestoreMark(again.Inside()), backup.TakeRestoreMark(again.Inside()); first == "" || second != "" {
+		t.Errorf("the marks are %q and %q", first, second)
 	}
 }

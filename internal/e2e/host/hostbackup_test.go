@@ -13,6 +13,7 @@ import (
 	"aergo/internal/test/hosttest"
 	"aergo/internal/test/must"
 	"aergo/internal/test/repotest"
+	"aergo/ops/archive"
 	"aergo/repo"
 	"aergo/repo/durable"
 	"aergo/repo/object"
@@ -185,4 +186,105 @@ func TestOnlyRestorableBackupsCountAsKept(t *testing.T) {
 			}
 		})
 	}
+}
+
+// rot changes a byte of the pack that a backup has of a repository. If there are several, it takes the
+// longest, which is the newest.
+func rot(t *testing.T, backups, repository string) {
+	t.Helper()
+	packs, _ := filepath.Glob(filepath.Join(backups, "repositories", repository, ".backups", "packs", "*"))
+	var newest string
+	var data []byte
+	for _, pack := range packs {
+		if read, _ := os.ReadFile(pack); len(read) > len(data) {
+			newest, data = pack, read
+		}
+	}
+	data[len(data)/2] ^= 1
+	must.Do(t, os.WriteFile(newest, data, 0o600))
+}
+
+func TestDamageCostsOnlyItsRepository(t *testing.T) {
+	t.Parallel()
+	h, host := newHost(t)
+	backups := t.TempDir()
+	backUp(t, host, backups, 0)
+	repotest.Put(t, h.Repository("shop"), "a", "n", 1)
+	backUp(t, host, backups, 0)
+	rot(t, backups, "shop")
+
+	verdicts, err := hostbackup.Verify(t.Context(), backups)
+	if err != nil || len(verdicts) != 2 || len(verdicts[0].Problems) != 0 || len(verdicts[1].Problems) != 1 {
+		t.Errorf("the verdicts are %v: %v", verdicts, err)
+	}
+	root := t.TempDir()
+	out, err := hostbackup.Restore(t.Context(), backups, root, t.TempDir())
+	if !errors.Is(err, archive.ErrDamaged) || len(out.Damaged) != 1 || filepath.Base(out.Damaged[0].Intact) != "00000001.tar" {
+		t.Fatalf("the restore is %+v: %v", out, err)
+	}
+	must.Do(t, hostbackup.CheckRestored(root))
+	headIn(t, root, "team/stock")
+
+	// While shop cannot be read, new backups refer to its last intact copy.
+	host.Repositories = withDamage{h}
+	if made, err := hostbackup.Make(t.Context(), host, backups, 0, time.Now()); err == nil || made.Path == "" {
+		t.Fatalf("the backup is %+v: %v", made, err)
+	}
+	root, _ = restore(t, backups)
+	headIn(t, root, "shop")
+}
+
+// stopAt is a context that ends when it has been asked so many times.
+type stopAt struct {
+	context.Context
+	left int
+}
+
+func (s *stopAt) Err() error {
+	if s.left--; s.left < 0 {
+		return context.Canceled
+	}
+	return nil
+}
+
+func TestAnInterruptedRestoreContinues(t *testing.T) {
+	t.Parallel()
+	h, host := newHost(t)
+	backups, root, home := t.TempDir(), t.TempDir(), t.TempDir()
+	first := backUp(t, host, backups, 0)
+	head := repotest.Put(t, h.Repository("shop"), "a", "n", 1)
+	backUp(t, host, backups, 0)
+	interrupt := func(ctx context.Context, from string) {
+		t.Helper()
+		if _, err := hostbackup.Restore(ctx, from, root, home); err == nil || hostbackup.CheckRestored(root) == nil {
+			t.Fatalf("a daemon may start after a restore that ended with %v", err)
+		}
+	}
+	for files := range 5 {
+		interrupt(&stopAt{t.Context(), files}, first.Path)
+	}
+	interrupt(&stopAt{t.Context(), 2}, backups)
+
+	// A folder in the way stops it between two moves.
+	obstacle := filepath.Join(root, "team", "obstacle")
+	interrupt(onCheck{t.Context(), func() { must.Do(t, os.MkdirAll(obstacle, 0o700)) }}, backups)
+	must.Do(t, os.RemoveAll(filepath.Dir(obstacle)))
+	interrupt(t.Context(), first.Path) // parts of the other backup are in place
+
+	_, err := hostbackup.Restore(t.Context(), backups, root, home)
+	must.Do(t, errors.Join(err, hostbackup.CheckRestored(root)))
+	if headIn(t, root, "team/stock"); headIn(t, root, "shop") != head {
+		t.Error("shop is not that of the newest backup")
+	}
+}
+
+// onCheck is a context that calls a function whenever it is asked.
+type onCheck struct {
+	context.Context
+	call func()
+}
+
+func (c onCheck) Err() error {
+	c.call()
+	return nil
 }

@@ -1,0 +1,89 @@
+package backup
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+
+	"aergo/ops/archive"
+	"aergo/ops/blobstore"
+	"aergo/ops/plumbing"
+	"aergo/ops/walk"
+	"aergo/repo/durable"
+	"aergo/repo/object"
+)
+
+// Verdict says whether a backup can be restored.
+type Verdict struct {
+	Path     string   `json:"path"`
+	Problems []string `json:"problems"` // empty if it can
+}
+
+// List returns the folder and the names of the backups at a path, oldest first. The path is one backup, or a
+// folder of them.
+func List(path string) (folder string, names []string, err error) {
+	info, err := os.Stat(path)
+	if err != nil {
+		return "", nil, err
+	}
+	if !info.IsDir() {
+		return filepath.Dir(path), []string{filepath.Base(path)}, nil
+	}
+
+	numbers, err := archive.SeriesNumbers(durable.Disk(path))
+	if err == nil && len(numbers) == 0 {
+		err = fmt.Errorf("%s: %w: the folder contains no backups", path, archive.ErrIncomplete)
+	}
+	for _, n := range numbers {
+		names = append(names, archive.SeriesName(n))
+	}
+	return path, names, err
+}
+
+// Verify reads every byte of a repository's backup, and returns the damage. If followRefs is set, it also
+// checks that the backup has every object that its refs lead to. The error is a failure that says nothing
+// about the backup.
+func Verify(ctx context.Context, folder, name string, verifier *archive.Verifier, followRefs bool) (damage, err error) {
+	held, err := archive.Open(durable.Disk(folder), name)
+	if err == nil {
+		err = verifier.Verify(held)
+	}
+	isDamage := archive.IsBroken(err) || errors.Is(err, fs.ErrNotExist)
+	if err == nil && followRefs {
+		err = checkComplete(ctx, held)
+		isDamage = !errors.Is(err, object.ErrLater)
+	}
+	switch {
+	case ctx.Err() != nil:
+		return nil, ctx.Err()
+	case isDamage:
+		return err, nil
+	}
+	return nil, err
+}
+
+// checkComplete fails if a backup lacks an object that its refs or pools lead to.
+// Checksums cannot show that: the repository may have lost a whole pack before it was copied.
+func checkComplete(ctx context.Context, held *archive.Folder) error {
+	r, err := plumbing.Open(held, plumbing.Options{Objects: blobstore.OpenObjects})
+	if err != nil {
+		return err
+	}
+	return errors.Join(walk.CheckComplete(ctx, r), r.Close())
+}
+
+// FindIntact returns the name of the newest backup in a folder whose files are all intact, or "".
+func FindIntact(ctx context.Context, folder string) string {
+	_, names, _ := List(folder)
+	var verifier archive.Verifier
+	for _, name := range slices.Backward(names) {
+		if damage, err := Verify(ctx, folder, name, &verifier, false); damage == nil && err == nil {
+			return name
+		}
+	}
+	return ""
+}

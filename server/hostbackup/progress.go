@@ -1,0 +1,77 @@
+package hostbackup
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+
+	"aergo/internal/problem"
+	"aergo/repo"
+	"aergo/repo/durable"
+	"aergo/repo/object"
+)
+
+// A restore fills stageFolder, and then moves its entries into the root one by one. progressFile is written
+// before both steps and removed after them, so a root without it never has a part of a host.
+const (
+	stageFolder  = ".restoring"
+	progressFile = ".restoring.json"
+)
+
+// progress is the content of progressFile.
+type progress struct {
+	Path     string         `json:"path"`     // of the host's archive
+	Manifest object.Hash    `json:"manifest"` // identifies the archive, wherever it lies
+	Staged   *RestoreResult `json:"staged"`   // nil until only the moves are left
+}
+
+// readProgress returns the progress of an unfinished restore into a root, or nil.
+func readProgress(root string) (*progress, error) {
+	text, err := os.ReadFile(filepath.Join(root, progressFile))
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil, nil
+	}
+	if err != nil {
+		return nil, err
+	}
+	p := &progress{}
+	if err := json.Unmarshal(text, p); err != nil {
+		return nil, problem.WithHint("empty the root, and run aergo daemon restore again", fmt.Errorf("%s: %w", progressFile, err))
+	}
+	return p, nil
+}
+
+func (p *progress) write(root string) error {
+	text, err := json.Marshal(p)
+	if err != nil {
+		return err
+	}
+	return durable.Replace(durable.Disk(root), progressFile, text, 0o600)
+}
+
+// unfinishedError says that a root has a part of a host.
+type unfinishedError struct{ root, backup string }
+
+func (e unfinishedError) Error() string { return "the restore into " + e.root + " is not finished" }
+func (unfinishedError) Unwrap() error   { return repo.ErrExists }
+
+// Hint says what to try.
+func (e unfinishedError) Hint() string {
+	return "finish it first: aergo daemon restore " + e.backup + " --root " + e.root
+}
+
+// CheckRestored fails if a restore into a root has begun and not finished. A daemon calls it before it writes
+// anything there.
+func CheckRestored(root string) error {
+	if _, err := os.Lstat(filepath.Join(root, progressFile)); err != nil {
+		return nil //nolint:nilerr // the daemon reports a root that it cannot read
+	}
+	p, err := readProgress(root)
+	if err != nil || p == nil {
+		return err
+	}
+	return unfinishedError{root, p.Path}
+}

@@ -1,0 +1,81 @@
+package hostbackup
+
+import (
+	"context"
+	"fmt"
+	"path/filepath"
+
+	"aergo/ops/archive"
+	"aergo/ops/backup"
+	"aergo/repo/durable"
+)
+
+// Verify reads the backups at a path, which is one backup or a folder of them, of a host or of a single
+// repository. It returns a verdict for each, oldest first. All are compared with their checksums. The newest,
+// which a restore takes, is also searched for missing objects.
+func Verify(ctx context.Context, path string) ([]backup.Verdict, error) {
+	folder, names, err := backup.List(path)
+	if err != nil {
+		return nil, err
+	}
+
+	var verdicts []backup.Verdict
+	v := verification{folder: folder}
+	for i, name := range names {
+		v.isNewest, v.problems = i == len(names)-1, []string{}
+		if err := v.check(ctx, name); err != nil {
+			return nil, err
+		}
+		verdicts = append(verdicts, backup.Verdict{Path: filepath.Join(folder, name), Problems: v.problems})
+	}
+	return verdicts, nil
+}
+
+// verification is a running Verify.
+type verification struct {
+	folder   string
+	verifier archive.Verifier
+
+	// Of the backup that is being checked:
+	isNewest bool
+	problems []string
+}
+
+func (v *verification) check(ctx context.Context, name string) error {
+	held, err := archive.Open(durable.Disk(v.folder), name)
+	if err != nil || held.Manifest.Kind != Kind {
+		return v.checkRepository(ctx, "", v.folder, name)
+	}
+
+	_, all, err := openArchive(v.folder, name)
+	if err == nil {
+		err = v.verifier.Verify(held)
+	}
+	if ignoreBroken(err) != nil {
+		return err
+	}
+	if err != nil {
+		v.problems = append(v.problems, err.Error())
+	}
+	if all.Incomplete {
+		v.problems = append(v.problems, "a repository could not be copied when the backup was made")
+	}
+
+	for _, r := range all.Repositories {
+		if r.Store != nil {
+			continue
+		}
+		if err := v.checkRepository(ctx, r.Name+": ", seriesDir(v.folder, r.Name), r.Archive); err != nil {
+			return fmt.Errorf("%s: %w", r.Name, err)
+		}
+	}
+	return nil
+}
+
+func (v *verification) checkRepository(ctx context.Context, prefix, folder, name string) error {
+	damage, err := backup.Verify(ctx, folder, name, &v.verifier, v.isNewest)
+	if damage != nil {
+		v.problems = append(v.problems, prefix+damage.Error())
+	}
+	return err
+}
