@@ -275,6 +275,9 @@ func (r *Repository) CheckNotHash(ctx context.Context, name ref.Name) error {
 	if !IsHashPrefix(string(name)) {
 		return nil
 	}
+	if _, err := r.Ledger(ctx); err != nil { // opens the store
+		return err
+	}
 	found, err := r.Store.Prefix(ctx, string(name), 1, object.KindHeader)
 	if err != nil || len(found) == 0 {
 		return err

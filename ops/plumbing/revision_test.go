@@ -88,3 +88,13 @@ func TestAChangeHappensAsAWholeAndIsUndoneAsOne(t *testing.T) {
 	must.Do(t, err)
 	want("after an undo", third, true)
 }
+
+// The repository was just opened, so the check has to open the store itself.
+func TestNewNamesDoNotHideBlocks(t *testing.T) {
+	r, _, second, _ := threeBlocks(t)
+	var refused *ref.NameError
+	if err := r.CheckNewName(t.Context(), ref.Name(second.String()[:6])); !errors.As(err, &refused) {
+		t.Errorf("the start of a block's hash is accepted as a name: %v", err)
+	}
+	must.Do(t, r.CheckNewName(t.Context(), "deadbeefdeadbeef"))
+}
