@@ -31,6 +31,10 @@ import (
 // errNotApart ends the search for an adoption.
 var errNotApart = errors.New("the sides do not work apart")
 
+// maxNamedRows is how many rows an adoption looks for in the target's history. With more, it reads all opaque
+// headers.
+const maxNamedRows = 1024
+
 // adopter examines the incoming transactions for an adoption.
 type adopter struct {
 	*planner
@@ -40,6 +44,7 @@ type adopter struct {
 
 	first, last []byte   // the least and the greatest key so far
 	hashes      []uint64 // of all keys
+	rows        []string // all keys, unless there are more than maxNamedRows
 	seed        maphash.Seed
 	isUnordered bool
 	table       string // the last table that was found to be plain
@@ -196,6 +201,11 @@ func (a *adopter) addEdit(ops []operation.Op, tx *object.Transaction, dict any) 
 		a.first = bytes.Clone(op.Key)
 	}
 	a.hashes = append(a.hashes, maphash.Bytes(a.seed, op.Key))
+	if len(a.hashes) <= maxNamedRows {
+		a.rows = append(a.rows, string(op.Key))
+	} else {
+		a.rows = nil
+	}
 	a.HasDeltas = a.HasDeltas || op.Code.IsDelta()
 	a.Receipts.Add(1, object.Receipt{Verdict: object.VerdictApplied, Cost: table.Cost(ops)})
 
@@ -206,9 +216,9 @@ func (a *adopter) addEdit(ops []operation.Op, tx *object.Transaction, dict any) 
 }
 
 // checkTransparent returns errNotApart if the target has additions, deletions or choices, which may have
-// cancelled out within the span.
+// cancelled out in one of the rows.
 func (a *adopter) checkTransparent() error {
-	opaque, err := ancestry.Opaque(a.ctx, a.ledger.Node, a.Target.Node(), a.Sides.Source.Node(), ancestry.AnyRow)
+	opaque, err := ancestry.Opaque(a.ctx, a.ledger.Node, a.Target.Node(), a.Sides.Source.Node(), ancestry.NewRowSet(a.rows...))
 	if err == nil && len(opaque) > 0 {
 		return errNotApart
 	}

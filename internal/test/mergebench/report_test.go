@@ -72,7 +72,7 @@ func reportLimits(b *testing.B, rows int, lines []string) {
 them changed by both sides. All end in the same state, or the measurement fails; times are medians of some
 runs in turns, in milliseconds. *Raw* is a three-way merge of the two state trees in this process, with its new nodes in
 memory: it knows no transactions, no signatures, no account and no reasons. *Kept* is the same with the nodes synced to disk. *Merge* is aergo's
-own, signed and durable, which runs every transaction again. All three begin on repositories just opened; *warm*
+own, signed and durable, which accounts for every transaction. All three begin on repositories just opened; *warm*
 ones have in memory what they read. [commands.md](commands.md) has whole processes that merge, beside git.
 
 | rows | a side | raw | kept | merge | merge/raw | warm raw | warm merge | warm merge/raw |
