@@ -77,7 +77,7 @@ func (t *tableBench) doltImports() string {
 		}
 		base = t.fresh()
 		made = append(made, t.run(t.dolt, base, "init"))
-		imported = append(imported, t.run(t.dolt, base, "table", "import", "-c", "-s", t.doltSchema(), "t", t.csv))
+		imported = append(imported, t.run(t.dolt, base, "table", "import", "-c", "-s", t.doltSchema(narrowColumns), "t", t.csv))
 		t.run(t.dolt, base, "add", ".")
 		committed = append(committed, t.run(t.dolt, base, "commit", "-m", "A commit"))
 	}
@@ -91,9 +91,9 @@ func (t *tableBench) doltImports() string {
 }
 
 // doltSchema names a file with the columns: by itself Dolt would round the amounts.
-func (t *tableBench) doltSchema() string {
+func (t *tableBench) doltSchema(columns string) string {
 	return t.file("schema.sql", func(f *os.File) error {
-		_, err := f.WriteString("CREATE TABLE t (id int NOT NULL PRIMARY KEY, name varchar(200), city varchar(200), amount decimal(14,2), note varchar(200));")
+		_, err := f.WriteString("CREATE TABLE t (" + columns + ");")
 		return err
 	})
 }
@@ -115,7 +115,7 @@ func (t *tableBench) doltHistory(commits int) {
 	}
 	folder := t.fresh()
 	t.run(t.dolt, folder, "init")
-	t.run(t.dolt, folder, "table", "import", "-c", "-s", t.doltSchema(), "t", t.csv)
+	t.run(t.dolt, folder, "table", "import", "-c", "-s", t.doltSchema(narrowColumns), "t", t.csv)
 	script := t.file("commits.sql", func(f *os.File) error {
 		for i := range commits {
 			key := rows.ID(10 + i%2)

@@ -65,8 +65,9 @@ func (r *networkReport) processorTime(out *bytes.Buffer) {
 	fmt.Fprintf(out, `
 ## Processor time
 
-User and system time of all validators under as much load as they take, from the first submission until the last row is final, divided by the
-rows. The networks take turns, each run on a new one; figures are the medians of %d rounds. A ratio is CometBFT's time over aergo's in the same round.
+User and system time of all validators under as much load as they take, from the first submission until the last row is final,
+divided by the rows. The networks take turns, each run on a new one; figures are the medians of %d rounds. A ratio is
+CometBFT's time over aergo's in the same round.
 
 | aergo, instant | peer | aergo, ms a row | peer, ms a row | ratio | lowest | highest |
 |---|---|--:|--:|--:|--:|--:|

@@ -6,11 +6,14 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"runtime"
 	"slices"
 	"strings"
 	"testing"
 	"time"
+
+	"aergo/internal/test/must"
 )
 
 const (
@@ -109,6 +112,9 @@ func (r *report) sizes() []int {
 func (r *report) print(b *testing.B) {
 	var out bytes.Buffer
 	r.head(&out)
+	if r.hasBulk() {
+		r.writeBulk(&out)
+	}
 	for _, n := range r.sizes() {
 		fmt.Fprintf(&out, "\n## A table of %d rows\n\n", n)
 		out.WriteString("| operation | aergo ms | cpu ms | MiB | disk kB | git ms | aergo/git | limit ms | aergo/limit | Dolt ms | MiB | Dolt/aergo | target ms | met |\n")
@@ -134,6 +140,9 @@ func (r *report) print(b *testing.B) {
 	if err := os.WriteFile(path, out.Bytes(), 0o644); err != nil {
 		b.Fatal(err)
 	}
+	if r.hasBulk() {
+		must.Do(b, os.WriteFile(filepath.Join(filepath.Dir(path), bulkChart), r.drawBulk(), 0o644))
+	}
 }
 
 func (r *report) head(out *bytes.Buffer) {
@@ -142,7 +151,7 @@ func (r *report) head(out *bytes.Buffer) {
 Written by `+"`make bench`"+` (`+"`go test -run '^$' -bench Whole ./cmd/aergo`"+`).
 
 Whole processes, from start to exit, with what they print thrown away; medians of %d runs, of
-1 to %d where one takes seconds. git does the same in the same run, with the same rows as lines of a
+%d where one takes seconds. git does the same in the same run, with the same rows as lines of a
 sorted file: "import" and "apply" are its "add", and writing the file is left out. The limit starts a process,
 reads the input, and hashes, writes and syncs the bytes: for an import those of the CSV, otherwise as many as
 aergo kept. git reads a file again that is as young as its index, which its "status" can show. Disk is what the command added to the repository's folder. MiB is the largest resident set; nothing
@@ -220,7 +229,7 @@ func (r *report) same(out *bytes.Buffer) {
 		return
 	}
 	follows := func(operation string) bool {
-		return strings.Contains(operation, "import") || operation == "export"
+		return strings.Contains(operation, "import") || strings.Contains(operation, "CSV") || operation == "export"
 	}
 	out.WriteString("\n## The same at both sizes\n\n| operation | 1k rows, ms | 1M rows, ms | ratio |\n|---|--:|--:|--:|\n")
 	for _, small := range r.lines {

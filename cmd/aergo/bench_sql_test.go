@@ -6,15 +6,12 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"runtime"
-	"strings"
 	"testing"
-	"time"
 )
 
-// question is a query that all three programs understand, with how many times as fast as Dolt aergo is to
+// question is a query that all programs understand, with how many times as fast as Dolt aergo is to
 // answer it.
 type question struct {
 	name, sql string
@@ -32,23 +29,24 @@ func questions() []question {
 		{"join and count", "SELECT count(*)" + join + " WHERE c.city = 'City 3'", 1.5},
 		{"join and sum by 8 groups", "SELECT c.city, sum(o.amount * o.quantity)" + join + " GROUP BY c.city", 1.5},
 		{"join of a twentieth", "SELECT o.id, c.name" + join + " WHERE o.quantity = 7", 1.5},
-		{"join of all rows", "SELECT o.id, c.name" + join, 1.5},
+		{"join of all rows", "SELECT o.id, c.name" + join, 2.5},
 	}
 }
 
 const (
-	sqlCustomers = 20_000
-	sqlSchema    = `CREATE TABLE orders (id int PRIMARY KEY, customer int, status varchar(20), amount decimal(14,2), quantity int, note varchar(40));
-		CREATE TABLE customers (id int PRIMARY KEY, name varchar(40), city varchar(40));`
-	sqlIndex = "CREATE INDEX by_note ON orders (note)"
+	sqlCustomers    = 20_000
+	orderColumns    = "id int PRIMARY KEY, customer int, status varchar(20), amount decimal(14,2), quantity int, note varchar(40)"
+	customerColumns = "id int PRIMARY KEY, name varchar(40), city varchar(40)"
+	sqlSchema       = "CREATE TABLE orders (" + orderColumns + "); CREATE TABLE customers (" + customerColumns + ");"
+	sqlIndex        = "CREATE INDEX by_note ON orders (note)"
 )
 
 // noteOf returns a text that one order alone has. Neighbours have texts that are far apart.
 func noteOf(id int) string { return fmt.Sprintf("order %016x", uint64(id)*0x9e3779b97f4a7c15) }
 
-// BenchmarkQuestions measures whole processes of aergo, of sqlite3 and, if there is one, of Dolt, which
-// answer the same queries about 1,000,000 orders. The outcome is a page on standard output, and in the file
-// that AERGO_SQL_REPORT names. With -short there are 200,000 orders.
+// BenchmarkQuestions measures whole processes of aergo, and of SQLite, DuckDB and Dolt where they are found,
+// which answer the same queries about 1,000,000 orders. The outcome is a page on standard output, and in
+// the file that AERGO_SQL_REPORT names. With -short there are 200,000 orders.
 //
 //	go test -run '^$' -bench Questions -benchtime 1x -timeout 60m ./cmd/aergo
 func BenchmarkQuestions(b *testing.B) {
@@ -61,7 +59,9 @@ func BenchmarkQuestions(b *testing.B) {
 		s := &sqlBench{servedBench: &servedBench{tableBench: &tableBench{whole: w, n: n, folder: w.fresh()}}, took: map[string][]cost{}}
 		s.writeFiles()
 		s.askAergo()
-		s.askSQLite()
+		for _, database := range s.databases {
+			s.askDatabase(database)
+		}
 		if s.dolt.binary != "" {
 			s.askDolt()
 		}
@@ -131,16 +131,12 @@ func (s *sqlBench) askAergo() {
 	s.took["daemon"] = append([]cost{{}}, s.ask(s.aergo, folder, command...)...)
 }
 
-func (s *sqlBench) askSQLite() {
-	binary, err := exec.LookPath("sqlite3")
-	if err != nil {
-		s.b.Fatalf("sqlite3 is needed to compare with: %v", err)
-	}
-	t, folder := tool{name: "sqlite3", binary: binary}, s.fresh()
-	schema := strings.ReplaceAll(sqlSchema, "int PRIMARY", "integer PRIMARY") // which makes the key that of the rows
-	s.run(t, folder, "db", schema, ".import --csv --skip 1 "+s.orders+" orders", ".import --csv --skip 1 "+s.customers+" customers")
-	made := s.run(t, folder, "db", sqlIndex)
-	s.took["sqlite3"] = append([]cost{made}, s.ask(t, folder, "-csv", "db")...)
+func (s *sqlBench) askDatabase(database tool) {
+	folder := s.fresh()
+	s.run(database, folder, loadCommand(database, "orders", orderColumns, s.orders)...)
+	s.run(database, folder, loadCommand(database, "customers", customerColumns, s.customers)...)
+	made := s.run(database, folder, "file.db", sqlIndex)
+	s.took[database.name] = append([]cost{made}, s.ask(database, folder, "-csv", "file.db")...)
 }
 
 func (s *sqlBench) askDolt() {
@@ -162,13 +158,13 @@ func (s *sqlBench) print() {
 	}
 
 	var out bytes.Buffer
-	fmt.Fprintf(&out, `# Queries beside SQLite and Dolt
+	fmt.Fprintf(&out, `# Queries beside SQLite, DuckDB and Dolt
 
 Written by `+"`make bench`"+` (`+"`go test -run '^$' -bench Questions -benchtime 1x ./cmd/aergo`"+`).
 
 Whole processes, from start to exit, on %d orders of %d customers; medians of %d runs behind one that warms up. Answers are
 written as CSV and thrown away. "daemon" is the same command where a daemon serves the repository, and has kept the columns.
-sqlite3 has the same rows in a file of its own, and adds amounts as floating-point numbers.
+SQLite and DuckDB have the same rows in files of their own; SQLite adds amounts as floating-point numbers.
 
 %s
 
@@ -176,24 +172,24 @@ sqlite3 has the same rows in a file of its own, and adds amounts as floating-poi
 - System: %s, %s
 - Load when the run began: %s; when it ended: %s
 
-| question | aergo ms | cpu ms | MiB | daemon ms | sqlite3 ms | Dolt ms | Dolt/aergo | target |
-|---|--:|--:|--:|--:|--:|--:|--:|--:|
+| question | aergo ms | cpu ms | MiB | daemon ms | SQLite ms | DuckDB ms | Dolt ms | Dolt/aergo | by cpu | target |
+|---|--:|--:|--:|--:|--:|--:|--:|--:|--:|--:|
 `, s.n, sqlCustomers, shortRuns, dolt, machine(), firstLine("/proc/sys/kernel/osrelease"),
 		runtime.Version(), s.whole.report.load, loadAverage())
 
 	all := append([]question{{name: "make the index", sql: sqlIndex}}, questions()...)
 	for i, q := range all {
-		wall := func(who string) time.Duration {
-			if s.took[who] == nil {
-				return 0
+		of := func(program string) cost {
+			if s.took[program] == nil {
+				return cost{}
 			}
-			return s.took[who][i].wall
+			return s.took[program][i]
 		}
-		ours := s.took["aergo"][i]
-		fmt.Fprintf(&out, "| %s | %s | %s | %s | %s | %s | %s | %s | %s |\n", q.name,
-			number(millis(ours.wall)), number(millis(ours.cpu)), number(mebi(ours.rssBytes)),
-			number(millis(wall("daemon"))), number(millis(wall("sqlite3"))),
-			number(millis(wall("dolt"))), ratio(wall("dolt"), ours.wall), number(q.target))
+		wall := func(program string) string { return number(millis(of(program).wall)) }
+		ours, theirs := of("aergo"), of("dolt")
+		fmt.Fprintf(&out, "| %s | %s | %s | %s | %s | %s | %s | %s | %s | %s | %s |\n", q.name,
+			wall("aergo"), number(millis(ours.cpu)), number(mebi(ours.rssBytes)), wall("daemon"), wall("sqlite3"), wall("duckdb"),
+			wall("dolt"), ratio(theirs.wall, ours.wall), ratio(theirs.cpu, ours.cpu), number(q.target))
 	}
 
 	fmt.Fprintf(&out, "\nThe index takes %s MiB. When 1,000 rows from all over the table have changed, the first question by it takes %s ms.\n\n```sql\n",

@@ -48,6 +48,8 @@ type whole struct {
 	git    tool
 	dolt   tool // without a binary if there is none
 	copies int
+
+	databases []tool // DuckDB and SQLite, if they are there
 }
 
 func newWhole(b *testing.B) *whole {
@@ -69,6 +71,7 @@ func newWhole(b *testing.B) *whole {
 		"GIT_AUTHOR_NAME=Ada", "GIT_AUTHOR_EMAIL=ada@example.org", "GIT_COMMITTER_NAME=Ada", "GIT_COMMITTER_EMAIL=ada@example.org")}
 	w.dolt = w.findDolt()
 	w.report.dolt = w.dolt
+	w.databases = w.findDatabases()
 	return w
 }
 
@@ -97,12 +100,21 @@ func (w *whole) table(n int) {
 	for _, count := range t.counts() {
 		for _, c := range all {
 			t.changes(c.tool, c.base, count)
+			if c.name == t.git.name && count > 1_000 {
+				continue // its merge of 100,000 scattered lines takes minutes
+			}
 			t.merges(c.tool, c.base, scattered, count)
 			t.merges(c.tool, c.base, contiguous, count)
-			if count == 1_000 {
+			if count >= 1_000 {
 				t.merges(c.tool, c.base, clashing, count)
 			}
 		}
+	}
+	t.fileEdits(t.aergo, []string{"add", "t.csv", "--key", "id"}, []string{"sync", "-m", "A cell"})
+	t.fileEdits(t.git, []string{"add", "t.csv"}, []string{"commit", "-q", "-a", "-m", "A cell"})
+	if n == bulkRows {
+		t.databaseCopies()
+		t.wideImports()
 	}
 	w.remove(t.folder)
 }

@@ -84,7 +84,7 @@ func (t *tableBench) clones(with tool, clone func(to string) cost) {
 func (t *tableBench) changes(with tool, base string, count int) {
 	folder := t.copyOf(with, base)
 	var applied, committed, differ []cost
-	for run := range with.runs(count) {
+	for run := range runsFor(count) {
 		applied = append(applied, t.storing(with, folder, with.change(t, folder, rows.Changes{Rows: t.n, Count: count, Round: run})...))
 		committed = append(committed, t.storing(with, folder, with.commit...))
 		differ = append(differ, t.run(with, folder, with.diff...))
@@ -109,7 +109,7 @@ func (t *tableBench) merges(with tool, base string, kind mergeKind, count int) {
 	}
 	args, worst := with.merge(kind)
 	var merged []cost
-	for range with.runs(count) {
+	for range runsFor(count) {
 		at := t.copyOf(with, folder)
 		merged = append(merged, t.storingUpTo(with, worst, at, args...))
 		t.remove(at)
@@ -121,13 +121,10 @@ func (t *tableBench) merges(with tool, base string, kind mergeKind, count int) {
 	t.remove(folder)
 }
 
-// runs returns how often a command is run whose cost follows the number of changes.
-func (t tool) runs(count int) int {
-	switch {
-	case count < 100_000:
+// runsFor returns how often a command is run whose cost follows the number of changes.
+func runsFor(count int) int {
+	if count < 100_000 {
 		return shortRuns
-	case t.name == "git": // it takes a minute to merge so many
-		return 1
 	}
-	return 2
+	return longRuns
 }
