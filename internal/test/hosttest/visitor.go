@@ -30,7 +30,11 @@ type Visitor struct {
 // change.
 func NewVisitor(t testing.TB, home func() string) *Visitor {
 	jar, _ := cookiejar.New(nil)
-	return &Visitor{Client: &http.Client{Jar: jar}, Header: http.Header{}, t: t, home: home}
+	// Closing any httptest.Server closes the idle connections of the default transport, which can fail a
+	// request of another test.
+	transport := &http.Transport{}
+	t.Cleanup(transport.CloseIdleConnections)
+	return &Visitor{Client: &http.Client{Jar: jar, Transport: transport}, Header: http.Header{}, t: t, home: home}
 }
 
 // Send sends a request to a path of the gateway, or to an address.
