@@ -19,7 +19,7 @@ type Account struct {
 	Email  string // empty if there is none that was verified
 	Groups []string
 
-	GroupDNs      []string // of all groups, if the provider is an LDAP server
+	MemberOf      []string // the DNs of all groups, if the provider is an LDAP server
 	Ambiguous     []string // names that a group of the account shares with a group that does not have it
 	GroupsUnknown bool     // the provider has not said which groups there are, which is not the same as none
 }

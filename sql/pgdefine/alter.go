@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"slices"
+	"strings"
 
 	"aergo/contract/lang"
 	"aergo/ops/edit"
@@ -167,18 +168,18 @@ func (e *tableEdit) renameColumn(from, to string) {
 	e.req.Rename = []edit.ColumnRename{{From: from, To: to}}
 	e.save()
 
-	list := ""
+	var list []string
 	for _, c := range e.t.Columns {
 		switch {
 		case c.Name == to:
-			list += ", " + lexer.Quote(to) + " AS " + lexer.Quote(from)
+			list = append(list, lexer.Quote(to)+" AS "+lexer.Quote(from))
 		case !c.IsHidden:
-			list += ", " + lexer.Quote(c.Name)
+			list = append(list, lexer.Quote(c.Name))
 		}
 	}
 	for _, v := range views {
 		if e.hasChanged(v) {
-			e.writeView(v.Name, v.Redirect(e.t.Name, "(SELECT "+list[2:]+" FROM "+e.qualify(e.t.Name)+")"))
+			e.writeView(v.Name, v.Redirect(e.t.Name, "(SELECT "+strings.Join(list, ", ")+" FROM "+e.qualify(e.t.Name)+")"))
 		}
 	}
 }

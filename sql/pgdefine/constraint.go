@@ -70,7 +70,8 @@ func (e *tableEdit) resolveReference(c *pgschema.Constraint, k *pgparse.Constrai
 	if to == nil && parent.HasPrimaryKey() {
 		to = parent.Key
 	}
-	if !slices.ContainsFunc(parent.Constraints, func(u *pgschema.Constraint) bool { return u.IsUnique() && pgschema.SameColumns(u.Columns, to) }) {
+	isTarget := func(u *pgschema.Constraint) bool { return u.IsUnique() && pgschema.SameColumns(u.Columns, to) }
+	if !slices.ContainsFunc(parent.Constraints, isTarget) {
 		fail(codeBadForeignKey, "there is no unique constraint matching given keys for referenced table %q", parent.Name)
 	}
 	if len(to) != len(c.Columns) {

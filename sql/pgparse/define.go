@@ -53,7 +53,7 @@ func (p *parser) definition() *Definition {
 		return &Definition{"COMMENT", p.comment()}
 	case p.Is("grant", "revoke"):
 		panic(Unsupported("%s", strings.ToUpper(p.text())).
-			WithHint("aergo grant gives rights; pg_dump --no-privileges leaves these statements out"))
+			WithHint("pg_dump --no-privileges leaves these statements out; to give rights: aergo directory grant --help"))
 	}
 	p.fail("CREATE, ALTER or DROP")
 	return nil

@@ -148,8 +148,9 @@ func (db *Database) finish() error {
 	later.isRunning = true
 	defer func() { *later = followUp{} }()
 
-	for i := 0; i < len(later.keys); i++ { // actions append to the list
-		k := later.keys[i]
+	for done := 0; done < len(later.keys); { // actions append to the list
+		k := later.keys[done]
+		done++
 		if err := db.act(k, k.OnDelete, k.deleted, true); err != nil {
 			return err
 		}

@@ -42,7 +42,8 @@ func (all *Records) IsResult(row []byte, field string, enc []byte) bool {
 		return false
 	}
 	record := all.of(tableID)
-	return len(record.formulas[field]) > 0 && record.IsResult(Row{Tuple: tuple, Values: map[string][]byte{field: enc}}, field) && all.failed == nil
+	return len(record.formulas[field]) > 0 &&
+		record.IsResult(Row{Tuple: tuple, Values: map[string][]byte{field: enc}}, field) && all.failed == nil
 }
 
 // Observe adds the rows of Table that a transaction writes, as if the state had them.

@@ -83,7 +83,8 @@ func TestLDAPIsCheckedWithoutASignIn(t *testing.T) {
 		h.Start(s)
 		return s
 	}
-	serve(person("uid=ben", "ben", "id-1"), person("uid=cyd", "cyd", "id-2"), person("uid=dan", "dan", "id-3"), person("uid=out", "out", "id-4"),
+	serve(person("uid=ben", "ben", "id-1"), person("uid=cyd", "cyd", "id-2"),
+		person("uid=dan", "dan", "id-3"), person("uid=out", "out", "id-4"),
 		group("staff", "groups", "uid=ben", "uid=cyd", "uid=dan"), group("finance", "groups", "uid=ben", "uid=cyd", "uid=dan"),
 		group("staff", "lists", "uid=out"), group(people.Admins, "groups", "uid=cyd"), group(people.Admins, "lists", "uid=ben"))
 	for name, status := range map[string]int{"ben": 200, "cyd": 200, "dan": 200, "out": 403} {
@@ -201,7 +202,8 @@ func TestWebhooksThatAreDisabledAndRotated(t *testing.T) {
 
 	var all struct{ Items []outbox.HookJSON }
 	must.Do(t, json.Unmarshal([]byte(kim.Wants(200, string(notify.BranchMoved), hosttest.ShopAPI+"hooks", nil)), &all))
-	if wait := time.Until(all.Items[0].Next); wait < time.Hour || requests.Load() != 2 || strings.Count(signatures.Load().(string), "v1,") != 2 {
+	if wait := time.Until(all.Items[0].Next); wait < time.Hour || requests.Load() != 2 ||
+		strings.Count(signatures.Load().(string), "v1,") != 2 {
 		t.Errorf("%d requests, signed %v; the next in %v", requests.Load(), signatures.Load(), wait)
 	}
 

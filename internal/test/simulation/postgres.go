@@ -48,7 +48,7 @@ func serveStatement(ctx context.Context, r *repo.Repo, user, sql string) error {
 	if err != nil {
 		return err
 	}
-	defer l.Close()
+	defer func() { _ = l.Close() }() // the server has usually closed it
 
 	var cause error
 	server, address, err := postgres.NewLocalServer(postgres.LocalRepository{

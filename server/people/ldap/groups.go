@@ -24,7 +24,7 @@ func (s Server) readGroups(conn *client.Conn, a *people.Account, dn string, name
 		return err
 	}
 	for _, group := range found {
-		a.GroupDNs = append(a.GroupDNs, group.DN)
+		a.MemberOf = append(a.MemberOf, group.DN)
 	}
 
 	for _, group := range found {
@@ -39,7 +39,7 @@ func (s Server) readGroups(conn *client.Conn, a *people.Account, dn string, name
 			}
 		}
 
-		if slices.ContainsFunc(namesakes[name], func(other string) bool { return !slices.Contains(a.GroupDNs, other) }) {
+		if slices.ContainsFunc(namesakes[name], func(other string) bool { return !slices.Contains(a.MemberOf, other) }) {
 			a.Ambiguous = append(a.Ambiguous, name)
 		} else {
 			a.Groups = append(a.Groups, name)

@@ -15,7 +15,7 @@ import (
 func (c *Config) withTeams(a people.Account) people.Account {
 	a.Groups, a.Ambiguous = c.teamsOf(a.Groups), c.teamsOf(a.Ambiguous)
 	for _, rule := range c.Groups {
-		if group, team, maps := cutRule(rule); maps && ldap.HasDN(a.GroupDNs, group) {
+		if group, team, maps := cutRule(rule); maps && ldap.HasDN(a.MemberOf, group) {
 			a.Groups = append(a.Groups, team)
 		}
 	}
@@ -28,7 +28,7 @@ func (c *Config) isRequired(group string) bool {
 
 // checkRequired says whether an account is in the required group, and whether that is known at all.
 func (c *Config) checkRequired(a people.Account) (isIn, isKnown bool) {
-	if c.Require == "" || slices.ContainsFunc(a.Groups, c.isRequired) || ldap.HasDN(a.GroupDNs, c.Require) {
+	if c.Require == "" || slices.ContainsFunc(a.Groups, c.isRequired) || ldap.HasDN(a.MemberOf, c.Require) {
 		return true, true
 	}
 	return false, !a.GroupsUnknown && !slices.ContainsFunc(a.Ambiguous, c.isRequired)

@@ -215,10 +215,12 @@ func (d *Database) objectFunctions() map[string]*pgtype.Function {
 	typeName.TakesNull = true
 
 	description := newFunction(pgtype.Text, func(v []any) any { return d.description(v[0], 0) }, pgtype.OID, pgtype.Name)
+	columnDescription := func(v []any) any { return d.description(v[0], v[1].(int64)) }
+	first := func(v []any) any { return v[0] }
 
 	all := map[string]*pgtype.Function{
 		"obj_description":                    optional(1, description),
-		"col_description":                    newFunction(pgtype.Text, func(v []any) any { return d.description(v[0], v[1].(int64)) }, pgtype.OID, pgtype.Int4),
+		"col_description":                    newFunction(pgtype.Text, columnDescription, pgtype.OID, pgtype.Int4),
 		"pg_get_function_result":             d.functionProperty(func(f function) any { return f.result.String() }),
 		"pg_get_function_arguments":          d.functionProperty(function.arguments),
 		"pg_get_function_identity_arguments": d.functionProperty(function.arguments),
@@ -229,7 +231,7 @@ func (d *Database) objectFunctions() map[string]*pgtype.Function {
 		"pg_get_userbyid":      only(userOID, d.session.User, "unknown"),
 		"pg_encoding_to_char":  only(utf8OID, "UTF8", ""),
 		"pg_char_to_encoding":  newFunction(pgtype.Int4, encodingName, pgtype.Name),
-		"pg_get_expr":          optional(1, newFunction(pgtype.Text, func(v []any) any { return v[0] }, pgtype.NodeTree, pgtype.OID, pgtype.Bool)),
+		"pg_get_expr":          optional(1, newFunction(pgtype.Text, first, pgtype.NodeTree, pgtype.OID, pgtype.Bool)),
 		"pg_get_constraintdef": optional(1, newFunction(pgtype.Text, d.constraintDefinition, pgtype.OID, pgtype.Bool)),
 		"pg_get_indexdef":      optional(2, newFunction(pgtype.Text, d.indexDefinition, pgtype.OID, pgtype.Int4, pgtype.Bool)),
 		"pg_get_viewdef":       optional(1, newFunction(pgtype.Text, d.viewDefinition, pgtype.RegClass, pgtype.Bool)),
