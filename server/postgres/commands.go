@@ -9,7 +9,10 @@ import (
 
 	"aergo/server/postgres/command"
 	"aergo/sql/lexer"
+	"aergo/sql/pgparse"
+	"aergo/sql/pgschema"
 	"aergo/sql/pgtype"
+	"aergo/sql/sqledit"
 )
 
 // describeCommand sets the keyword of a command, and its columns if it returns rows.
@@ -185,6 +188,42 @@ func (s *session) prepareQuery(ctx context.Context, sql string, params []pgtype.
 		return nil, errorf(codeNoParameter, "", "parameter $%d has no value", len(st.params))
 	}
 	return st, nil
+}
+
+// checkSearchPath fails if Postgres would look for unqualified names in another schema before public, since
+// aergo looks only there. A schema that does not exist is skipped, as in Postgres.
+func (s *session) checkSearchPath(ctx context.Context) error {
+	path, _ := s.settings.clientValue("search_path")
+	for item := range strings.SplitSeq(path, ",") {
+		item = strings.TrimSpace(item)
+		if item == pgschema.Public {
+			return nil
+		}
+		if item == `"$user"` || item == "pg_catalog" {
+			continue
+		}
+		names, err := pgparse.ParseName(item)
+		if err != nil { // such as the empty name that pg_dump sets
+			continue
+		}
+		if names[0] == pgschema.Public {
+			return nil
+		}
+
+		var definition string
+		err = s.block.tx.Inspect(ctx, func(ctx context.Context, w *sqledit.Workspace) (err error) {
+			definition, err = pgschema.Open(ctx, w.Source).Object(pgschema.SchemaObject, names[0])
+			return err
+		})
+		if err != nil {
+			return err
+		}
+		if definition != "" {
+			return errorf(codeUnsupported, "run RESET search_path, and write the schema before its tables' names",
+				"aergo does not support schema %.40s before public in search_path", item)
+		}
+	}
+	return nil
 }
 
 // checkTables fails unless all names are those of tables or views.

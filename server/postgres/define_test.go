@@ -2,8 +2,10 @@ package postgres
 
 import (
 	"errors"
+	"reflect"
 	"testing"
 
+	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgconn"
 )
 
@@ -11,6 +13,57 @@ func TestDefinitionsGiveTheAnswersOfPostgres(t *testing.T) {
 	w := newWorld(t)
 	w.connect("shop").replay("testdata/definitions.txt")
 	w.commit()
+}
+
+func TestEnumsAndAddressesGiveTheAnswersOfPostgres(t *testing.T) {
+	w := serveNothing(t)
+	w.connect("shop").replay("testdata/types.txt")
+	w.commit()
+}
+
+func TestEnumsAndAddressesCanBeParameters(t *testing.T) {
+	c := newWorld(t).connect("shop")
+	c.check("CREATE TYPE size AS ENUM ('small', 'large'); CREATE TABLE t (size size, address inet)", "CREATE TYPE; CREATE TABLE")
+	for _, format := range []int16{pgx.TextFormatCode, pgx.BinaryFormatCode} {
+		params := [][]byte{[]byte("large"), []byte("192.0.2.1/24")}
+		if format == pgx.BinaryFormatCode {
+			params[1] = []byte{2, 24, 0, 4, 192, 0, 2, 1}
+		}
+		formats := []int16{format}
+		got := c.PgConn().ExecParams(t.Context(), "INSERT INTO t VALUES ($1, $2) RETURNING *", params, nil, formats, formats).Read()
+		if got.Err != nil || !reflect.DeepEqual(got.Rows, [][][]byte{params}) {
+			t.Errorf("%q: %v", got.Rows, got.Err)
+		}
+		params[1] = params[1][:5]
+		if got := c.PgConn().ExecParams(t.Context(), "SELECT $1::size, $2::inet", params, nil, formats, nil).Read(); got.Err == nil {
+			t.Errorf("a cut address was read as %q", got.Rows)
+		}
+	}
+	c.check("SELECT * FROM t", "large|192.0.2.1/24; large|192.0.2.1/24", "SELECT '10/8'::inet", "0A000")
+}
+
+func TestEnumsDoNotChangeUnderExpressions(t *testing.T) {
+	newWorld(t).connect("shop").check(
+		"CREATE TYPE size AS ENUM ('small', 'large'); CREATE TABLE t (size size CHECK (size > 'small'::size))", "CREATE TYPE; CREATE TABLE",
+		"ALTER TYPE size RENAME VALUE 'small' TO 'tiny'", "0A000",
+		"ALTER TYPE size RENAME TO measure", "0A000",
+		"CREATE VIEW v AS SELECT NULL::size", "CREATE VIEW",
+		"DROP TYPE size CASCADE", "0A000",
+		`CREATE TYPE "a.b" AS ENUM ()`, "0A000",
+		"CREATE TYPE pair AS (a int, b int)", "0A000",
+	)
+}
+
+func TestEnumsMerge(t *testing.T) {
+	c := newWorld(t).connect("shop")
+	c.run(
+		"CREATE TYPE size AS ENUM ('small', 'large')", "CREATE TYPE gone AS ENUM ('b', 'a')", "SELECT aergo_commit('types')",
+		"SELECT aergo_branch('side')", "SELECT aergo_branch('trunk')", "SELECT aergo_switch('side')",
+		"CREATE TABLE t (size size, other gone DEFAULT 'a')", "INSERT INTO t VALUES ('large', 'b')", "SELECT aergo_commit('table')",
+		"SELECT aergo_switch('trunk')", "ALTER TYPE size ADD VALUE 'medium' BEFORE 'large'", "DROP TYPE gone", "SELECT aergo_commit('label')",
+		"SELECT aergo_merge('side')", "INSERT INTO t VALUES ('medium')",
+	)
+	c.check("SELECT *, pg_typeof(other) FROM t ORDER BY size", "medium|a|text; large|b|text")
 }
 
 func TestErrorsNameTheirConstraints(t *testing.T) {
@@ -42,16 +95,12 @@ func TestConstraintsHoldBetweenTransactions(t *testing.T) {
 func TestSerialKeysOfBranchesMerge(t *testing.T) {
 	w := newWorld(t)
 	c := w.connect("shop")
-	for _, sql := range []string{
+	c.run(
 		"CREATE TABLE t (id serial PRIMARY KEY, n int)", "SELECT aergo_commit('table')", "SELECT aergo_branch('side')",
 		"SELECT aergo_branch('trunk')", "SELECT aergo_switch('trunk')",
 		"INSERT INTO t (n) VALUES (1)", "SELECT aergo_commit('main')", "SELECT aergo_switch('side')",
 		"INSERT INTO t (n) VALUES (2)", "ALTER TABLE t ADD state varchar(3) NOT NULL DEFAULT 'new'", "SELECT aergo_commit('side')",
 		"SELECT aergo_switch('trunk')", "SELECT aergo_merge('side')",
-	} {
-		if _, err := c.Exec(t.Context(), sql); err != nil {
-			t.Fatalf("%s: %v", sql, err)
-		}
-	}
+	)
 	c.check("SELECT * FROM t", "1|1|new; 2|2|new", "UPDATE t SET state = 'long'", "22001")
 }

@@ -72,6 +72,14 @@ func (o *objectNames) Find(t pgtype.Type, name string) (int64, error) {
 	return o.catalog.Find(t, name)
 }
 
+// Enum implements pgtype.Catalog.
+func (o *objectNames) Enum(t pgtype.Type) (*pgtype.Enum, error) {
+	if err := o.open(); err != nil {
+		return nil, err
+	}
+	return o.catalog.Enum(t)
+}
+
 // encode returns the forms of values, nil for NULL. They are valid until the next call.
 func (r *rowEncoder) encode(values []pgtype.Value) (cells [][]byte, err error) {
 	if len(values) != len(r.ends) {

@@ -104,6 +104,9 @@ func (s *session) describeSQL(ctx context.Context, st *statement) error {
 	if err != nil {
 		return err
 	}
+	if err := s.checkSearchPath(ctx); err != nil {
+		return err
+	}
 	outline := lexer.Postgres.Outline(st.sql, 0)
 	st.tokens, st.batches = outline.Tokens, outline.Batches
 

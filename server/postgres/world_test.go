@@ -84,6 +84,14 @@ func (w *world) own() LocalRepository {
 	}
 }
 
+// serveNothing serves a repository without tables.
+func serveNothing(t *testing.T) *world {
+	w := newWorld(t)
+	w.connect("shop").check("DROP TABLE accounts", "DROP TABLE")
+	w.commit()
+	return w
+}
+
 func (w *world) commit() {
 	w.t.Helper()
 	_, err := w.repo.Commit(w.t.Context(), repo.CommitRequest{Message: "rows"})
@@ -168,6 +176,16 @@ func (c *client) check(pairs ...string) {
 	for i := 0; i < len(pairs); i += 2 {
 		if got := c.ask(pairs[i]); got != pairs[i+1] {
 			c.t.Errorf("%.200s\n got %.200s\nwant %s\nlast heard: %q", pairs[i], got, pairs[i+1], c.notices[max(len(c.notices)-1, 0):])
+		}
+	}
+}
+
+// run runs statements that have to succeed.
+func (c *client) run(statements ...string) {
+	c.t.Helper()
+	for _, sql := range statements {
+		if _, err := c.Exec(c.t.Context(), sql); err != nil {
+			c.t.Fatalf("%s: %v", sql, err)
 		}
 	}
 }

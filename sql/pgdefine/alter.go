@@ -2,7 +2,6 @@ package pgdefine
 
 import (
 	"bytes"
-	"cmp"
 	"slices"
 	"strings"
 
@@ -77,11 +76,7 @@ func (e *tableEdit) alterColumn(at int, a *pgparse.Action) {
 		if c.Identity != pgschema.NoIdentity || c.Generated != "" {
 			fail(pgparse.CodeSyntax, "column %q of relation %q is an identity column or a generated column", c.Name, e.t.Name)
 		}
-		e.dropRulesOn(at, lang.RuleDefault)
-		e.columnNote(pgschema.DefaultNote, c, "")
-		if a.Value != nil {
-			e.setDefault(at, a.Value)
-		}
+		e.replaceDefault(at, a.Value)
 	case pgparse.SetNotNull:
 		e.checkNoNulls(at)
 		e.require(at)
@@ -187,7 +182,7 @@ func (e *tableEdit) renameColumn(from, to string) {
 // setType changes the type of a column, and writes only the values that are stored differently then.
 func (e *tableEdit) setType(at int, a *pgparse.Action) {
 	old, views := e.t.Columns[at], e.viewsOn(e.t.Name)
-	next := columnOf(old.Name, a.Type)
+	next := e.columnOf(old.Name, a.Type)
 	using := a.Value
 	if using == nil {
 		using = &pgparse.Expression{Expr: &pgparse.Expr{Op: pgparse.Column, Names: []string{old.Name}}, Source: lexer.Quote(old.Name)}
@@ -225,9 +220,8 @@ func (e *tableEdit) convertValues(old, next pgschema.Column, using string) (puts
 	var keys [][]rowkey.Component
 	e.eachKey(e.t.Name, func(key []rowkey.Component) { keys = append(keys, key) })
 	assign := must(pgtype.FindCast(next.Type, next.Type, next.Mod, pgtype.Assignment))
-	typeName := cmp.Or(next.Type.Info().Name, next.Type.String())
 
-	e.query("SELECT "+lexer.Quote(old.Name)+", ("+using+")::"+typeName+" FROM "+lexer.Quote(e.t.Name), func(row []pgtype.Value) {
+	e.query("SELECT "+lexer.Quote(old.Name)+", ("+using+")::"+next.TypeName()+" FROM "+lexer.Quote(e.t.Name), func(row []pgtype.Value) {
 		key, v := keys[0], row[1]
 		keys = keys[1:]
 		if assign != nil {
@@ -235,7 +229,11 @@ func (e *tableEdit) convertValues(old, next pgschema.Column, using string) (puts
 		}
 		enc := must(pgtype.EncodeFor(nil, next.Storage, next.Type, v))
 		if before, _ := pgtype.EncodeFor(nil, old.Storage, old.Type, row[0]); !bytes.Equal(before, enc) {
-			puts = append(puts, table.Spec{Code: table.Put, Table: e.t.ID, Key: key, Fields: []value.Field{{Name: old.Name, Enc: enc}}})
+			put := table.Spec{Code: table.Put, Table: e.t.ID, Key: key, Fields: []value.Field{{Name: old.Name, Enc: enc}}}
+			if value.IsNumber(enc) && value.Equal(before, enc) { // an ordinary put would leave 5.00 alone for 5.000
+				put.Literal, put.Flags = true, table.Exact
+			}
+			puts = append(puts, put)
 		}
 	})
 	return puts
@@ -266,12 +264,16 @@ func (e *tableEdit) retype(old, next pgschema.Column, using string) {
 		e.columnNote(pgschema.SequenceNote, &next, pgschema.Encode(old.Sequence))
 	case old.Default != "":
 		e.columnNote(pgschema.DefaultNote, &next, "")
-		e.setDefault(at, &pgparse.Expression{Expr: must(pgparse.ParseExpr(old.Default)), Source: old.Default})
+		e.setDefault(at, parseExpression(old.Default))
 	}
 	e.save()
 }
 
 func (r *runner) rename(c *pgparse.Rename) {
+	if c.Kind == typeKind {
+		r.renameEnum(c)
+		return
+	}
 	kind := c.Kind
 	if found := r.relations()[storedName(c.Name)].kind; kind == tableKind && found != "" {
 		kind = found

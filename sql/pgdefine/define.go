@@ -6,6 +6,7 @@
 package pgdefine
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -104,6 +105,10 @@ func (r *runner) run(d *pgparse.Definition) {
 		r.createView(c)
 	case *pgparse.DefineSequence:
 		r.defineSequence(c)
+	case *pgparse.CreateEnum:
+		r.createEnum(c)
+	case *pgparse.AlterEnum:
+		r.alterEnum(c)
 	case *pgparse.CreateObject:
 		r.createObject(c)
 	case *pgparse.Rename:
@@ -260,15 +265,23 @@ func (r *runner) find(kind string, n pgparse.ObjectName, isTolerant bool) string
 	return ""
 }
 
+// checkSchema fails unless the schema of a new object exists.
+func (r *runner) checkSchema(n pgparse.ObjectName) {
+	if schema := cmp.Or(n.Schema, pgschema.Public); schema == "information_schema" || !r.hasObject(pgschema.SchemaObject, schema) {
+		fail(codeNoSchema, "schema %q does not exist", schema)
+	}
+}
+
 // isFree reports whether a new relation can have a name. If not, it fails unless isTolerant.
 func (r *runner) isFree(n pgparse.ObjectName, isTolerant bool) bool {
+	r.checkSchema(n)
 	name := storedName(n)
-	if name != n.Name && must(r.definitions().Object(pgschema.SchemaObject, n.Schema)) == "" {
-		fail(codeNoSchema, "schema %q does not exist", n.Schema)
-	}
 	if r.relations()[name].kind != "" {
 		r.refuse(isTolerant, codeDuplicateTable, "relation %q already exists", n.Name)
 		return false
+	}
+	if r.enum(name) != nil {
+		fail(codeDuplicateObject, "type %q already exists", n.Name)
 	}
 	if strings.HasPrefix(name, "aergo_") || strings.HasPrefix(name, "aergo.") {
 		fail(codeReservedName, "the name %s is reserved for aergo's own tables", name)

@@ -3,7 +3,6 @@ package pgdefine
 import (
 	"maps"
 	"slices"
-	"strings"
 
 	rowkey "aergo/repo/state/key"
 	"aergo/sql/pgparse"
@@ -13,16 +12,19 @@ import (
 )
 
 func (r *runner) drop(c *pgparse.Drop) {
-	if c.Kind == "schema" || c.Kind == "extension" || c.Kind == "type" {
-		for _, n := range c.Names {
-			r.dropObject(c, n.Name)
-		}
-		return
-	}
 	var names []string
 	for _, n := range c.Names {
-		if name := r.find(c.Kind, n, c.IfExists); name != "" && !slices.Contains(names, name) {
-			names = append(names, name)
+		switch c.Kind {
+		case "schema", "extension":
+			r.dropObject(c, n.Name)
+		case typeKind:
+			if enum := r.findEnum(n, c.IfExists); enum != nil {
+				r.dropEnum(enum, c.Cascades)
+			}
+		default:
+			if name := r.find(c.Kind, n, c.IfExists); name != "" && !slices.Contains(names, name) {
+				names = append(names, name)
+			}
 		}
 	}
 	r.dropRelations(c.Kind, names, c.Cascades)
@@ -84,21 +86,34 @@ func (r *runner) dropObject(c *pgparse.Drop, name string) {
 	case !r.hasObject(kind, name):
 		r.refuse(c.IfExists, objectCode(kind, codeNoSchema, pgparse.CodeUndefinedObject), "%s %q does not exist", kind, name)
 		return
+	case kind == pgschema.SchemaObject && name == pgschema.Public:
+		r.emptySchema(name, c.Cascades)
+		r.writeObject(pgschema.DroppedSchema, name, "{}")
 	case must(r.definitions().Object(kind, name)) == "":
 		check(pgparse.Unsupported("dropping the %s %s", kind, name))
 	case kind == pgschema.SchemaObject:
-		for _, each := range []string{viewKind, tableKind, sequenceKind} {
-			all := r.relations()
-			maps.DeleteFunc(all, func(stored string, o relation) bool { return o.kind != each || !strings.HasPrefix(stored, name+".") })
-			names := slices.Sorted(maps.Keys(all))
-			if names != nil {
-				refuseDependents(c.Cascades, "schema "+name, each+" "+names[0])
-			}
-			r.dropRelations(each, names, true)
-		}
+		r.emptySchema(name, c.Cascades)
 	}
 	r.writeObject(kind, name, "")
 	r.setComment(kind, name, "")
+}
+
+func (r *runner) emptySchema(schema string, cascades bool) {
+	for _, kind := range []string{viewKind, tableKind, sequenceKind} {
+		all := r.relations()
+		maps.DeleteFunc(all, func(stored string, o relation) bool { return o.kind != kind || r.splitName(stored).Schema != schema })
+		names := slices.Sorted(maps.Keys(all))
+		if names != nil {
+			refuseDependents(cascades, "schema "+schema, kind+" "+names[0])
+		}
+		r.dropRelations(kind, names, true)
+	}
+	for _, enum := range must(r.definitions().Enums()) {
+		if r.splitName(enum.Name).Schema == schema {
+			refuseDependents(cascades, "schema "+schema, "type "+enum.Name)
+			r.dropEnum(enum, true)
+		}
+	}
 }
 
 func (r *runner) truncate(c *pgparse.Truncate) {

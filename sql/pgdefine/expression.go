@@ -8,6 +8,7 @@ import (
 	"aergo/sql/lexer"
 	"aergo/sql/pgparse"
 	"aergo/sql/pgquery"
+	"aergo/sql/pgschema"
 	"aergo/sql/pgtable"
 	"aergo/sql/pgtype"
 )
@@ -26,6 +27,44 @@ func isConstant(x *pgparse.Expr) bool {
 		return len(x.Args) == 1 && isConstant(x.Args[0])
 	}
 	return false
+}
+
+func parseExpression(text string) *pgparse.Expression {
+	return &pgparse.Expression{Expr: must(pgparse.ParseExpr(text)), Source: text}
+}
+
+func queryColumn(c pgschema.Column) pgquery.Column {
+	return pgquery.Column{Name: c.Name, Type: c.Type, Mod: c.Mod}
+}
+
+// showDefault returns a default as Postgres shows it, in the forms that frameworks compare with their models:
+// a string has a cast, a call without arguments is in lower case, and CURRENT_DATE and the like in capitals.
+func (r *runner) showDefault(c *pgschema.Column, x *pgparse.Expression) string {
+	switch {
+	case x.Op == pgparse.String && c.Storage.IsNumber():
+		return showNumber(must(pgtype.Parse(nil, c.Type, x.Text)), c.Type)
+	case x.Op == pgparse.String, x.Op == pgparse.Cast && x.Args[0].Op == pgparse.String && c.Type.Element() != 0:
+		return lexer.Literal(pgtype.Show(nil, c.Type, r.evaluate(x.Expr, queryColumn(*c)))) + "::" + c.TypeName()
+	case x.Op == pgparse.Number, x.Op == pgparse.Operator && x.Text == "-" && len(x.Args) == 1 && x.Args[0].Op == pgparse.Number:
+		if v, t, err := pgtype.ParseNumber(x.Source); err == nil {
+			return showNumber(v, t)
+		}
+		return x.Source
+	case x.Op != pgparse.Call || len(x.Args) > 0:
+		return x.Source
+	case strings.HasSuffix(x.Source, "()"):
+		return pgparse.Identifier(x.Text) + "()"
+	}
+	return strings.ToUpper(x.Source)
+}
+
+// showNumber returns a number bare if it would be read back with its type, and otherwise with a cast.
+func showNumber(v pgtype.Value, t pgtype.Type) string {
+	text := pgtype.Show(nil, t, v)
+	if text[0] != '-' && (t == pgtype.Int4 || t == pgtype.Numeric && strings.Contains(text, ".")) {
+		return text
+	}
+	return lexer.Literal(text) + "::" + t.String()
 }
 
 func checkImmutable(x *pgparse.Expr, what string) {

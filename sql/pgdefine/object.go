@@ -47,10 +47,13 @@ func (r *runner) moveComment(kind pgschema.ObjectKind, from, to string) {
 
 // hasObject reports whether a schema or an extension exists.
 func (r *runner) hasObject(kind pgschema.ObjectKind, name string) bool {
-	if kind == pgschema.SchemaObject && (name == pgschema.Public || name == "information_schema") {
+	switch {
+	case kind == pgschema.SchemaObject && name == pgschema.Public:
+		return must(r.definitions().Object(pgschema.DroppedSchema, name)) == ""
+	case kind == pgschema.SchemaObject && name == "information_schema", kind == pgschema.ExtensionObject && name == "plpgsql":
 		return true
 	}
-	return kind == pgschema.ExtensionObject && name == "plpgsql" || must(r.definitions().Object(kind, name)) != ""
+	return must(r.definitions().Object(kind, name)) != ""
 }
 
 func objectCode(kind pgschema.ObjectKind, ofSchema, ofOther string) string {
@@ -68,6 +71,9 @@ func (r *runner) createObject(c *pgparse.CreateObject) {
 	case r.hasObject(kind, name):
 		r.refuse(c.IfNotExists, objectCode(kind, codeDuplicateSchema, codeDuplicateObject), "%s %q already exists", kind, name)
 		return
+	case kind == pgschema.SchemaObject && name == pgschema.Public:
+		r.writeObject(pgschema.DroppedSchema, name, "")
+		return
 	case kind == pgschema.ExtensionObject && !slices.Contains([]string{"pgcrypto", "uuid-ossp", "pg_trgm", "btree_gin", "btree_gist"}, name):
 		check(pgparse.Unsupported("the extension %s", name))
 	case kind == pgschema.SchemaObject && (name == "aergo" || strings.HasPrefix(name, "pg_") || strings.Contains(name, ".")):
@@ -83,6 +89,8 @@ func (r *runner) comment(c *pgparse.Comment) {
 			fail(objectCode(kind, codeNoSchema, pgparse.CodeUndefinedObject), "%s %q does not exist", kind, c.Name.Name)
 		}
 		r.setComment(kind, c.Name.Name, c.Text)
+	case typeKind:
+		r.setComment(pgschema.EnumObject, r.findEnum(c.Name, false).Name, c.Text)
 	case viewKind, sequenceKind:
 		r.setComment(kind, r.find(c.Kind, c.Name, false), c.Text)
 	case indexKind:

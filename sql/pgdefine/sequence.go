@@ -29,7 +29,7 @@ func (r *runner) changeSequence(s *pgschema.Sequence, o pgparse.SequenceOptions)
 	isNew := s.Counter == ""
 	wasLow, wasHigh := rangeOf(s.Type)
 	if o.Type != nil {
-		s.Type = columnOf(s.Name, o.Type).Type.String()
+		s.Type = r.columnOf(s.Name, o.Type).Type.String()
 	}
 	low, high := rangeOf(s.Type)
 	set(&s.Increment, o.Increment)

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"aergo/contract/lang"
 	"aergo/format/keyless"
 	"aergo/ops/edit"
 	"aergo/sql/pgparse"
@@ -145,7 +146,7 @@ func (e *tableEdit) fillFromQuery(c *pgparse.CreateTable) {
 	e.withRows(func(source *pgtable.Database) {
 		plan := must(source.Compile(&pgparse.Statement{Query: c.Query}, nil))
 		for _, col := range renamed(plan.Columns, c.ColumnNames) {
-			e.declare(typed(col.Name, col.Type, col.Mod))
+			e.declare(e.typed(col.Name, col.Type, col.Mod))
 		}
 		e.save()
 		if c.HasNoData {
@@ -186,19 +187,19 @@ func renamed(columns []pgquery.Column, names []string) []pgquery.Column {
 }
 
 // typed returns a column of a type, if columns can have that type.
-func typed(name string, t pgtype.Type, mod pgtype.Mod) pgschema.Column {
-	element := t
-	if t.Element() != 0 {
-		element = t.Element()
-	}
-	switch element {
+func (r *runner) typed(name string, t pgtype.Type, mod pgtype.Mod) pgschema.Column {
+	c := pgschema.Column{Name: name, Storage: t.Storage(), Type: t, Mod: mod, IsDeclared: true}
+	switch t.Scalar() {
 	case pgtype.Bool, pgtype.Bytea, pgtype.Name, pgtype.Int2, pgtype.Int4, pgtype.Int8, pgtype.OID, pgtype.Float4, pgtype.Float8,
 		pgtype.Numeric, pgtype.Text, pgtype.Varchar, pgtype.BPChar, pgtype.UUID, pgtype.JSON, pgtype.JSONB, pgtype.Date, pgtype.Time,
-		pgtype.Timestamp, pgtype.TimestampZ, pgtype.Interval:
-	default:
+		pgtype.Timestamp, pgtype.TimestampZ, pgtype.Interval, pgtype.Inet:
+		return c
+	}
+	c.Enum = must(r.definitions().Enum(t.Scalar()))
+	if c.Enum == nil {
 		check(pgparse.Unsupported("columns of type %s", t))
 	}
-	return pgschema.Column{Name: name, Storage: t.Storage(), Type: t, Mod: mod, IsDeclared: true}
+	return c
 }
 
 // serialType returns the integer type that a serial type stands for, or 0 for other types.
@@ -213,16 +214,28 @@ func serialType(t *pgparse.Type) pgtype.Type {
 }
 
 // columnOf returns a column of the type that a statement names. aergo's own types have no declared type.
-func columnOf(name string, t *pgparse.Type) pgschema.Column {
+func (r *runner) columnOf(name string, t *pgparse.Type) pgschema.Column {
+	typ, mod, err := pgtype.Lookup(t.Name, t.Modifiers, t.IsArray)
+	if err != nil || t.Schema != "" {
+		if enum := r.enum(pgschema.StoredName(t.Schema, t.Name)); enum != nil && t.IsArray && t.Modifiers == nil {
+			return r.typed(name, enum.Type.Array(), pgtype.NoMod)
+		} else if enum != nil && t.Modifiers == nil {
+			return r.typed(name, enum.Type, pgtype.NoMod)
+		}
+	}
+	if t.Schema != "" {
+		r.checkSchema(pgparse.ObjectName{Schema: t.Schema})
+		fail(pgparse.CodeUndefinedObject, "type %q does not exist", t.Schema+"."+t.Name)
+	}
+
 	own := map[string]value.Type{
 		"any": value.TypeAny, "list": value.TypeList, "bytes": value.TypeBytes, "blob": value.TypeBytes, "datetime": value.TypeTimestamp,
 	}
 	if storage, ok := own[t.Name]; ok && !t.IsArray {
 		return pgschema.Column{Name: name, Storage: storage, Type: pgtype.Of(storage), Mod: pgtype.NoMod}
 	}
-	typ, mod, err := pgtype.Lookup(t.Name, t.Modifiers, t.IsArray)
 	check(err)
-	return typed(name, typ, mod)
+	return r.typed(name, typ, mod)
 }
 
 // declareColumn adds a column with its type alone, and returns its position.
@@ -231,9 +244,9 @@ func (e *tableEdit) declareColumn(d *pgparse.ColumnDefinition) int {
 		fail(codeDuplicateColumn, "column name %q conflicts with a system column name", d.Name)
 	}
 	if serial := serialType(d.Type); serial != 0 {
-		return e.declare(typed(d.Name, serial, pgtype.NoMod))
+		return e.declare(e.typed(d.Name, serial, pgtype.NoMod))
 	}
-	return e.declare(columnOf(d.Name, d.Type))
+	return e.declare(e.columnOf(d.Name, d.Type))
 }
 
 func (e *tableEdit) declare(c pgschema.Column) int {
@@ -254,14 +267,7 @@ const maxStoredDigits = 76
 // stateType gives a column its storage type and its declared type.
 func (e *tableEdit) stateType(c *pgschema.Column) {
 	stored := table.Column{Name: c.Name, Type: c.Storage, Found: c.Storage.IsDate() && !e.rules().ExtendedTypes}
-	declared := ""
-	if c.IsDeclared {
-		declared = c.Type.Format(c.Mod)
-	}
-	if c.Type == pgtype.BPChar && c.Mod < 0 {
-		declared = "bpchar" // character alone has a length of 1
-	}
-	e.remark(pgschema.NoteName(pgschema.TypeNote, c.ID), declared)
+	e.remark(pgschema.NoteName(pgschema.TypeNote, c.ID), c.TypeNoteText())
 
 	if precision, scale := int(c.Mod-4)>>16, int(c.Mod-4)&0x7ff; c.Type == pgtype.Numeric && c.Mod > 0 && scale <= precision {
 		if precision <= maxStoredDigits {
@@ -305,15 +311,24 @@ func (e *tableEdit) require(at int) {
 	}
 }
 
+// replaceDefault gives a column another default, or none if x is nil.
+func (e *tableEdit) replaceDefault(at int, x *pgparse.Expression) {
+	e.dropRulesOn(at, lang.RuleDefault)
+	e.columnNote(pgschema.DefaultNote, &e.t.Columns[at], "")
+	if x != nil {
+		e.setDefault(at, x)
+	}
+}
+
 // setDefault gives a column a default. A constant becomes a rule, so that every writer uses it.
 func (e *tableEdit) setDefault(at int, x *pgparse.Expression) {
 	c := &e.t.Columns[at]
 	if contains(x.Expr, func(n *pgparse.Expr) bool { return n.Op == pgparse.Column || n.Query != nil }) {
 		fail(pgparse.CodeUnsupported, "cannot use a column or a subquery in a DEFAULT expression")
 	}
-	as := pgquery.Column{Name: c.Name, Type: c.Type, Mod: c.Mod}
+	as := queryColumn(*c)
 	e.compile(x.Expr, as)
-	c.Default = x.Source
+	c.Default = e.showDefault(c, x)
 	if name := drawnSequence(x.Expr); name != nil {
 		c.Default = pgschema.NextValueCall(e.find(sequenceKind, *name, false))
 	}
@@ -326,6 +341,9 @@ func (e *tableEdit) setDefault(at int, x *pgparse.Expression) {
 		}
 		if enc, err := pgtype.Encode(nil, c.Type, v); err == nil {
 			e.req.Rules = append(e.req.Rules, edit.Rule{Kind: "default", Columns: []string{c.Name}, Default: enc})
+			if c.Storage.IsNumber() {
+				e.remark(pgschema.NoteName(pgschema.LiteralNote, c.ID), pgschema.LiteralNoteText(enc, c.Default))
+			}
 			return
 		}
 	}

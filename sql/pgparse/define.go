@@ -186,6 +186,8 @@ func (p *parser) create() *Definition {
 		s := &DefineSequence{IsNew: true, IsTolerant: p.Accept("if", "not", "exists"), Name: p.objectName()}
 		s.SequenceOptions = p.sequenceOptions()
 		return &Definition{"CREATE SEQUENCE", s}
+	case p.Accept("type"):
+		return &Definition{"CREATE TYPE", p.createEnum()}
 	case p.Is("schema", "extension"):
 		return &Definition{"CREATE " + strings.ToUpper(p.Next().Word), p.createObject()}
 	}
@@ -208,6 +210,39 @@ func (p *parser) createObject() *CreateObject {
 		p.Accept("cascade")
 	}
 	return o
+}
+
+func (p *parser) createEnum() *CreateEnum {
+	e := &CreateEnum{Name: p.objectName()}
+	if !p.Accept("as", "enum") {
+		panic(Unsupported("CREATE TYPE other than AS ENUM"))
+	}
+	p.expect("(")
+	if !p.Is(")") {
+		e.Labels = lexer.List(&p.Cursor, p.string)
+	}
+	p.expect(")")
+	return e
+}
+
+func (p *parser) alterEnum(name ObjectName) *AlterEnum {
+	e := &AlterEnum{Name: name}
+	if p.Accept("rename", "value") {
+		e.Place, e.Other = InsteadOfLabel, new(p.string())
+		p.expect("to")
+		e.Label = p.string()
+		return e
+	}
+
+	p.expect("add", "value")
+	e.IfNotExists = p.Accept("if", "not", "exists")
+	e.Label = p.string()
+	if p.Accept("after") {
+		e.Place, e.Other = AfterLabel, new(p.string())
+	} else if p.Accept("before") {
+		e.Other = new(p.string())
+	}
+	return e
 }
 
 func (p *parser) createView(replaces bool) *CreateView {
@@ -343,7 +378,7 @@ func (p *parser) sequenceOption(o *SequenceOptions) bool {
 }
 
 func (p *parser) alter() *Definition {
-	if !p.Is("table", "index", "sequence", "view", "schema") {
+	if !p.Is("table", "index", "sequence", "view", "schema", "type") {
 		p.refuseNext("ALTER")
 	}
 	kind := p.text()
@@ -355,6 +390,8 @@ func (p *parser) alter() *Definition {
 		p.label()
 	case kind != "schema" && p.Accept("rename", "to"):
 		d.Command = &Rename{Kind: kind, Name: name, To: p.filledName(), IfExists: ifExists}
+	case kind == "type" && p.Peek(1).Word == "value":
+		d.Command = p.alterEnum(name)
 	case kind == "table":
 		d.Command = &AlterTable{Name: name, IfExists: ifExists, Actions: lexer.List(&p.Cursor, p.action)}
 	case kind == "sequence" && !p.Is("set"):
@@ -391,7 +428,7 @@ func (p *parser) truncate() *Truncate {
 }
 
 func (p *parser) comment() *Comment {
-	if !p.Is("table", "column", "constraint", "index", "view", "sequence", "schema", "extension") {
+	if !p.Is("table", "column", "constraint", "index", "view", "sequence", "schema", "extension", "type") {
 		p.refuseNext("COMMENT ON")
 	}
 	c := &Comment{Kind: p.text()}

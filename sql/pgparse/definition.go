@@ -146,6 +146,31 @@ type SequenceOptions struct {
 	Owner                      []string // the names of a column, or only "none"
 }
 
+// CreateEnum is CREATE TYPE ... AS ENUM.
+type CreateEnum struct {
+	Name   ObjectName
+	Labels []string
+}
+
+// AlterEnum is ALTER TYPE ... ADD VALUE or RENAME VALUE.
+type AlterEnum struct {
+	Name        ObjectName
+	Label       string // the new label
+	Place       Place
+	Other       *string // the label that Place refers to; nil for the end of the list
+	IfNotExists bool
+}
+
+// Place says where a new label of an enum type goes.
+type Place uint8
+
+// The places.
+const (
+	BeforeLabel Place = iota
+	AfterLabel
+	InsteadOfLabel
+)
+
 // CreateObject is CREATE SCHEMA or CREATE EXTENSION.
 type CreateObject struct {
 	Kind        string // schema or extension
@@ -155,7 +180,7 @@ type CreateObject struct {
 
 // Rename is ALTER ... RENAME TO.
 type Rename struct {
-	Kind     string // table, index, sequence or view
+	Kind     string // table, index, sequence, view or type
 	Name     ObjectName
 	To       string
 	IfExists bool

@@ -65,10 +65,14 @@ func (p *parser) typeName() *Type {
 	t := &Type{}
 	isQuoted := p.Next().Kind == lexer.Name
 	for t.Name = p.name(); p.Accept("."); {
-		t.Name = p.label()
+		isQuoted = p.Next().Kind == lexer.Name
+		t.Schema, t.Name = t.Name, p.label()
 	}
 	written := t.Name
-	if !isQuoted {
+	if t.Schema == "pg_catalog" {
+		t.Schema = ""
+	}
+	if !isQuoted && t.Schema == "" {
 		t.Name = p.standardType(t.Name)
 	}
 

@@ -15,7 +15,7 @@ import (
 func shape(e *Expr) string {
 	head := e.Text + strings.Join(e.Names, ".")
 	if e.Op == Cast {
-		head = fmt.Sprint("::", *e.Type)
+		head = fmt.Sprintf("::{%s %v %v}", e.Type.Name, e.Type.Modifiers, e.Type.IsArray)
 	}
 	if e.Args == nil {
 		return head

@@ -264,6 +264,7 @@ func areTermsAlike(a, b []Term, same func(a, b *Expr) bool) bool {
 
 // Type is a type as a statement names it.
 type Type struct {
+	Schema    string // empty if none is written
 	Name      string // as pg_type has it: int4 for INTEGER
 	Modifiers []int  // the numbers in brackets
 	IsArray   bool

@@ -1,6 +1,9 @@
 package pgquery
 
 import (
+	"cmp"
+
+	"aergo/sql/lexer"
 	"aergo/sql/pgparse"
 	"aergo/sql/pgtype"
 )
@@ -91,18 +94,25 @@ func (c *compiler) unify(construct string, all []*expr) pgtype.Type {
 // lookupType returns the type that a cast names.
 func (c *compiler) lookupType(named *pgparse.Type) (pgtype.Type, pgtype.Mod) {
 	t, mod, err := pgtype.Lookup(named.Name, named.Modifiers, named.IsArray)
-	if err == nil {
+	switch {
+	case err == nil && named.Schema == "":
 		return t, mod
+	case c.Env.Catalog == nil || named.Modifiers != nil:
+		panic(failure{cmp.Or[error](err, pgparse.Errorf(pgparse.CodeUndefinedObject, "type %s.%s does not exist", named.Schema, named.Name))})
 	}
-	if c.Env.Catalog != nil && named.Modifiers == nil {
-		if oid, missing := c.Env.Catalog.Find(pgtype.RegType, pgparse.Identifier(named.Name)); missing == nil && oid != 0 {
-			if named.IsArray {
-				return arrayOf(pgtype.Type(oid)), pgtype.NoMod
-			}
-			return pgtype.Type(oid), pgtype.NoMod
-		}
+
+	name := lexer.Quote(named.Name)
+	if named.Schema != "" {
+		name = lexer.Quote(named.Schema) + "." + name
 	}
-	panic(failure{err})
+	oid, missing := c.Env.Catalog.Find(pgtype.RegType, name)
+	switch {
+	case missing != nil:
+		panic(failure{cmp.Or(err, missing)})
+	case named.IsArray:
+		return arrayOf(pgtype.Type(oid)), pgtype.NoMod
+	}
+	return pgtype.Type(oid), pgtype.NoMod
 }
 
 func (c *compiler) cast(e *pgparse.Expr, sc *scope) *expr {

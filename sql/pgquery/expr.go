@@ -3,6 +3,7 @@ package pgquery
 import (
 	"slices"
 	"strconv"
+	"strings"
 
 	"aergo/sql/pgparse"
 	"aergo/sql/pgtype"
@@ -303,11 +304,26 @@ func arrayOf(element pgtype.Type) pgtype.Type {
 	return element.Array()
 }
 
+// nameSubscript returns a byte of a name, counted from 0. Zeros pad a name to its full size.
+func (c *compiler) nameSubscript(name, index *expr) *expr {
+	return derive(pgtype.Char, func() value {
+		text, hasText := name.eval().(string)
+		at, hasIndex := index.eval().(int64)
+		if !hasText || !hasIndex || at < 0 || at > pgparse.MaxNameBytes {
+			return nil
+		}
+		return must(pgtype.Parse(c.Env, pgtype.Char, strings.ToValidUTF8(text[min(int(at), len(text)):], "\uFFFD")))
+	}, name, index)
+}
+
 // subscript compiles a[i] and a[i:j].
 func (c *compiler) subscript(e *pgparse.Expr, sc *scope) *expr {
 	base := c.expr(e.Args[0], sc)
 	if base.typ == pgtype.JSONB && e.Op == pgparse.Index {
 		return c.jsonSubscript(base, c.resolveUnknown(c.expr(e.Args[1], sc)))
+	}
+	if base.typ == pgtype.Name && e.Op == pgparse.Index {
+		return c.nameSubscript(base, c.require(c.expr(e.Args[1], sc), pgtype.Int4, "a subscript"))
 	}
 	if base.typ == pgtype.JSONB || base.typ == pgtype.Name {
 		panic(unsupported("subscripts of %s", base.typ))

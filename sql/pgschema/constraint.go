@@ -204,7 +204,7 @@ func (t *Table) readRule(r *rule.Rule) {
 		return
 	case lang.RuleDefault:
 		if column := &t.Columns[columns[0]]; value.KindOf(r.Default) != value.KindNull {
-			column.Default = DefaultText(r.Default, column.Type)
+			column.Default = t.showRuleDefault(column, r.Default)
 		}
 		return
 	case lang.RuleUnique:

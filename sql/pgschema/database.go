@@ -6,8 +6,11 @@ import (
 	"slices"
 	"strings"
 
+	"aergo/ops/display"
 	"aergo/ops/query"
 	rowkey "aergo/repo/state/key"
+	"aergo/sql/pgparse"
+	"aergo/sql/pgtype"
 	"aergo/sql/sqlquery"
 )
 
@@ -24,6 +27,7 @@ type ObjectKind string
 // The kinds of objects, and their definitions.
 const (
 	SchemaObject    ObjectKind = "schema"    // {}
+	DroppedSchema   ObjectKind = "dropped"   // {}, only for public, which needs no row to exist
 	ExtensionObject ObjectKind = "extension" // {}
 	SequenceObject  ObjectKind = "sequence"  // a Sequence that no column owns
 	EnumObject      ObjectKind = "enum"      // the list of labels
@@ -48,6 +52,15 @@ func StoredName(schema, name string) string {
 	return schema + "." + name
 }
 
+// QuoteStored returns a stored name as a statement writes it.
+func QuoteStored(name string) string {
+	parts := strings.SplitN(name, ".", 2)
+	for i := range parts {
+		parts[i] = pgparse.Identifier(parts[i])
+	}
+	return strings.Join(parts, ".")
+}
+
 // Database reads the definitions in one state, and caches them. It is for one goroutine.
 type Database struct {
 	ctx    context.Context
@@ -56,8 +69,9 @@ type Database struct {
 
 	branch  string
 	tables  map[string]*Table
-	all     []*Table // nil until it is read
-	objects []Object // likewise
+	all     []*Table       // nil until it is read
+	objects []Object       // likewise
+	enums   []*pgtype.Enum // likewise
 }
 
 // Open returns the definitions in the state that the empty revision has in ctx. It reads nothing yet.
@@ -98,6 +112,9 @@ func (d *Database) Table(name string) (*Table, error) {
 	if t == nil {
 		t = &Table{Name: name, Schema: stored.Schema}
 	}
+	if err := t.LinkEnums(d.Enum); err != nil {
+		return nil, err
+	}
 	_, rows := stored.State()
 	if _, t.ID, _, err = rowkey.Split(rowkey.Append(slices.Clip(rows.From), rowkey.Int(0))); err != nil {
 		return nil, err
@@ -115,7 +132,7 @@ func (d *Database) TableByID(id string) (*Table, error) {
 	return d.Table(state.Schemas(d.ctx).TableName(id))
 }
 
-// Tables returns all tables that may be read, sorted by name.
+// Tables returns all tables that may be read, sorted by name. It leaves out aergo's own, such as ObjectTable.
 func (d *Database) Tables() ([]*Table, error) {
 	if d.all != nil {
 		return d.all, nil
@@ -126,6 +143,9 @@ func (d *Database) Tables() ([]*Table, error) {
 	}
 	all := []*Table{}
 	for _, each := range listed {
+		if display.IsInternal(each.Name) {
+			continue
+		}
 		t, err := d.Table(each.Name)
 		if err != nil {
 			return nil, err
@@ -275,13 +295,6 @@ func (d *Database) Sequence(name string) (OwnedSequence, error) {
 		return all[at], nil
 	}
 	return OwnedSequence{}, err
-}
-
-// Labels returns the labels of an enum type, and reports whether the type exists.
-func (d *Database) Labels(name string) (labels []string, exists bool, err error) {
-	definition, err := d.Object(EnumObject, name)
-	exists = decode(definition, &labels)
-	return labels, exists, err
 }
 
 // Comment returns the comment of a view or of an object that belongs to no table.

@@ -23,8 +23,9 @@ const (
 	ReferencedNote = "referenced" // present if a foreign key without a rule may refer to the table
 
 	// Of a column:
-	TypeNote      = "type"      // as format_type writes it
+	TypeNote      = "type"      // see Column.TypeNoteText
 	DefaultNote   = "default"   // an expression; a constant is a rule instead
+	LiteralNote   = "literal"   // see LiteralNoteText
 	GeneratedNote = "generated" // an expression
 	IdentityNote  = "identity"  // an Identity
 	SequenceNote  = "sequence"  // a Sequence, in JSON
@@ -53,13 +54,7 @@ func decode(text string, record any) bool {
 
 func (t *Table) readColumnNotes(c *Column) {
 	note := func(topic string) string { return t.Schema.Note(NoteName(topic, c.ID)) }
-	if declared := note(TypeNote); declared != "" {
-		typ, mod, err := pgtype.ParseType(declared)
-		if err == nil && typ.Storage() == c.Storage {
-			c.Type, c.Mod, c.IsDeclared = typ, mod, true
-		}
-	}
-
+	c.readTypeNote(note(TypeNote))
 	c.Comment = note(CommentNote)
 	c.Default = note(DefaultNote)
 	if text, _, ok := t.showExpression(note(GeneratedNote)); ok {
@@ -77,8 +72,25 @@ func (t *Table) readColumnNotes(c *Column) {
 	}
 }
 
-// DefaultText returns a stored constant as Postgres shows it in the default of a column of type t.
-func DefaultText(enc []byte, t pgtype.Type) string {
+// LiteralNoteText returns the LiteralNote of a column whose default rule has the number enc. Postgres shows
+// such a default as its literal, so '0' stays '0'::numeric where the rule has 0.00. Frameworks compare that
+// text with their models. The note begins with the rule's number, and lapses if that changes.
+func LiteralNoteText(enc []byte, literal string) string {
+	return string(value.AppendPlain(nil, enc)) + " " + literal
+}
+
+// showRuleDefault returns the default that a rule gives to a column.
+func (t *Table) showRuleDefault(c *Column, enc []byte) string {
+	literal, ok := strings.CutPrefix(t.Schema.Note(NoteName(LiteralNote, c.ID)), LiteralNoteText(enc, ""))
+	if ok && c.IsDeclared {
+		return literal
+	}
+	return c.DefaultText(enc)
+}
+
+// DefaultText returns a stored constant as Postgres shows it in the default of the column.
+func (c *Column) DefaultText(enc []byte) string {
+	t := c.Type
 	v, ok := pgtype.Decode(t, enc)
 	if ok && v == nil {
 		return ""
@@ -91,13 +103,10 @@ func DefaultText(enc []byte, t pgtype.Type) string {
 		text = pgtype.Show(&pgtype.Env{}, t, v)
 	}
 
-	switch {
-	case t.Info().Category == "N" && strings.Trim(text, "0123456789.") == "":
+	if t.Info().Category == "N" && strings.Trim(text, "0123456789.") == "" {
 		return text
-	case t == pgtype.BPChar:
-		return lexer.Literal(text) + "::bpchar" // character alone has a length of 1
 	}
-	return lexer.Literal(text) + "::" + t.String()
+	return lexer.Literal(text) + "::" + c.TypeName()
 }
 
 // StoreExpression returns an expression over the table's columns as a note holds it, and the columns that it

@@ -17,11 +17,7 @@ type Sequence struct {
 
 // NextValueCall returns the default of a column that takes its values from a sequence.
 func NextValueCall(name string) string {
-	parts := strings.SplitN(name, ".", 2)
-	for i := range parts {
-		parts[i] = pgparse.Identifier(parts[i])
-	}
-	return "nextval(" + lexer.Literal(strings.Join(parts, ".")) + "::regclass)"
+	return "nextval(" + lexer.Literal(QuoteStored(name)) + "::regclass)"
 }
 
 // SequenceOf returns the stored name of the sequence in a result of NextValueCall, or "" for another default.

@@ -52,6 +52,7 @@ type Column struct {
 	Storage value.Type
 	Type    pgtype.Type
 	Mod     pgtype.Mod
+	Enum    *pgtype.Enum // of Type or its elements; it has no labels before LinkEnums
 
 	IsDeclared bool // a definition has stated Type; otherwise it follows from Storage
 	IsHidden   bool // the generated key of a table without a primary key

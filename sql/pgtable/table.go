@@ -52,6 +52,10 @@ func (db *Database) newTable(name, revision string, rows *query.TableReader) (*s
 		t.Table, t.isShown = pgschema.OfColumns(name, rows.Schema, found), true
 	}
 
+	if err := t.LinkEnums(db.findEnum); err != nil {
+		return nil, err
+	}
+
 	isOrdered, err := t.checkKeyKinds()
 	if err != nil {
 		return nil, err
@@ -76,6 +80,13 @@ func (db *Database) newTable(name, revision string, rows *query.TableReader) (*s
 		}
 	}
 	return t, nil
+}
+
+func (db *Database) findEnum(t pgtype.Type) (*pgtype.Enum, error) {
+	if db.opts.Env == nil || db.opts.Env.Catalog == nil {
+		return nil, nil
+	}
+	return db.opts.Env.Catalog.Enum(t)
 }
 
 func describe(c pgschema.Column) pgquery.Column {
@@ -189,7 +200,12 @@ func (t *storedTable) setMisfit(row []pgtype.Value, column int, enc, tuple []byt
 	}
 	c := &t.Columns[column]
 	var ok bool
-	if row[column], ok = decode(c.Type, enc); ok {
+	if c.Enum != nil {
+		row[column], ok = c.Enum.Decode(enc, !c.Type.IsEnum())
+	} else {
+		row[column], ok = decode(c.Type, enc)
+	}
+	if ok {
 		return nil
 	}
 

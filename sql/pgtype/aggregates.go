@@ -87,7 +87,7 @@ func (l library) addAggregates() {
 			return next
 		})
 		for _, t := range [...]Type{
-			Int2, Int4, Int8, OID, Float4, Float8, Numeric, Text, BPChar, Date, Time, Timestamp, TimestampZ, Interval, AnyArray,
+			Int2, Int4, Int8, OID, Float4, Float8, Numeric, Text, BPChar, Date, Time, Timestamp, TimestampZ, Interval, Inet, anyEnum, AnyArray,
 		} {
 			extreme.define(l, name, t, t)
 		}

@@ -3,6 +3,7 @@ package pgtype
 import (
 	"encoding/binary"
 	"math"
+	"net/netip"
 	"slices"
 	"strings"
 
@@ -65,6 +66,10 @@ func appendBinary(dst []byte, env *Env, t Type, v Value) []byte {
 		return order.AppendUint64(dst, uint64(v))
 	case datetime.Interval:
 		return appendInt32(appendInt32(order.AppendUint64(dst, uint64(v.Micros)), v.Days), v.Months)
+	case Label:
+		return append(dst, v.Text...)
+	case netip.Prefix:
+		return appendBinaryInet(dst, v)
 	case *pgjson.Node:
 		return AppendText(append(dst, jsonbVersion), env, t, v)
 	case Array:
@@ -118,7 +123,7 @@ func readInt64(data []byte) int64 { return int64(binary.BigEndian.Uint64(data)) 
 
 func parseBinary(env *Env, t Type, data []byte) Value {
 	size := t.Info().Bytes
-	t.requireBinary(size < 0 || len(data) == size || t == Name)
+	t.requireBinary(size < 0 || len(data) == size || t == Name || t.IsEnum())
 	switch t {
 	case Text, Varchar, BPChar, Name, Unknown, JSON:
 		return parse(env, t, checkEncoding(string(data)))
@@ -133,6 +138,8 @@ func parseBinary(env *Env, t Type, data []byte) Value {
 		return append([]byte{}, data...)
 	case UUID:
 		return formatUUID(data)
+	case Inet:
+		return parseBinaryInet(data)
 	case Int2:
 		return int64(int16(binary.BigEndian.Uint16(data)))
 	case Int4:
@@ -161,6 +168,8 @@ func parseBinary(env *Env, t Type, data []byte) Value {
 	switch {
 	case t == OID || t == XID || t.IsObject():
 		return int64(uint32(readInt32(data)))
+	case t.IsEnum():
+		return parse(env, t, checkEncoding(string(data)))
 	case t.Element() != 0:
 		return parseBinaryArray(env, t, data)
 	}

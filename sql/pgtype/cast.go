@@ -125,6 +125,8 @@ func findConversion(from, to Type) (conversion, Context) {
 		return parseText, Explicit
 	case from == Bool && to.isString() && to != Name:
 		return convertBy(strconv.FormatBool), Assignment
+	case from == Inet && to.isString() && to != Name:
+		return convertBy(showWithMask), Assignment
 	case to.isString(), from == JSON && to == JSONB, from == JSONB && to == JSON:
 		return conversion(func(env *Env, v Value) Value { return Show(env, from, v) }).then(parseText), Assignment
 	case from.Element() != 0 && to.Element() != 0 && !to.isVector():

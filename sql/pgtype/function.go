@@ -127,6 +127,8 @@ func newLibrary() library {
 	l.addClock()
 	l.addDates()
 	l.addArrays()
+	l.addEnums()
+	l.addInets()
 	l.addSetReturning()
 	l.addJSON(JSON)
 	l.addJSON(JSONB)
@@ -213,7 +215,7 @@ func (l library) addComparisons() {
 	}
 	for _, t := range [...]Type{
 		Bool, Bytea, Char, Name, Text, BPChar, OID, XID, Float4, Float8, Numeric, Date, Time, Timestamp, TimestampZ, Interval,
-		UUID, JSONB, ACLItem, AnyArray, RecordType,
+		UUID, JSONB, ACLItem, Inet, anyEnum, AnyArray, RecordType,
 	} {
 		pairs = append(pairs, [2]Type{t, t})
 	}

@@ -10,11 +10,11 @@ import (
 // This file chooses among overloads as the chapter "Type Conversion" of Postgres' manual describes.
 
 // missingFunctions are functions of Postgres that are not implemented. A name that ends in _ is a prefix.
-const missingFunctions = "pg_ ts_ txid_ lo_ xml_ xpath range_ enum_ inet_ jsonb_path_ json_populate_ jsonb_populate_ json_to_ jsonb_to_ " +
+const missingFunctions = "pg_ ts_ txid_ lo_ xml_ xpath range_ inet_ jsonb_path_ json_populate_ jsonb_populate_ json_to_ jsonb_to_ " +
 	"to_tsvector to_tsquery plainto_tsquery websearch_to_tsquery setweight daterange tsrange tstzrange numrange int4range int8range " +
-	"isempty normalize unistr to_ascii convert setseed timeofday current_time timetz point host get_bit set_bit jsonb_set_lax " +
+	"isempty normalize unistr to_ascii convert setseed timeofday current_time timetz point get_bit set_bit jsonb_set_lax " +
 	"to_number json_object jsonb_object set_byte bit_count gen_random_bytes " +
-	"sind cosd tand cotd asind acosd atand atan2d xmlagg"
+	"network netmask hostmask broadcast set_masklen abbrev sind cosd tand cotd asind acosd atand atan2d xmlagg"
 
 // FindFunction resolves a call among the built-in functions and more, which have the same name.
 func FindFunction(name string, args []Type, more ...*Function) (*Call, error) {
@@ -88,7 +88,7 @@ func FindOperator(name string, left, right Type) (*Call, error) {
 	mayMeanRange := name == "@>" && left == Unknown || name == "<@" && right == Unknown
 	if len(calls) > 1 || mayMeanRange {
 		return nil, ambiguous("operator is not unique: %s", signature)
-	} else if name == "@@" || name == "@?" {
+	} else if name == "@@" || name == "@?" || (left == Inet || right == Inet) && strings.Contains("+ - & | ~", name) {
 		return nil, pgparse.Unsupported("the operator %s", signature)
 	}
 	return nil, undefined("operator does not exist: %s", signature)
@@ -196,7 +196,7 @@ func (f *Function) match(args []Type) *Call {
 	for i, given := range args {
 		wanted := f.Args[min(i, len(f.Args)-1)]
 		c.Args[i] = wanted
-		mustBeEqual = mustBeEqual || wanted == AnyElement || wanted == AnyArray
+		mustBeEqual = mustBeEqual || wanted == AnyElement || wanted == AnyArray || wanted == anyEnum
 		switch {
 		case wanted == Any && given == Unknown:
 			c.Args[i] = Text
@@ -206,7 +206,7 @@ func (f *Function) match(args []Type) *Call {
 			if wanted == AnyCompatible || wanted == AnyCompatibleArray {
 				elements = append(elements, Unknown)
 			}
-		case wanted == AnyElement, wanted == AnyCompatible, wanted == anyNonArray && given.Element() == 0:
+		case wanted == AnyElement, wanted == AnyCompatible, wanted == anyNonArray && given.Element() == 0, wanted == anyEnum && given.IsEnum():
 			elements = append(elements, given)
 		case (wanted == AnyArray || wanted == AnyCompatibleArray) && given.Element() != 0:
 			elements = append(elements, given.Element())
@@ -232,7 +232,7 @@ func (c *Call) finish() (call *Call, err error) {
 	concrete := func(t Type) Type {
 		isArray := t == AnyArray || t == AnyCompatibleArray
 		switch {
-		case !isArray && t != AnyElement && t != AnyCompatible && t != anyNonArray:
+		case !isArray && t != AnyElement && t != AnyCompatible && t != anyNonArray && t != anyEnum:
 			return t
 		case c.element == 0:
 			panic(pgparse.Errorf(pgparse.CodeTypeMismatch, "could not determine polymorphic type because input has type unknown"))

@@ -2,6 +2,7 @@ package pgtype
 
 import (
 	"encoding/json"
+	"net/netip"
 	"time"
 
 	"aergo/sql/pgparse"
@@ -53,6 +54,7 @@ func (t Type) Storage() value.Type {
 
 // Decode returns a stored value as a value of type t, and reports whether it is one: an exception such as
 // "n/a" among numbers is not. A long value must have been read whole. Nanoseconds are cut off.
+// Only Enum.Decode knows the values of an enum type.
 func Decode(t Type, enc []byte) (v Value, ok bool) {
 	var err error
 	defer pgparse.Catch(&err)
@@ -96,6 +98,8 @@ func decode(t Type, kind value.Kind, enc []byte) Value {
 
 	n, scale, isSmall := value.AsSmall(enc)
 	switch {
+	case t.IsEnum():
+		return nil
 	case isSmall && t == Numeric:
 		return numeric.New(n, scale)
 	case isSmall && scale == 0 && t.isInteger() && t.holds(n):
@@ -184,7 +188,7 @@ func encode(dst []byte, t Type, v Value) []byte {
 		if x < datetime.Day {
 			return encodeDate(dst, t, v, datetime.Timestamp(x).Go())
 		}
-	case datetime.Interval, *pgjson.Node:
+	case datetime.Interval, *pgjson.Node, Label, netip.Prefix:
 		return value.AppendText(dst, Show(nil, t, v))
 	case Array:
 		items := make([][]byte, len(x.Elements))

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"math"
 	"math/big"
+	"net/netip"
 	"strconv"
 	"strings"
 	"unicode/utf8"
@@ -83,6 +84,8 @@ func parse(env *Env, t Type, text string) Value {
 		return parseBytea(text)
 	case UUID:
 		return parseUUID(text)
+	case Inet:
+		return parseInet(text)
 	case Date:
 		return env.session().ParseDate(text)
 	case Time:
@@ -101,6 +104,8 @@ func parse(env *Env, t Type, text string) Value {
 	}
 
 	switch {
+	case t.IsEnum():
+		return env.enum(t).parse(text)
 	case t.IsObject():
 		return findObject(env, t, text)
 	case t.Element() != 0:
@@ -251,7 +256,7 @@ func nameObject(env *Env, t Type, oid int64) string {
 	switch {
 	case oid == 0:
 		return "-"
-	case t == RegType && Type(oid).Info().OID != 0:
+	case t == RegType && Type(oid).Info().OID != 0 && !Type(oid).Scalar().IsEnum():
 		return Type(oid).String()
 	case env != nil && env.Catalog != nil:
 		name = env.Catalog.Name(t, oid)
@@ -296,6 +301,10 @@ func AppendText(dst []byte, env *Env, t Type, v Value) []byte {
 			return v.AppendISO(dst)
 		}
 		return v.Append(dst)
+	case Label:
+		return append(dst, v.Text...)
+	case netip.Prefix:
+		return append(dst, showInet(v)...)
 	case *pgjson.Node:
 		return v.Append(dst, ", ", ": ")
 	case Array:

@@ -36,6 +36,7 @@ const (
 	Float4       Type = 700
 	Float8       Type = 701
 	Unknown      Type = 705 // of NULL, a string or a parameter, until its context gives it a type
+	Inet         Type = 869
 	NameArray    Type = 1003
 	Int2Array    Type = 1005
 	Int4Array    Type = 1007
@@ -68,6 +69,7 @@ const (
 	AnyArray           Type = 2277
 	AnyElement         Type = 2283 // one type throughout a call
 	anyNonArray        Type = 2776
+	anyEnum            Type = 3500
 	AnyCompatible      Type = 5077 // the common type of the arguments
 	AnyCompatibleArray Type = 5078
 )
@@ -104,7 +106,7 @@ var builtin = [...]Info{
 	{Float8, 1022, "float8", "double precision", 8, "N", true},
 	{Unknown, 0, "unknown", "", -2, "X", false},
 	{790, 791, "money", "", 8, "N", false},
-	{869, 1041, "inet", "", -1, "I", true},
+	{Inet, 1041, "inet", "", -1, "I", true},
 	{ACLItem, 1034, "aclitem", "", 12, "U", false},
 	{BPChar, 1014, "bpchar", "character", -1, "S", false},
 	{Varchar, 1015, "varchar", "character varying", -1, "S", false},
@@ -166,7 +168,7 @@ func indexTypes() map[Type]typeEntry {
 func Types() []Info { return slices.Clone(builtin[:]) }
 
 // Info returns what is known of a type. Its OID is 0 if there is no such type.
-func (t Type) Info() Info { return typeEntries()[t].Info }
+func (t Type) Info() Info { return t.entry().Info }
 
 // String returns the name of a type in standard SQL.
 func (t Type) String() string {
@@ -175,7 +177,7 @@ func (t Type) String() string {
 }
 
 // Element returns the element type of an array type, or 0 for other types.
-func (t Type) Element() Type { return typeEntries()[t].element }
+func (t Type) Element() Type { return t.entry().element }
 
 // Array returns the type of arrays of t, or 0 if there is none.
 func (t Type) Array() Type { return t.Info().Array }

@@ -6,6 +6,7 @@ import (
 	"encoding/binary"
 	"math"
 	"math/rand/v2"
+	"net/netip"
 	"slices"
 	"strings"
 	"time"
@@ -25,6 +26,8 @@ import (
 //	numeric.Number       numeric
 //	datetime.Date, ...   date, time, both timestamps, interval
 //	*pgjson.Node         jsonb
+//	netip.Prefix         inet
+//	Label                enum types
 //	Array, Record        arrays and vectors, rows
 //	string               all others; a uuid is in its canonical form
 type Value = any
@@ -74,10 +77,12 @@ func (e *Env) randomBits() uint64 {
 	return e.Random.Uint64()
 }
 
-// Catalog names the objects that values of the reg* types refer to.
+// Catalog names the objects that values of the reg* types refer to, and defines the enum types.
 type Catalog interface {
 	Name(t Type, oid int64) string
 	Find(t Type, name string) (int64, error)
+	// Enum returns the definition of an enum type, or nil if there is none.
+	Enum(t Type) (*Enum, error)
 }
 
 // zoneOf returns the zone in which values of a type are shown, which is nil unless it is timestamptz.
@@ -184,6 +189,10 @@ func compare(t Type, a, b Value) int {
 		return cmp.Compare(a, b.(datetime.Timestamp))
 	case datetime.Interval:
 		return a.Cmp(b.(datetime.Interval))
+	case Label:
+		return cmp.Compare(a.Rank, b.(Label).Rank)
+	case netip.Prefix:
+		return compareInets(a, b.(netip.Prefix))
 	case *pgjson.Node:
 		return pgjson.Compare(a, b.(*pgjson.Node))
 	case Array:
@@ -257,6 +266,8 @@ func AppendKey(dst []byte, t Type, v Value) []byte {
 	case datetime.Interval:
 		days, micros := v.Span()
 		return binary.AppendVarint(binary.AppendVarint(dst, days), micros)
+	case Label:
+		return append(binary.AppendVarint(dst, int64(len(v.Text))), v.Text...)
 	case *pgjson.Node:
 		return v.AppendKey(dst)
 	case Array:

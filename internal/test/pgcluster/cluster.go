@@ -15,10 +15,11 @@ import (
 	"aergo/internal/test/must"
 )
 
-const (
-	programs = "/usr/lib/postgresql/15/bin"
-	nobody   = 65534 // runs the server if the test runs as root, which Postgres refuses
-)
+// Programs is the folder of the server and its clients.
+const Programs = "/usr/lib/postgresql/15/bin"
+
+// nobody runs the server if the test runs as root, which Postgres refuses.
+const nobody = 65534
 
 // Start starts an empty server on loopback until the test ends, and returns the address of its database. Like
 // aergo, the server sorts texts by their bytes and starts in the zone UTC.
@@ -34,7 +35,7 @@ func Start(t testing.TB) string {
 		must.Do(t, os.Chown(folder, nobody, nobody))
 	}
 	command := func(name string, args ...string) *exec.Cmd {
-		cmd := exec.Command(filepath.Join(programs, name), args...)
+		cmd := exec.Command(filepath.Join(Programs, name), args...)
 		cmd.Dir, cmd.SysProcAttr, cmd.Env = folder, user, []string{"TZ=UTC"}
 		return cmd
 	}

@@ -7,6 +7,7 @@ import (
 	"strconv"
 
 	"aergo/format"
+	"aergo/ops/display"
 	"aergo/sql/pgparse"
 	"aergo/sql/pgschema"
 	"aergo/sql/pgtype"
@@ -120,7 +121,7 @@ func (d *Database) userTables() []*relation {
 	for _, t := range listed {
 		definition, err := d.definitions.Table(t.Name)
 		d.fail(err)
-		if definition != nil {
+		if definition != nil && !display.IsInternal(t.Name) { // a migration tool would offer to drop aergo's own
 			d.tables = append(d.tables, d.addRelation(t.Name, &relation{kind: tableKind, rows: int64(t.Rows), definition: definition}))
 		}
 	}

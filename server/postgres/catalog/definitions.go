@@ -18,8 +18,12 @@ func (d *Database) formatType(t pgtype.Type, mod pgtype.Mod) string {
 	switch {
 	case t == 0:
 		return "-"
-	case t.Info().OID == 0:
+	case t.Info().OID == 0, t.Scalar().IsEnum() && d.enumOf(t) == nil:
 		return "???"
+	case t.IsEnum():
+		return d.qualify(d.typeName(t))
+	case t.Scalar().IsEnum():
+		return d.qualify(d.typeName(t.Scalar())) + "[]"
 	}
 	return t.Format(mod)
 }
@@ -39,9 +43,9 @@ func (d *Database) showConstraint(c *constraint, isPretty bool) string {
 	switch columns := c.table.list(c.keys); c.Kind {
 	case pgschema.Check:
 		if isPretty {
-			return "CHECK (" + c.Check + ")"
+			return "CHECK (" + d.qualifyTypes(c.Check) + ")"
 		}
-		return "CHECK ((" + c.Check + "))"
+		return "CHECK ((" + d.qualifyTypes(c.Check) + "))"
 	case pgschema.PrimaryKey:
 		text = "PRIMARY KEY (" + columns + ")"
 	case pgschema.Unique:
@@ -89,7 +93,7 @@ func (d *Database) showDefault(c column) string {
 	if r := d.taken[pgschema.SequenceOf(c.initial)]; r != nil {
 		return "nextval(" + lexer.Literal(d.qualify(r.schema, r.name)) + "::regclass)"
 	}
-	return c.initial
+	return d.qualifyTypes(c.initial)
 }
 
 // showView is pg_get_viewdef.
@@ -97,7 +101,7 @@ func (d *Database) showView(r *relation) string {
 	if r.kind != viewKind || r.query == "" {
 		return ""
 	}
-	return " " + pgschema.View{Query: r.query}.ReplaceTables(func(name string) string {
+	return " " + pgschema.View{Query: d.qualifyTypes(r.query)}.ReplaceTables(func(name string) string {
 		if other := d.taken[name]; other != nil && !d.isOnPath(other.schema) {
 			return other.schema.qualify(other.name)
 		}
@@ -116,8 +120,8 @@ func (d *Database) Name(t pgtype.Type, oid int64) string {
 		if at := slices.IndexFunc(d.namespaces(), func(n namespace) bool { return n.oid == oid }); at >= 0 {
 			return pgparse.Identifier(d.spaces[at].name)
 		}
-	case t == pgtype.RegRole && oid == userOID:
-		return pgparse.Identifier(d.session.User)
+	case t == pgtype.RegRole && d.roleName(oid) != "":
+		return pgparse.Identifier(d.roleName(oid))
 	case t == pgtype.RegProc || t == pgtype.RegProcedure:
 		if at := slices.IndexFunc(d.procedures(), func(p procedure) bool { return p.oid == oid }); at >= 0 {
 			return d.procedures()[at].name
@@ -149,9 +153,7 @@ func (d *Database) Find(t pgtype.Type, text string) (int64, error) {
 func (d *Database) lookUp(t pgtype.Type, text string) int64 {
 	switch t {
 	case pgtype.RegType:
-		if typ, _, err := pgtype.ParseType(text); err == nil {
-			return int64(typ)
-		}
+		return int64(d.findType(text))
 	case pgtype.RegProcedure:
 		text, _, _ = strings.Cut(text, "(") // no function of this catalog is overloaded
 	}

@@ -29,6 +29,9 @@ func (d *Database) dependencyRows(add func(row)) {
 			} else if c.sequence != nil {
 				depends(classesOID, c.sequence.oid, r, int64(i+1), "a")
 			}
+			if e := d.enumOf(c.typ); e != nil {
+				add(row{"classid": classesOID, "objid": r.oid, "objsubid": i + 1, "refclassid": typesOID, "refobjid": e.Type, "deptype": "n"})
+			}
 			if c.initial != "" {
 				depends(defaultsOID, r.defaultOID(c), r, int64(i+1), "a")
 			}
@@ -53,6 +56,11 @@ func (d *Database) dependencyRows(add func(row)) {
 		}
 	}
 
+	for _, e := range d.enums() {
+		schema, _ := d.typeName(e.Type)
+		add(row{"classid": typesOID, "objid": e.Type, "refclassid": namespacesOID, "refobjid": schema, "deptype": "n"})
+	}
+
 	// The functions of contracts are a part of their language, so pg_dump leaves them out.
 	for _, f := range d.contractFunctions() {
 		add(row{"classid": proceduresOID, "objid": f.oid, "refclassid": languagesOID, "refobjid": contractsOID, "deptype": "i"})
@@ -71,6 +79,9 @@ func (d *Database) descriptionRows(add func(row)) {
 	}
 	if d.commentOf(pgschema.SchemaObject, public.name) == "" {
 		describe(namespacesOID, public.oid, 0, "standard public schema") // pg_dump expects these words
+	}
+	for _, e := range d.enums() {
+		describe(typesOID, int64(e.Type), 0, d.commentOf(pgschema.EnumObject, e.Name))
 	}
 	for _, r := range d.relations() {
 		describe(classesOID, r.oid, 0, r.comment)

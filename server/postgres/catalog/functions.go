@@ -1,6 +1,7 @@
 package catalog
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"strconv"
@@ -193,14 +194,8 @@ func (d *Database) objectFunctions() map[string]*pgtype.Function {
 	finding := func(t pgtype.Type) *pgtype.Function {
 		return newFunction(t, func(v []any) any { return orNull(d.lookUp(t, v[0].(string))) }, pgtype.Text)
 	}
-	only := func(oid int64, name, otherwise string) *pgtype.Function {
-		return newFunction(pgtype.Name, func(v []any) any {
-			if v[0] == oid {
-				return name
-			}
-			return otherwise
-		}, pgtype.OID)
-	}
+	roleName := newFunction(pgtype.Name, func(v []any) any { return cmp.Or(d.roleName(v[0].(int64)), "unknown") }, pgtype.OID)
+	encoding := newFunction(pgtype.Name, func(v []any) any { return map[any]string{int64(utf8OID): "UTF8"}[v[0]] }, pgtype.OID)
 	typeName := newFunction(pgtype.Text, func(v []any) any {
 		oid, ok := v[0].(int64)
 		modifier, hasModifier := v[1].(int64)
@@ -228,18 +223,19 @@ func (d *Database) objectFunctions() map[string]*pgtype.Function {
 		"format_type": typeName,
 		"to_regclass": finding(pgtype.RegClass), "to_regtype": finding(pgtype.RegType), "to_regnamespace": finding(pgtype.RegNamespace),
 
-		"pg_get_userbyid":      only(userOID, d.session.User, "unknown"),
-		"pg_encoding_to_char":  only(utf8OID, "UTF8", ""),
+		"pg_get_userbyid":      roleName,
+		"pg_encoding_to_char":  encoding,
 		"pg_char_to_encoding":  newFunction(pgtype.Int4, encodingName, pgtype.Name),
 		"pg_get_expr":          optional(1, newFunction(pgtype.Text, first, pgtype.NodeTree, pgtype.OID, pgtype.Bool)),
 		"pg_get_constraintdef": optional(1, newFunction(pgtype.Text, d.constraintDefinition, pgtype.OID, pgtype.Bool)),
 		"pg_get_indexdef":      optional(2, newFunction(pgtype.Text, d.indexDefinition, pgtype.OID, pgtype.Int4, pgtype.Bool)),
 		"pg_get_viewdef":       optional(1, newFunction(pgtype.Text, d.viewDefinition, pgtype.RegClass, pgtype.Bool)),
 		"pg_table_is_visible":  newFunction(pgtype.Bool, d.isVisible, pgtype.OID),
+		"pg_type_is_visible":   newFunction(pgtype.Bool, d.isTypeVisible, pgtype.OID),
 		"pg_size_pretty":       newFunction(pgtype.Text, prettySize, pgtype.Numeric),
 		"pg_get_keywords":      setFunction(fields(pgtype.Text, "word", "catcode", "catdesc"), keywords),
 	}
-	for _, kind := range strings.Fields(`type function collation operator opclass opfamily conversion statistics_obj
+	for _, kind := range strings.Fields(`function collation operator opclass opfamily conversion statistics_obj
 		ts_config ts_dict ts_parser ts_template`) {
 		all["pg_"+kind+"_is_visible"] = constantFunction(pgtype.Bool, true, pgtype.OID)
 	}
@@ -292,9 +288,9 @@ func (d *Database) indexDefinition(v []any) any {
 	case r == nil || r.kind != indexKind:
 		return nil
 	case len(v) == 3 && v[1] == int64(0) && v[2] == true:
-		return r.showIndex(d.qualify(r.schema, r.table.name))
+		return d.qualifyTypes(r.showIndex(d.qualify(r.schema, r.table.name)))
 	case len(v) == 1 || v[1] == int64(0):
-		return r.showIndex(r.schema.qualify(r.table.name))
+		return d.qualifyTypes(r.showIndex(r.schema.qualify(r.table.name)))
 	}
 	if n := v[1].(int64); n > 0 && n <= int64(len(r.keys)) {
 		return r.index.Elements[n-1].Value
@@ -314,6 +310,11 @@ func (d *Database) isVisible(v []any) any {
 		return d.isOnPath(r.schema)
 	}
 	return nil
+}
+
+func (d *Database) isTypeVisible(v []any) any {
+	schema, _ := d.typeName(pgtype.Type(v[0].(int64)))
+	return d.isOnPath(schema)
 }
 
 // hasPrivilege answers has_table_privilege and the like, whose last argument lists rights of which one is

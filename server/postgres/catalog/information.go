@@ -100,6 +100,10 @@ func (d *Database) columnRow(c column, position int) row {
 		"data_type": c.typ.String(), "udt_schema": system.name, "udt_name": c.typ.Info().Name, "dtd_identifier": strconv.Itoa(position),
 		"is_self_referencing": "NO", "is_identity": "NO", "identity_cycle": "NO", "is_generated": "NEVER",
 	}
+	if d.enumOf(c.typ) != nil {
+		schema, name := d.typeName(c.typ)
+		maps.Copy(out, row{"data_type": "USER-DEFINED", "udt_schema": schema.name, "udt_name": name})
+	}
 	if c.isGenerated {
 		maps.Copy(out, row{"is_generated": "ALWAYS", "generation_expression": c.initial, "column_default": nil})
 	}

@@ -1,6 +1,7 @@
 package catalog
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"strings"
@@ -28,10 +29,12 @@ func (d *Database) systemRows(name string, add func(row)) {
 		for _, r := range d.userTables() {
 			addRows(r.constraints, add, constraintRow)
 		}
-	case "pg_index", "pg_indexes":
+	case "pg_index", "pg_indexes", "pg_stat_user_indexes", "pg_stat_all_indexes":
 		for _, r := range d.userTables() {
 			addRows(r.indexes, add, indexRow)
 		}
+	case "pg_opclass":
+		d.operatorClassRows(add)
 	case "pg_tables":
 		addRows(ofKind(d.relations(), tableKind), add, d.tableRow)
 	case "pg_views":
@@ -50,6 +53,9 @@ func (d *Database) systemRows(name string, add func(row)) {
 				add(typeRow(t.Array.Info()))
 			}
 		}
+		d.enumTypeRows(add)
+	case "pg_enum":
+		d.labelRows(add)
 	case "pg_proc":
 		addRows(d.procedures(), add, procedureRow)
 		addRows(d.contractFunctions(), add, functionRow)
@@ -63,15 +69,21 @@ func (d *Database) serverRows(name string, add func(row)) {
 	switch user := d.session.User; name {
 	case "pg_namespace":
 		for _, n := range d.namespaces() {
-			add(row{"oid": n, "nspname": n.name, "nspowner": userOID})
+			out := row{"oid": n, "nspname": n.name, "nspowner": userOID}
+			if n == public {
+				out["nspowner"], out["nspacl"] = ownerOID, pgtype.ArrayOf(ownerRole+"=UC/"+ownerRole, "=U/"+ownerRole)
+			}
+			add(out)
 		}
 	case "pg_database":
 		addRows(d.databases(), add, databaseRow)
 	case "pg_roles":
-		add(row{
-			"oid": userOID, "rolname": user, "rolcanlogin": true, "rolinherit": true, "rolconnlimit": -1, "rolsuper": false,
-			"rolcreaterole": false, "rolcreatedb": false, "rolreplication": false, "rolbypassrls": false,
-		})
+		for _, oid := range [...]int64{userOID, ownerOID} {
+			add(row{
+				"oid": oid, "rolname": d.roleName(oid), "rolcanlogin": oid == userOID, "rolinherit": true, "rolconnlimit": -1, "rolsuper": false,
+				"rolcreaterole": false, "rolcreatedb": false, "rolreplication": false, "rolbypassrls": false,
+			})
+		}
 	case "pg_user":
 		add(row{"usesysid": userOID, "usename": user, "usecreatedb": false, "usesuper": false, "userepl": false, "usebypassrls": false})
 	case "pg_settings":
@@ -88,9 +100,9 @@ func (d *Database) serverRows(name string, add func(row)) {
 		}
 	case "pg_am":
 		add(row{"oid": heapOID, "amname": "heap", "amtype": "t"})
-		add(row{"oid": btreeOID, "amname": "btree", "amtype": "i"})
-	case "pg_opclass":
-		add(row{"oid": classOID, "opcmethod": btreeOID, "opcname": "aergo_ops", "opcnamespace": system, "opcowner": userOID, "opcdefault": true})
+		for _, method := range [...]string{"btree", "hash", "gist", "gin", "spgist", "brin"} {
+			add(row{"oid": methodOID(method), "amname": method, "amtype": "i"})
+		}
 	case "pg_tablespace":
 		add(row{"oid": tablespaceOID, "spcname": "pg_default", "spcowner": userOID})
 	case "pg_language":
@@ -104,14 +116,18 @@ func (d *Database) serverRows(name string, add func(row)) {
 	}
 }
 
-// OIDs of the one class of operators that indexes have, and of the languages of functions.
+// OIDs of the languages of functions.
 const (
-	classOID     = 3126
 	internalOID  = 12
 	contractsOID = 14
 
 	procedureLanguageOID = 13500 // of the extension that every database of Postgres has
 )
+
+// roleName returns the name of a role, or "" if there is none with that OID.
+func (d *Database) roleName(oid int64) string {
+	return map[int64]string{userOID: d.session.User, ownerOID: ownerRole}[oid]
+}
 
 func addRows[T any](all []T, add func(row), rowOf func(T) row) {
 	for _, one := range all {
@@ -152,7 +168,7 @@ func classRow(r *relation) row {
 	if r.kind == tableKind {
 		out["relam"], out["relreplident"] = heapOID, "d"
 	} else if r.kind == indexKind {
-		out["relam"] = btreeOID
+		out["relam"] = methodOID(r.index.Method)
 	}
 
 	checks := 0
@@ -255,6 +271,52 @@ func actionCode(a pgschema.Action) string {
 	return "a"
 }
 
+// methodOID returns the OID that Postgres has for the method of an index.
+func methodOID(method string) int64 {
+	return cmp.Or(map[string]int64{"hash": 405, "gist": 783, "gin": 2742, "spgist": 4000, "brin": 3580}[method], btreeOID)
+}
+
+// operatorClass is the class of operators of a column of an index. It has no effect, but tools copy its name
+// into the definitions that they write.
+type operatorClass struct {
+	name, method string
+	isDefault    bool
+}
+
+func (c operatorClass) oid() int64 { return hashOID(c.method, c.name, "ops") }
+
+func (r *relation) operatorClass(at int) operatorClass {
+	t := r.columns[at].typ
+	c := operatorClass{name: t.Info().Name + "_ops", method: r.index.Method, isDefault: true}
+	if t == pgtype.Varchar {
+		c.name = "text_ops"
+	} else if t.Element() != 0 {
+		c.name = "array_ops"
+	}
+	stated, _, _ := strings.Cut(r.index.Elements[at].Options, " ")
+	if strings.HasSuffix(stated, "_ops") && stated != c.name {
+		c.name, c.isDefault = stated, false
+	}
+	return c
+}
+
+// operatorClassRows adds the classes that some index has.
+func (d *Database) operatorClassRows(add func(row)) {
+	isAdded := map[int64]bool{}
+	for _, r := range ofKind(d.relations(), indexKind) {
+		for at := range r.keys {
+			c := r.operatorClass(at)
+			if !isAdded[c.oid()] {
+				isAdded[c.oid()] = true
+				add(row{
+					"oid": c.oid(), "opcmethod": methodOID(c.method), "opcname": c.name, "opcnamespace": system, "opcowner": userOID,
+					"opcdefault": c.isDefault,
+				})
+			}
+		}
+	}
+}
+
 // orderFlags returns the order of an element of an index, as indoption has it.
 func orderFlags(e pgschema.IndexElement) (flags int64) {
 	const descending, nullsFirst = 1, 2
@@ -267,7 +329,7 @@ func orderFlags(e pgschema.IndexElement) (flags int64) {
 	return flags
 }
 
-// indexRow is a row of pg_index or of pg_indexes.
+// indexRow is a row of pg_index, of pg_indexes or of the statistics.
 func indexRow(r *relation) row {
 	vector := func(of func(at int) int64) pgtype.Array {
 		var v pgtype.Array
@@ -293,9 +355,10 @@ func indexRow(r *relation) row {
 		"indimmediate": true, "indisvalid": true, "indisready": true, "indislive": true,
 		"indkey":       vector(func(at int) int64 { return r.keys[at] }),
 		"indcollation": vector(func(at int) int64 { return collation(r.columns[at].typ.Info()) }),
-		"indclass":     vector(func(int) int64 { return classOID }),
+		"indclass":     vector(func(at int) int64 { return r.operatorClass(at).oid() }),
 		"indoption":    vector(func(at int) int64 { return orderFlags(r.index.Elements[at]) }),
 
+		"relid": r.table.oid, "relname": r.table.name, "indexrelname": r.name,
 		"schemaname": r.schema.name, "tablename": r.table.name, "indexname": r.name, "indexdef": r.showIndex(r.schema.qualify(r.table.name)),
 	}
 }
@@ -319,6 +382,12 @@ type procedure struct {
 	name string
 }
 
+// The functions that read the values of all enum types.
+var (
+	enumInput    = procedure{3506, "enum_in"}
+	enumReceiver = procedure{3532, "enum_recv"}
+)
+
 // inputOf and receiverOf return the functions that read the values of a type. Drivers know arrays by them.
 func inputOf(t pgtype.Info) procedure {
 	if t.Name[0] == '_' {
@@ -336,6 +405,7 @@ func receiverOf(t pgtype.Info) procedure {
 
 func (d *Database) procedures() []procedure {
 	if d.procs == nil {
+		d.procs = []procedure{enumInput, enumReceiver}
 		for _, t := range append(pgtype.Types(), pgtype.TextArray.Info()) {
 			d.procs = append(d.procs, inputOf(t), receiverOf(t))
 		}

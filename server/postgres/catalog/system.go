@@ -19,12 +19,16 @@ var systemText string
 // OIDs that Postgres has for what there is only one of here.
 const (
 	userOID       = 10
+	ownerOID      = 6171 // of ownerRole
 	tablespaceOID = 1663
 	heapOID       = 2
 	btreeOID      = 403
 	collationOID  = 100
 	utf8OID       = 6
 )
+
+// ownerRole owns the schema public. With any other owner or rights, pg_dump would write statements to set them.
+const ownerRole = "pg_database_owner"
 
 // systemRelations returns the tables and views of the catalog itself.
 func (c *Catalog) systemRelations() []*relation {
