@@ -1,0 +1,76 @@
+//go:build clients
+
+package postgres
+
+import (
+	"cmp"
+	"flag"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"aergo/internal/test/must"
+)
+
+var nodeModules = flag.String("node-modules", "", "the folder with the packages of testdata/frameworks/node/package.json")
+
+// TestFrameworks runs migrations, introspection, reads and writes with each framework. The .out files are what the
+// programs print with PostgreSQL 15 at DATABASE_URL. make interop SUITE=frameworks names what it needs.
+func TestFrameworks(t *testing.T) {
+	python := cmp.Or(os.Getenv("AERGO_PYTHON"), "/usr/bin/python3")
+	for _, f := range []struct {
+		name, folder string
+		command      []string
+	}{
+		{"django", "django", []string{python, "run.py"}},
+		{"alembic", "alembic", []string{python, "run.py"}},
+		{"rails", "rails", []string{"ruby", "run.rb"}},
+		{"sequelize", "node", []string{"node", "sequelize.mjs"}},
+		{"knex", "node", []string{"node", "knex.mjs"}},
+		{"typeorm", "node", []string{"node", "typeorm.mjs"}},
+		{"drizzle", "node", []string{"node", "drizzle.mjs"}},
+		{"gorm", "gorm", []string{"sh", "-c", "go test -c -o program && ./program"}},
+	} {
+		t.Run(f.name, func(t *testing.T) {
+			t.Parallel()
+			folder := t.TempDir() // since some write their migrations
+			must.Do(t, os.CopyFS(folder, os.DirFS("testdata/frameworks/"+f.folder)))
+			if f.folder == "node" {
+				must.Do(t, os.Symlink(*nodeModules, filepath.Join(folder, "node_modules")))
+			}
+
+			got := runAgainst(t, serveNothing(t), folder, f.command...)
+			want, err := os.ReadFile("testdata/frameworks/" + f.name + ".out")
+			must.Do(t, err)
+			if got != string(want) {
+				t.Errorf("got\n%s\nand Postgres gives\n%s", got, want)
+			}
+		})
+	}
+}
+
+// TestPgbench runs the standard script with several clients, in each protocol, and checks the books.
+func TestPgbench(t *testing.T) {
+	w := serveNothing(t)
+	runAgainst(t, w, "", "pgbench", "-i", "-q", w.address)
+	for _, protocol := range []string{"simple", "extended", "prepared"} {
+		runAgainst(t, w, "", "pgbench", "-n", "-c", "4", "-t", "25", "--max-tries", "10", "-M", protocol, w.address)
+	}
+	w.connect("shop").check(`SELECT count(*), sum(delta) = (SELECT sum(abalance) FROM pgbench_accounts),
+		sum(delta) = (SELECT sum(bbalance) FROM pgbench_branches) FROM pgbench_history`, "300|t|t")
+}
+
+// runAgainst runs a program in a folder, and returns its standard output.
+func runAgainst(t *testing.T, w *world, folder string, command ...string) string {
+	var complaints strings.Builder
+	cmd := exec.CommandContext(t.Context(), command[0], command[1:]...)
+	cmd.Dir, cmd.Stderr = folder, &complaints
+	cmd.Env = append(os.Environ(), "TZ=UTC", "DATABASE_URL="+strings.Replace(w.address, "postgres:", "postgresql:", 1))
+	out, err := cmd.Output()
+	if err != nil {
+		t.Fatalf("%s: %v\n%s%s", command[0], err, out, complaints.String())
+	}
+	return string(out)
+}
