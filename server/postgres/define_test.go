@@ -54,6 +54,12 @@ func TestEnumsDoNotChangeUnderExpressions(t *testing.T) {
 	)
 }
 
+func TestConflictsWithPartialIndexesAreFound(t *testing.T) {
+	c := newWorld(t).connect("shop")
+	c.replay("testdata/upserts.txt")
+	c.check("INSERT INTO people (mail) VALUES ('a') ON CONFLICT (mail) WHERE NOT (gone IS NOT NULL) DO NOTHING", "0A000")
+}
+
 func TestEnumsMerge(t *testing.T) {
 	c := newWorld(t).connect("shop")
 	c.run(

@@ -100,18 +100,17 @@ func (p *parser) insert(c *Change) {
 	c.Conflict = &Conflict{}
 	if p.Accept("on", "constraint") {
 		c.Conflict.Constraint = p.name()
-	} else if p.Is("(") {
-		if p.Peek(1).Word == "(" || p.Peek(2).Word == "(" {
-			panic(Unsupported("ON CONFLICT with an expression"))
-		}
-		c.Conflict.Columns = p.changedColumns()
-		p.clause("where") // selects a partial index; a whole one satisfies any condition
+	} else if p.Accept("(") {
+		c.Conflict.Elements = lexer.List(&p.Cursor, p.primary)
+		checkColumnCount(len(c.Conflict.Elements) - 1)
+		p.expect(")")
+		c.Conflict.Where = p.clause("where")
 	}
 	p.expect("do")
 	if p.Accept("nothing") {
 		return
 	}
-	if c.Conflict.Columns == nil && c.Conflict.Constraint == "" {
+	if c.Conflict.Elements == nil && c.Conflict.Constraint == "" {
 		panic(p.errorHere("ON CONFLICT DO UPDATE requires inference specification or constraint name"))
 	}
 	p.expect("update")

@@ -40,9 +40,10 @@ type Change struct {
 	Returning []Item
 }
 
-// Conflict is the target of ON CONFLICT: columns, a constraint, or neither.
+// Conflict is the target of ON CONFLICT: the elements of an index, a constraint, or neither.
 type Conflict struct {
-	Columns    []string
+	Elements   []*Expr
+	Where      *Expr // selects a partial index
 	Constraint string
 }
 

@@ -1,6 +1,7 @@
 package pgquery
 
 import (
+	"aergo/sql/pgparse"
 	"aergo/sql/pgtype"
 	"aergo/sql/pgtype/numeric"
 )
@@ -165,8 +166,8 @@ type Writer interface {
 	// Reload sets the values of a row that was written to those that the table has stored.
 	Reload(row []pgtype.Value) error
 	// Conflicts returns a function that finds the row with which a new row collides, or nil. It considers the
-	// unique constraint on the columns or with the name, or all of them if neither is given.
-	Conflicts(columns []int, constraint string) (func(row []pgtype.Value) ([]pgtype.Value, error), error)
+	// unique constraints and indexes that the clause selects. columns are its elements, if all are columns.
+	Conflicts(columns []int, on *pgparse.Conflict) (func(row []pgtype.Value) ([]pgtype.Value, error), error)
 }
 
 // Assigned is a column that an UPDATE sets.

@@ -126,10 +126,14 @@ func (ch *change) completer(columns []int) func(values []value) []value {
 func (ch *change) upsert(st *pgparse.Change, sc *scope) func(row []value) bool {
 	c, on := ch.compiler, st.Conflict
 	var columns []int
-	for _, name := range on.Columns {
-		columns = append(columns, ch.findColumn(name))
+	for _, e := range on.Elements {
+		if e.Op != pgparse.Column {
+			columns = nil
+			break
+		}
+		columns = append(columns, ch.findColumn(e.Names[len(e.Names)-1]))
 	}
-	find := must(ch.target.Writer.Conflicts(columns, on.Constraint))
+	find := must(ch.target.Writer.Conflicts(columns, on))
 
 	excluded := newFrame(ch.frame.width)
 	var update func() []value

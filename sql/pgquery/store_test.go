@@ -84,7 +84,7 @@ func (t *memoryTable) Insert(row []value) error {
 func (t *memoryTable) Update(_, _ []value, _ []Assigned) error { return errors.ErrUnsupported }
 func (t *memoryTable) Delete([]value) error                    { return errors.ErrUnsupported }
 
-func (t *memoryTable) Conflicts([]int, string) (func([]value) ([]value, error), error) {
+func (t *memoryTable) Conflicts([]int, *pgparse.Conflict) (func([]value) ([]value, error), error) {
 	return func([]value) ([]value, error) { return nil, nil }, nil
 }
 

@@ -167,7 +167,12 @@ func (t *Table) Arbiters(columns []int, constraint string) ([]*Constraint, error
 	case constraint != "":
 		return nil, pgparse.Errorf(pgparse.CodeUndefinedObject, "constraint %q for table %q does not exist", constraint, t.Name)
 	}
-	return nil, pgparse.Errorf(CodeColumnReference, "there is no unique or exclusion constraint matching the ON CONFLICT specification")
+	return nil, NoArbiter()
+}
+
+// NoArbiter returns the error for an ON CONFLICT that selects no constraint.
+func NoArbiter() error {
+	return pgparse.Errorf(CodeColumnReference, "there is no unique or exclusion constraint matching the ON CONFLICT specification")
 }
 
 // SameColumns reports whether two lists have the same columns, in any order.

@@ -3,13 +3,14 @@ package pgtable
 import (
 	"slices"
 
+	"aergo/sql/pgparse"
 	"aergo/sql/pgquery"
 	"aergo/sql/pgtype"
 )
 
 // Conflicts implements pgquery.Writer.
-func (t *target) Conflicts(columns []int, constraint string) (func(row []pgtype.Value) ([]pgtype.Value, error), error) {
-	arbiters, err := t.Arbiters(columns, constraint)
+func (t *target) Conflicts(columns []int, on *pgparse.Conflict) (func(row []pgtype.Value) ([]pgtype.Value, error), error) {
+	arbiters, indexes, err := t.arbiters(columns, on)
 	if err != nil {
 		return nil, err
 	}
@@ -21,6 +22,13 @@ func (t *target) Conflicts(columns []int, constraint string) (func(row []pgtype.
 		}
 		u := t.newUniqueRows(c.Columns)
 		t.uniques, finders = append(t.uniques, u), append(finders, u.find)
+	}
+	for _, index := range indexes {
+		x, err := t.newIndexRows(index)
+		if err != nil {
+			return nil, err
+		}
+		t.indexed, finders = append(t.indexed, x), append(finders, x.find)
 	}
 
 	return func(row []pgtype.Value) ([]pgtype.Value, error) {

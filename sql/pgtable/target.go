@@ -21,6 +21,7 @@ type target struct {
 	checks  []rowCheck
 	nextKey func() string // for a table whose key is hidden; nil until it is needed
 	uniques []*uniqueRows // that ON CONFLICT searches
+	indexed []*indexRows  // likewise
 
 	outgoing, incoming []*keyChanges // see findKeys
 	hasKeys, defers    bool          // whether they were found, and whether references were deferred then
@@ -260,6 +261,11 @@ func (t *target) write(old, next []pgtype.Value, specs ...table.Spec) error {
 	if next != nil {
 		for _, u := range t.uniques {
 			u.add(next)
+		}
+		for _, x := range t.indexed {
+			if err := x.add(next); err != nil {
+				return err
+			}
 		}
 	}
 	return t.noteWrite(old, next)

@@ -26,6 +26,7 @@ func (l library) addBytes() {
 			return h.Sum(nil)
 		}), Bytea)
 	}
+	l.add("hashtext", Int4, unary(hashText), Text)
 	l.add("md5", Text, unary(func(text string) string { return fmt.Sprintf("%x", md5.Sum([]byte(text))) }), Text)
 	l.add("md5", Text, unary(func(data []byte) string { return fmt.Sprintf("%x", md5.Sum(data)) }), Bytea)
 

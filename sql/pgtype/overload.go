@@ -14,6 +14,7 @@ const missingFunctions = "pg_ ts_ txid_ lo_ xml_ xpath range_ inet_ jsonb_path_ 
 	"to_tsvector to_tsquery plainto_tsquery websearch_to_tsquery setweight daterange tsrange tstzrange numrange int4range int8range " +
 	"isempty normalize unistr to_ascii convert setseed timeofday current_time timetz point get_bit set_bit jsonb_set_lax " +
 	"to_number json_object jsonb_object set_byte bit_count gen_random_bytes " +
+	"hashtextextended parse_ident current_query phraseto_tsquery is_normalized " +
 	"network netmask hostmask broadcast set_masklen abbrev sind cosd tand cotd asind acosd atand atan2d xmlagg"
 
 // FindFunction resolves a call among the built-in functions and more, which have the same name.
