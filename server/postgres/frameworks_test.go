@@ -16,8 +16,8 @@ import (
 
 var nodeModules = flag.String("node-modules", "", "the folder with the packages of testdata/frameworks/node/package.json")
 
-// TestFrameworks runs migrations, introspection, reads and writes with each framework. The .out files are what the
-// programs print with PostgreSQL 15 at DATABASE_URL. make interop SUITE=frameworks names what it needs.
+// TestFrameworks runs migrations, introspection, reads and writes with each framework. The .out files are
+// what the programs print with PostgreSQL 15 at DATABASE_URL. make interop SUITE=frameworks names its needs.
 func TestFrameworks(t *testing.T) {
 	python := cmp.Or(os.Getenv("AERGO_PYTHON"), "/usr/bin/python3")
 	for _, f := range []struct {

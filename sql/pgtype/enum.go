@@ -43,7 +43,7 @@ func (t Type) entry() typeEntry {
 	return typeEntries()[t]
 }
 
-// Label is a value of an enum type. It carries its rank, so values are sorted without their type's definition.
+// Label is a value of an enum type. It carries its rank, so sorting needs no definition of the type.
 type Label struct {
 	Text string
 	Rank int

@@ -44,7 +44,7 @@ func showWithMask(p netip.Prefix) string {
 	return showAddress(p.Addr()) + "/" + bits
 }
 
-// compareInets orders by family, by the bits that both masks cover, by the length of the mask, and by address.
+// compareInets orders by family, by the bits that both masks cover, by mask, and by address.
 func compareInets(a, b netip.Prefix) int {
 	common := min(a.Bits(), b.Bits())
 	networkOf := func(p netip.Prefix) netip.Addr { return netip.PrefixFrom(p.Addr(), common).Masked().Addr() }

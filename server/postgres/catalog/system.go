@@ -27,7 +27,7 @@ const (
 	utf8OID       = 6
 )
 
-// ownerRole owns the schema public. With any other owner or rights, pg_dump would write statements to set them.
+// ownerRole owns the schema public. pg_dump writes statements for any other owner or rights.
 const ownerRole = "pg_database_owner"
 
 // systemRelations returns the tables and views of the catalog itself.
