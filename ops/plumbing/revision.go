@@ -33,6 +33,10 @@ const hintRevisions = "aergo help revisions lists the ways to name a commit"
 // minPrefix is the minimum number of hex digits in a hash prefix.
 const minPrefix = 4
 
+// minReservedPrefix is the length from which the prefix of a block's hash cannot become a name. Shorter
+// names, such as 2026 or added, match a block by chance too often to be refused.
+const minReservedPrefix = 6
+
 // RevisionOrHead returns rev, or "HEAD" if rev is empty. Queries take an empty revision to include the
 // pending transactions.
 func RevisionOrHead(rev string) string { return cmp.Or(rev, "HEAD") }
@@ -272,7 +276,7 @@ func IsPrintedHash(s string) bool { return len(s) >= len(object.Hash{}.Short()) 
 // CheckNotHash returns a *ref.NameError if a new branch or tag would hide a block whose hash begins with its
 // name.
 func (r *Repository) CheckNotHash(ctx context.Context, name ref.Name) error {
-	if !IsHashPrefix(string(name)) {
+	if len(name) < minReservedPrefix || !IsHashPrefix(string(name)) {
 		return nil
 	}
 	if _, err := r.Ledger(ctx); err != nil { // opens the store

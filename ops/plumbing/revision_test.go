@@ -96,5 +96,6 @@ func TestNewNamesDoNotHideBlocks(t *testing.T) {
 	if err := r.CheckNewName(t.Context(), ref.Name(second.String()[:6])); !errors.As(err, &refused) {
 		t.Errorf("the start of a block's hash is accepted as a name: %v", err)
 	}
+	must.Do(t, r.CheckNewName(t.Context(), ref.Name(second.String()[:5])))
 	must.Do(t, r.CheckNewName(t.Context(), "deadbeefdeadbeef"))
 }

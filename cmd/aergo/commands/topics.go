@@ -40,8 +40,9 @@ const (
   master~3, master^   3 commits earlier, 1 commit earlier
   HEAD@{2}            the head before the last 2 commands that moved the branch
 
-A new branch or tag cannot be named like the start of a commit's hash, and 8 or
-more digits mean the commit even if a branch or tag has that name.
+A new branch or tag cannot be named like the first 6 or more digits of a
+commit's hash, and 8 or more digits mean the commit even if a branch or tag has
+that name.
 
 aergo log A..B lists the commits that B has and A lacks. aergo diff A..B
 compares A with B.`

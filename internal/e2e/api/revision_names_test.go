@@ -15,7 +15,7 @@ func TestANameNeverHidesABlock(t *testing.T) {
 	approved := repotest.Put(t, r, "bolt", "n", 1)
 	later := repotest.Put(t, r, "bolt", "n", 666)
 
-	for _, digits := range []int{4, 7, 8, 63} {
+	for _, digits := range []int{6, 7, 8, 63} {
 		name := ref.Name(approved.String()[:digits])
 		_, asBranch := r.CreateBranch(t.Context(), name, "")
 		_, asTag := r.CreateTag(t.Context(), name, "HEAD", "")
