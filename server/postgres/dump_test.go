@@ -12,6 +12,7 @@ import (
 
 	"aergo/internal/test/must"
 	"aergo/internal/test/pgcluster"
+	"aergo/repo"
 )
 
 // TestDumps moves databases between Debian's PostgreSQL 15 and repositories, with pg_dump, psql and
@@ -72,9 +73,17 @@ func TestDumps(t *testing.T) {
 
 	t.Run("tables of aergo sql", func(t *testing.T) {
 		t.Parallel()
-		shop, copied := serveShop(t).String(), newDatabase(t, "shop")
+		w, copied := newWorld(t), newDatabase(t, "shop")
+		script, err := os.ReadFile("catalog/testdata/shop.sql")
+		must.Do(t, err)
+		const more = `CREATE TABLE Stock (Item TEXT PRIMARY KEY, Price INT CHECK (Price > 0)); INSERT INTO Stock VALUES ('nut', 2);
+			CREATE VIEW doubled AS SELECT price * 2 AS twice FROM stock`
+		_, err = w.repo.Execute(t.Context(), repo.ExecuteRequest{SQL: string(script) + more}, nil)
+		must.Do(t, err)
+
+		shop := w.address
 		loadScript(t, dumpScript(t, shop), copied)
-		const questions = `TABLE customers; TABLE orders; TABLE "Order Lines";
+		const questions = `TABLE customers; TABLE orders; TABLE "Order Lines"; TABLE "Stock"; TABLE doubled;
 			SELECT conname, contype FROM pg_constraint WHERE connamespace = 'public'::regnamespace ORDER BY 1`
 		compareDumps(t, loadScript(t, questions, copied), loadScript(t, questions, shop))
 	})

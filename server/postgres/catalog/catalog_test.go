@@ -258,6 +258,17 @@ CREATE FUNCTION gross(net DECIMAL, percent INTEGER) RETURNS DECIMAL AS RETURN ne
 	c.want(t, `SELECT tax.gross(100, 19)::int, public."tax.gross"(200, 19)::int`, "119|238")
 }
 
+func TestDefinitionsSpellNamesAsTheyAreStored(t *testing.T) {
+	c := shop(t)
+	c.define(t, `CREATE TABLE Stock (id INT PRIMARY KEY, Price INT CONSTRAINT positive CHECK (Price > 0), Date DATE, Count INT);
+		CREATE VIEW a AS SELECT stock.PRICE AS price, CAST(Date AS date) AS d, count(Count) AS n FROM stock GROUP BY 1, 2;
+		CREATE VIEW b AS SELECT price, 'price' AS word FROM a`)
+	c.want(t, "SELECT pg_get_constraintdef(oid) FROM pg_constraint WHERE conname = 'positive'", `CHECK (("Price" > 0))`)
+	c.want(t, "SELECT pg_get_viewdef('a')",
+		` SELECT "Stock"."Price" AS "Price", CAST("Date" AS date) AS d, count("Count") AS n FROM "Stock" GROUP BY 1, 2;`)
+	c.want(t, "SELECT pg_get_viewdef('b')", ` SELECT "Price", 'price' AS word FROM a;`)
+}
+
 func TestTheCatalogShowsWhatTheSessionSees(t *testing.T) {
 	c := shop(t)
 	repotest.Apply(t, c.repo, repotest.PutLine("a", 1))

@@ -43,9 +43,9 @@ func (d *Database) showConstraint(c *constraint, isPretty bool) string {
 	switch columns := c.table.list(c.keys); c.Kind {
 	case pgschema.Check:
 		if isPretty {
-			return "CHECK (" + d.qualifyTypes(c.Check) + ")"
+			return "CHECK (" + d.respell(c.table, c.Check) + ")"
 		}
-		return "CHECK ((" + d.qualifyTypes(c.Check) + "))"
+		return "CHECK ((" + d.respell(c.table, c.Check) + "))"
 	case pgschema.PrimaryKey:
 		text = "PRIMARY KEY (" + columns + ")"
 	case pgschema.Unique:
@@ -101,7 +101,7 @@ func (d *Database) showView(r *relation) string {
 	if r.kind != viewKind || r.query == "" {
 		return ""
 	}
-	return " " + pgschema.View{Query: d.qualifyTypes(r.query)}.ReplaceTables(func(name string) string {
+	return " " + pgschema.View{Query: d.respell(r, r.query)}.ReplaceTables(func(name string) string {
 		if other := d.taken[name]; other != nil && !d.isOnPath(other.schema) {
 			return other.schema.qualify(other.name)
 		}

@@ -50,7 +50,7 @@ func (d *Database) dependencyRows(add func(row)) {
 			}
 		}
 		for _, name := range (pgschema.View{Query: r.query}).Tables() {
-			if other := d.taken[name]; other != nil {
+			if other := d.findIgnoringCase(name); other != nil {
 				depends(classesOID, r.oid, other, 0, "n")
 			}
 		}

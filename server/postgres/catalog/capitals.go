@@ -1,0 +1,95 @@
+package catalog
+
+import (
+	"slices"
+	"strings"
+
+	"aergo/sql/lexer"
+	"aergo/sql/pgparse"
+	"aergo/sql/pgschema"
+	"aergo/sql/pgtype"
+)
+
+// A table that was not defined over the Postgres port answers to its names in any capitals, so a check may
+// say Price > 0 of the column "Price". Postgres would read that as "price". The catalog therefore spells
+// such names as they are stored.
+
+// spellings maps names in lower case to their stored forms. It has "" for a name that is to stay as
+// it is written: it has several forms, or answers only to its own capitals.
+type spellings map[string]string
+
+func (s spellings) add(name string, ignoresCase bool) {
+	lower := strings.ToLower(name)
+	known, isKnown := s[lower]
+	if !ignoresCase || isKnown && known != name {
+		name = ""
+	}
+	s[lower] = name
+}
+
+// spellingsOf returns the names of a table and its columns, or of all tables behind a view.
+func (d *Database) spellingsOf(first *relation) spellings {
+	s, pending := spellings{}, []*relation{first}
+	for i := 0; i < len(pending); i++ {
+		r := pending[i]
+		if r.kind == tableKind {
+			for _, c := range r.definition.Columns {
+				s.add(c.Name, !c.IsDeclared)
+			}
+		}
+		for _, name := range (pgschema.View{Query: r.query}).Tables() {
+			other := d.findIgnoringCase(name)
+			if other != nil && !slices.Contains(pending, other) {
+				s.add(other.name, d.taken[name] == nil)
+				pending = append(pending, other)
+			}
+		}
+	}
+	return s
+}
+
+// findIgnoringCase returns the relation of a stored name, or else one of that name in other capitals, or nil.
+func (d *Database) findIgnoringCase(name string) *relation {
+	if r := d.taken[name]; r != nil {
+		return r
+	}
+	if at := slices.IndexFunc(d.tables, func(r *relation) bool { return strings.EqualFold(r.stored, name) }); at >= 0 {
+		return d.tables[at]
+	}
+	return nil
+}
+
+// respell returns a check or a query of a relation as Postgres has to read it.
+func (d *Database) respell(r *relation, text string) string {
+	names := d.spellingsOf(r)
+	c, _ := lexer.Postgres.Cursor(text)
+	var out strings.Builder
+	copied := 0
+	for ; c.Pos < len(c.Tokens)-1; c.Pos++ {
+		token, name := c.Next(), c.Next().Word
+		if token.Kind == lexer.Name {
+			name = token.Unquoted()
+		} else if token.Kind != lexer.Word || isKeyword(c) {
+			continue
+		}
+		if stored := names[strings.ToLower(name)]; stored != "" && stored != name {
+			out.WriteString(text[copied:token.At] + pgparse.Identifier(stored))
+			copied = token.After()
+		}
+	}
+	return d.qualifyTypes(out.String() + text[copied:])
+}
+
+// isKeyword reports whether the next word is no name of a table or a column: it is reserved, or a function, a
+// type or the field of EXTRACT.
+func isKeyword(c lexer.Cursor) bool {
+	word, before, after := c.Next().Word, c.Peek(-1).Word, c.Peek(1)
+	switch {
+	case slices.Contains(pgparse.Reserved(), word), after.Word == "(", after.Kind == lexer.String, before == "::":
+		return true
+	case before == "as" && after.Word == ")":
+		_, _, err := pgtype.ParseType(word)
+		return err == nil
+	}
+	return before == "(" && c.Peek(-2).Word == "extract"
+}
