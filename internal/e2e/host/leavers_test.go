@@ -157,7 +157,9 @@ func TestSCIM(t *testing.T) {
 		patch(204, "", "Groups/"+finance.ID, `{"op":"add","path":"members","value":[{"value":"ben"}]}`)
 	}
 
-	patch(200, `"active":false`, "Users/ben", `{"op":"Replace","path":"active","value":"False"}`)
+	send(200, `"Resources":[]`, "GET", "Users?filter="+url.QueryEscape(`userName eq "nobody"`), "")
+	patch(200, `"active":false`, "Users/ben", `{"op":"Replace","path":"active","value":"False"},
+		{"op":"Add","path":"urn:ietf:params:scim:schemas:extension:enterprise:2.0:User:manager","value":"idp"}`)
 	ben.Wants(401, "", shopStatus, nil)
 	h.Visitor().Wants(403, "suspended", "/signin-oidc", nil)
 	send(200, `"active":false`, "PUT", "Users/ben", user+`"ben"}`)

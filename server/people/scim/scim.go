@@ -42,7 +42,7 @@ func New(o Options) (http.Handler, error) {
 	schema.SetAllowStringValues(true) // Microsoft Entra deactivates a user with "False"
 	user, enterprise := schema.CoreUserSchema(), schema.ExtensionEnterpriseUser()
 
-	return protocol.NewServer(&protocol.ServerArgs{
+	server, err := protocol.NewServer(&protocol.ServerArgs{
 		ServiceProviderConfig: &protocol.ServiceProviderConfig{
 			MaxResults: maxResults, SupportFiltering: true, SupportPatch: true,
 			AuthenticationSchemes: []protocol.AuthenticationScheme{{
@@ -57,6 +57,7 @@ func New(o Options) (http.Handler, error) {
 			{ID: optional.NewString("Group"), Name: "Group", Endpoint: "/Groups", Schema: schema.CoreGroupSchema(), Handler: groups{o}},
 		},
 	}, protocol.WithBaseURL(o.BaseURL))
+	return acceptPlainManager(server), err
 }
 
 // explain returns an error as a client gets it. Failures of this machine go to the log only.
@@ -112,6 +113,7 @@ func resourceOf(r *http.Request, id string, all object) protocol.Resource {
 func pageOf[T any](
 	r *http.Request, params protocol.ListRequestParams, of schema.Schema, items []T, describe func(T) object,
 ) (page protocol.Page) {
+	page.Resources = []protocol.Resource{} // not null, which clients take for a broken list
 	of.Attributes = slices.Concat(of.Attributes, schema.CommonAttributes())
 	for _, item := range items {
 		if params.FilterValidator != nil && !passes(*params.FilterValidator, of, describe(item)) {
