@@ -84,7 +84,7 @@ func (r *RestoreResult) damageError() error {
 		names = append(names, d.Name)
 	}
 	what := "restored the host without " + strings.Join(names, ", ")
-	return problem.Explain(fmt.Errorf("%s: %w", what, archive.ErrDamaged), what+": the backup is damaged",
+	return problem.Explain(fmt.Errorf("%s: %w", what, archive.ErrDamaged), "the backup is damaged",
 		"restore each from another copy: aergo backup restore BACKUP "+filepath.Join(r.Root, "NAME"))
 }
 
