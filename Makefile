@@ -6,7 +6,7 @@ export GOLANGCI_LINT ?= bin/golangci-lint
 # The linter as a prerequisite, unless the user has named one of their own.
 LINTER = $(filter bin/golangci-lint,$(GOLANGCI_LINT))
 # Every build tag that guards a file, so that go vet sees them all.
-TAGS = browser,long,netns,node,office,clients,proxies,signin,disk,idle,manual,ethereum,official
+TAGS = browser,long,netns,node,office,clients,proxies,signin,disk,idle,manual,ethereum,official,kubernetes
 # The slowest packages start first, so that none is left to run alone at the end.
 PACKAGES = ./cmd/aergo ./repo ./net/transfer ./net/replica ./... ./.ci/tests
 

@@ -96,6 +96,9 @@ func (c *Client) Address(l *link.Link) string {
 // Dial opens a repository by its path or its address. The caller calls done, and does not close it:
 // connections over the network are kept until the client is closed.
 func (c *Client) Dial(ctx context.Context, address string) (_ repo.Remote, done func() error, err error) {
+	if address == Forwarded {
+		return nil, nil, ErrNotForwarded
+	}
 	if scheme, _, ok := strings.Cut(address, "://"); !ok || scheme == "file" {
 		if c.Options.OpenPath == nil {
 			return nil, nil, fmt.Errorf("%q: %w", address, repo.ErrNoRemote)

@@ -11,13 +11,35 @@ import (
 	"aergo/contract/link"
 	"aergo/contract/link/via"
 	"aergo/internal/hint"
+	"aergo/internal/problem"
 	"aergo/repo"
 )
+
+// Forwarded is the address of a link with routes whose proofs all come from the daemon of a route's first
+// link. Each daemon on the route asks the next, so none needs to reach any but its neighbours.
+const Forwarded = "route:"
+
+// ErrNotForwarded says that the address Forwarded leads to no daemon.
+var ErrNotForwarded = problem.Usagef("use it for a link with --via whose route begins at an aergo:// or https:// address",
+	"the address "+Forwarded+" needs a route that begins at a daemon")
 
 // provenRoute is the current state of a route: the proof of all hops but the last, and the links on it.
 type provenRoute struct {
 	proof via.Proof
 	links []*link.Link
+	entry string // address of the daemon that forwards for the whole route; empty if each ledger is asked itself
+}
+
+// address returns where the last ledger of the route is asked, given its own address.
+func (w *provenRoute) address(own string) string {
+	if w.entry == "" {
+		return own
+	}
+	parts := []string{w.entry}
+	for _, l := range w.links[1:] {
+		parts = append(parts, l.Name)
+	}
+	return strings.Join(parts, "/")
 }
 
 func (w *provenRoute) last() *link.Link { return w.links[len(w.links)-1] }
@@ -33,7 +55,7 @@ func OpenVia(ctx context.Context, c *Client, l *link.Link) (Source, error) {
 	var best *provenRoute
 	var failed error
 	for _, r := range routes {
-		w, err := c.walk(ctx, r)
+		w, err := c.walk(ctx, r, c.Address(l) == Forwarded)
 		if err == nil {
 			err = w.checkDestination(l)
 		}
@@ -45,7 +67,7 @@ func OpenVia(ctx context.Context, c *Client, l *link.Link) (Source, error) {
 		return nil, failed
 	}
 
-	s, err := c.openFollowed(ctx, c.Address(l), best.last())
+	s, err := c.openFollowed(ctx, best.address(c.Address(l)), best.last())
 	if err != nil {
 		return nil, err
 	}
@@ -64,17 +86,24 @@ func OpenVia(ctx context.Context, c *Client, l *link.Link) (Source, error) {
 }
 
 // walk reads and proves the links of a route, each in the ledger that the one before leads to.
-func (c *Client) walk(ctx context.Context, r via.Route) (*provenRoute, error) {
+func (c *Client) walk(ctx context.Context, r via.Route, forwarded bool) (*provenRoute, error) {
 	first, err := c.Link(ctx, r.Links[0])
 	if err != nil {
 		return nil, err
 	}
 
 	w := &provenRoute{proof: via.Proof{Route: r.String()}, links: []*link.Link{first}}
+	if forwarded {
+		w.entry = c.Address(first)
+		if !IsDaemon(w.entry) {
+			return nil, fmt.Errorf("link %s: %w", first.Name, ErrNotForwarded)
+		}
+	}
+
 	s, err := c.Open(ctx, first)
 	for _, name := range r.Links[1:] {
 		if err == nil && len(w.links) > 1 {
-			s, err = c.openFollowed(ctx, w.last().Address, w.last())
+			s, err = c.openFollowed(ctx, w.address(w.last().Address), w.last())
 		}
 		if err != nil {
 			return nil, err
@@ -82,6 +111,12 @@ func (c *Client) walk(ctx context.Context, r via.Route) (*provenRoute, error) {
 		err = errors.Join(w.addHop(ctx, s, name), s.Close())
 	}
 	return w, err
+}
+
+// IsDaemon reports whether an address is a daemon's, and not that of a folder or an object store.
+func IsDaemon(address string) bool {
+	scheme, _, _ := strings.Cut(address, "://")
+	return scheme != address && (scheme == "aergo" || scheme == "https" || scheme == "http")
 }
 
 // addHop appends a link that the last ledger of the route has.
@@ -174,7 +209,7 @@ func (c *Client) DiscoverVia(ctx context.Context, l *link.Link, texts ...string)
 	}
 
 	for _, r := range routes {
-		w, err := c.walk(ctx, r)
+		w, err := c.walk(ctx, r, c.Address(l) == Forwarded)
 		if err != nil {
 			return err
 		}

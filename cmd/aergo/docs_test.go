@@ -125,6 +125,7 @@ func shapes() map[string]any {
 		"drafts commit":            &sheet.CommitResult{},
 		"drafts drop":              &drafts.DroppedJSON{},
 		"daemon":                   &network.DaemonJSON{},
+		"daemon init":              &network.DaemonKeysJSON{},
 		"daemon --show-peer":       &network.PeerJSON{},
 		"network init":             &network.NetworkFoundedJSON{},
 		"network ticket":           &network.TicketJSON{},

@@ -40,8 +40,8 @@ func (m *site) dial(ctx context.Context, network, address string) (conn net.Conn
 	return conn, err
 }
 
-// metric returns the value of the first series of a metric of networks that has a label, or any if that is
-// empty.
+// metric returns the value of the first series of a metric that has a label, or any if that is empty. The
+// name of a network's metric is given without its prefix.
 func (d *delegate) metric(name, label string) (float64, error) {
 	client := http.Client{Transport: &http.Transport{DialContext: d.dial, DisableKeepAlives: true}, Timeout: commandTakes}
 	answer, err := client.Get("http://" + faultStatus + "/metrics")
@@ -55,7 +55,7 @@ func (d *delegate) metric(name, label string) (float64, error) {
 	}
 
 	for line := range strings.Lines(string(text)) {
-		if strings.HasPrefix(line, "aergo_network_"+name+"{") && strings.Contains(line, label) {
+		if strings.HasPrefix(line, name+" ") || strings.HasPrefix(line, "aergo_network_"+name+"{") && strings.Contains(line, label) {
 			return strconv.ParseFloat(strings.TrimSpace(line[strings.LastIndexByte(line, ' '):]), 64)
 		}
 	}

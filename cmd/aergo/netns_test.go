@@ -48,18 +48,18 @@ func TestNetworkFaults(t *testing.T) {
 		runFaults(&failureRecorder{T: t}, folder)
 		return
 	}
+	for _, engine := range networkEngines() {
+		t.Run(engine, func(t *testing.T) { runApart(t, "TestNetworkFaults", engine) })
+	}
+}
+
+// runApart runs a test with one engine in namespaces of its own.
+func runApart(t *testing.T, test, engine string) {
 	for _, program := range []string{"ip", "nft"} {
 		if _, err := exec.LookPath(program); err != nil || os.Geteuid() != 0 {
 			t.Fatalf("this test makes network namespaces: it needs root, iproute2 and nftables (user %d; %s: %v)", os.Geteuid(), program, err)
 		}
 	}
-	for _, engine := range networkEngines() {
-		t.Run(engine, func(t *testing.T) { runApart(t, engine) })
-	}
-}
-
-// runApart runs the test with one engine in namespaces of its own.
-func runApart(t *testing.T, engine string) {
 	program, err := os.Executable()
 	if err != nil {
 		t.Fatal(err)
@@ -69,7 +69,7 @@ func runApart(t *testing.T, engine string) {
 	// interfaces, rules and mounts.
 	runtime.LockOSThread() // whose end is what the child hears of
 	defer runtime.UnlockOSThread()
-	cmd := exec.CommandContext(t.Context(), program, "-test.run", "^TestNetworkFaults$",
+	cmd := exec.CommandContext(t.Context(), program, "-test.run", "^"+test+"$",
 		"-test.v", "-engine="+engine, fmt.Sprint("-rounds=", *faultRounds))
 	cmd.Env = append(os.Environ(), faultsFolder+"="+t.TempDir())
 	cmd.Stdout, cmd.Stderr = os.Stdout, os.Stderr

@@ -60,6 +60,7 @@ type site struct {
 	name   string // and that of its user
 	at     string // address, without a port
 	folder string
+	env    []string // of its commands, besides the usual variables
 }
 
 func (w *wires) site(name string) *site {
@@ -98,11 +99,19 @@ func (m *site) lose(percent int) {
 }
 `, which)
 	}
+	m.nft(rules)
+}
+
+// nft runs commands of nftables on the machine, and returns what they print.
+func (m *site) nft(rules string) string {
+	m.t.Helper()
 	cmd := exec.CommandContext(m.t.Context(), "ip", "netns", "exec", m.name, "nft", "-f", "-")
 	cmd.Stdin = strings.NewReader(rules)
-	if out, err := cmd.CombinedOutput(); err != nil {
-		m.t.Fatalf("%s loses %d %%: %v\n%s", m.name, percent, err, out)
+	out, err := cmd.CombinedOutput()
+	if err != nil {
+		m.t.Fatalf("%s: nft: %v\n%s", m.name, err, out)
 	}
+	return string(out)
 }
 
 // command returns a command of aergo, run on the machine by its user.
@@ -110,6 +119,7 @@ func (m *site) command(ctx context.Context, args ...string) *exec.Cmd {
 	cmd := exec.CommandContext(ctx, "ip", append([]string{"netns", "exec", m.name, "aergo"}, args...)...)
 	cmd.Dir = m.folder
 	cmd.Env = append(os.Environ(), "AERGO_HOME="+m.home(), "AERGO_IDENTITY="+m.name, "TZ=UTC")
+	cmd.Env = append(cmd.Env, m.env...)
 	cmd.Cancel = func() error { return cmd.Process.Signal(syscall.SIGTERM) }
 	cmd.WaitDelay = commandEnds
 	return cmd
@@ -156,7 +166,8 @@ func (m *site) jsonMember(member string, args ...string) string {
 // delegate is a machine with a daemon.
 type delegate struct {
 	*site
-	address string // aergo://PEER@HOST:PORT/NAME of the repository
+	address string   // aergo://PEER@HOST:PORT/NAME of the repository
+	options []string // of the daemon, besides the usual ones
 	daemon  *exec.Cmd
 }
 
@@ -216,6 +227,7 @@ func (d *delegate) start() {
 	}
 	d.daemon = d.command(d.t.Context(), "daemon", "--root", d.root(), "--listen",
 		d.listen(), "--status", faultStatus, "--public", "--ready-file", ready)
+	d.daemon.Args = append(d.daemon.Args, d.options...)
 	d.daemon.Stdout, d.daemon.Stderr = log, log
 	if err := d.daemon.Start(); err != nil {
 		d.t.Fatal(err)

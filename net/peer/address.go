@@ -21,17 +21,28 @@ const Scheme = "aergo://"
 // ErrBadAddress says that a text is not an address.
 var ErrBadAddress = problem.New("peer.bad-address", "invalid address")
 
-// Address is where a repository is to be found, in one of three forms:
+// Address is where a repository is to be found, in one of four forms:
 //
-//	aergo://HOST:PORT/REPOSITORY       any peer that answers there
-//	aergo://PEER@HOST:PORT/REPOSITORY  the peer with this key, there
-//	aergo://PEER/REPOSITORY            the peer with this key, where it was last
+//	aergo://HOST:PORT/REPOSITORY             any peer that answers there
+//	aergo://PEER@HOST:PORT/REPOSITORY        the peer with this key, there
+//	aergo://PEER@RELAY@HOST:PORT/REPOSITORY  the peer with this key, through the relay there
+//	aergo://PEER/REPOSITORY                  the peer with this key, where it was last or on the LAN
 //
 // Without a repository it is the address of a host.
 type Address struct {
 	Peer       ID     // empty if the key is not stated
+	Relay      ID     // the peer at HostPort, if that passes connections on to Peer
 	HostPort   string // as net.JoinHostPort writes it; empty if it is not stated
 	Repository string
+}
+
+// Place returns where the peer is dialled, as Host.OpenTo takes it: HOST:PORT or RELAY@HOST:PORT. It is empty
+// if the address has no host.
+func (a Address) Place() string {
+	if a.Relay == "" {
+		return a.HostPort
+	}
+	return string(a.Relay) + "@" + a.HostPort
 }
 
 // String writes the address as ParseAddress reads it.
@@ -42,7 +53,7 @@ func (a Address) String() string {
 	if a.Peer != "" && a.HostPort != "" {
 		b.WriteByte('@')
 	}
-	b.WriteString(a.HostPort)
+	b.WriteString(a.Place())
 	if a.Repository != "" {
 		b.WriteByte('/')
 		b.WriteString(a.Repository)
@@ -96,7 +107,26 @@ func parseAddress(s string) (a Address, err error) {
 	if hostPort == "" && !both {
 		return a, nil
 	}
+	if relay, behind, ok := strings.Cut(hostPort, "@"); ok {
+		if a.Relay, err = ParseID(relay); err != nil {
+			return a, fmt.Errorf("expected PEER@RELAY@HOST:PORT: %w", err)
+		}
+		if a.Relay == a.Peer {
+			return a, errors.New("a peer cannot be its own relay")
+		}
+		hostPort = behind
+	}
 	a.HostPort, err = cleanHostPort(hostPort)
+	return a, err
+}
+
+// ParseHost reads the address of a host that is dialled directly and whose key is stated, as a daemon prints
+// it. The error wraps ErrBadAddress.
+func ParseHost(s string) (Address, error) {
+	a, err := ParseAddress(s)
+	if err == nil && (a.Peer == "" || a.HostPort == "" || a.Relay != "" || a.Repository != "") {
+		return Address{}, fmt.Errorf("%q: %w: expected %sPEER@HOST:PORT", s, ErrBadAddress, Scheme)
+	}
 	return a, err
 }
 

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"syscall"
@@ -48,8 +49,8 @@ func (h *Host) Open(ctx context.Context, to Address, protocolName string) (Strea
 }
 
 // OpenTo opens a stream of a protocol to a peer whose key is certain: over the connection that there is, or
-// else over a new one to one of the given endpoints, HOST:PORT each. The file of known peers is neither read
-// nor changed. The error is one of Open.
+// else over a new one to one of the given places, as Address.Place writes them. The file of known peers is
+// neither read nor changed. The error is one of Open.
 func (h *Host) OpenTo(ctx context.Context, id ID, places []string, protocolName string) (Stream, error) {
 	ctx, cancel := context.WithTimeout(ctx, h.opts.DialTimeout)
 	defer cancel()
@@ -65,12 +66,19 @@ func (h *Host) open(ctx context.Context, id ID, protocolName, called string) (St
 	if err != nil {
 		return nil, err
 	}
-	s, err := h.net.open(ctx, p, protocol.ID(protocolName))
+	if h.puncher == nil && h.net.Connectedness(p) == network.Limited {
+		return nil, limitedError(called)
+	}
+
+	s, err := h.net.open(ctx, p, protocol.ID(protocolName)) // over a limited connection, it waits for a direct one
 	if errors.Is(ctx.Err(), context.Canceled) {
 		if err == nil {
 			_ = s.Reset()
 		}
 		return nil, ctx.Err()
+	}
+	if err != nil && h.net.Connectedness(p) == network.Limited {
+		return nil, limitedError(called)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w: %w", called, ErrRefused, err)
@@ -85,6 +93,8 @@ func (h *Host) connect(ctx context.Context, to Address) (ID, error) {
 		return "", fmt.Errorf("%w: it names neither a host nor a peer", ErrBadAddress)
 	case to.HostPort == "":
 		return to.Peer, h.connectKnown(ctx, to.Peer)
+	case to.Relay != "":
+		return to.Peer, h.connectTo(ctx, to.Peer, to.Place())
 	case to.Peer != "":
 		return to.Peer, h.connectStated(ctx, to)
 	}
@@ -109,7 +119,7 @@ func (h *Host) connectKnown(ctx context.Context, id ID) error {
 	if err != nil {
 		return err
 	}
-	if len(places) == 0 {
+	if len(places) == 0 && !h.opts.MDNS {
 		return hint.With(fmt.Errorf("%s: %w: give its full address once, as %s%s@HOST:PORT/REPOSITORY", id, ErrUnknownPeer, Scheme, id),
 			"ask the peer's operator for its host and port, which aergo daemon prints when it starts; you need to give them only once")
 	}
@@ -152,8 +162,8 @@ func (h *Host) connectNew(ctx context.Context, hostPort string) (ID, error) {
 	return found.Found, h.opts.Known.Pin(hostPort, found.Found)
 }
 
-// connectTo makes a connection to a peer at one of the given endpoints. If another peer answers, the error is
-// a *ChangedKeyError without a file.
+// connectTo makes a connection to a peer, unless there is one: on the LAN if mDNS is on, else at the direct
+// places, else through the relays. If another peer answers, the error is a *ChangedKeyError without a file.
 func (h *Host) connectTo(ctx context.Context, id ID, places ...string) error {
 	p, err := id.raw()
 	if err != nil {
@@ -162,11 +172,59 @@ func (h *Host) connectTo(ctx context.Context, id ID, places ...string) error {
 	if id == h.ID() {
 		return hint.With(fmt.Errorf("%s: %w: it is this host's own ID", id, ErrUnreachable), "give the address of another daemon")
 	}
-	if len(places) == 0 {
-		if h.net.Connectedness(p) == network.Connected {
+	if h.net.Connectedness(p) != network.NotConnected {
+		return nil
+	}
+
+	var direct []string
+	var relays []Address
+	for _, place := range places {
+		if relay, hostPort, ok := strings.Cut(place, "@"); ok {
+			relays = append(relays, Address{Peer: ID(relay), HostPort: hostPort})
+		} else {
+			direct = append(direct, place)
+		}
+	}
+
+	var ways []func(context.Context) error
+	if h.opts.MDNS {
+		ways = append(ways, func(ctx context.Context) error { return h.dialOnLAN(ctx, id) })
+	}
+	if len(direct) > 0 {
+		ways = append(ways, func(ctx context.Context) error { return h.dialDirect(ctx, id, direct, h.isPunchingRelay(id)) })
+	}
+	for _, relay := range relays {
+		ways = append(ways, func(ctx context.Context) error { return h.dialRelayed(ctx, id, relay) })
+	}
+	if len(ways) == 0 {
+		return fmt.Errorf("%s: %w: %w", id, ErrUnreachable, ErrUnknownPeer)
+	}
+	return h.tryInTurn(ctx, ways)
+}
+
+// tryInTurn tries ways to connect until one works, and otherwise returns the last error. A firewall lets an
+// attempt wait for ever, so all ways but the last share two thirds of the time.
+func (h *Host) tryInTurn(ctx context.Context, ways []func(context.Context) error) error {
+	last := len(ways) - 1
+	for _, way := range ways[:last] {
+		limited, cancel := context.WithTimeout(ctx, h.opts.DialTimeout*2/3/time.Duration(max(last, 2)))
+		err := way(limited)
+		cancel()
+		if err == nil {
 			return nil
 		}
-		return fmt.Errorf("%s: %w: %w", id, ErrUnreachable, ErrUnknownPeer)
+	}
+	return ways[last](ctx)
+}
+
+// quicTimeout is how long QUIC may take where it is tried before TCP.
+const quicTimeout = 2 * time.Second
+
+// dialDirect makes a connection to a peer at one of the given endpoints, HOST:PORT each.
+func (h *Host) dialDirect(ctx context.Context, id ID, places []string, preferQUIC bool) error {
+	p, err := id.raw()
+	if err != nil {
+		return err
 	}
 	var byTCP, byQUIC []multiaddr.Multiaddr
 	for _, place := range places {
@@ -175,6 +233,15 @@ func (h *Host) connectTo(ctx context.Context, id ID, places ...string) error {
 			return err
 		}
 		byTCP, byQUIC = append(byTCP, tcp), append(byQUIC, quic)
+	}
+
+	if preferQUIC {
+		limited, cancel := context.WithTimeout(ctx, quicTimeout)
+		err := h.net.connect(limited, p, byQUIC)
+		cancel()
+		if err == nil {
+			return nil
+		}
 	}
 	err = h.net.connect(ctx, p, byTCP)
 	if err != nil && !isWrongKeyError(err) && ctx.Err() == nil {

@@ -4,7 +4,7 @@
 // A peer is identified by its key, which an address may state. Otherwise the first key that answers at the
 // address is pinned in a file, and any other key is rejected from then on.
 //
-// By default a Host listens only on the loopback interface. It uses no discovery, relays or hole punching,
-// and limits the connections, streams and memory of each peer. A connection proves only which key is at the
+// By default a Host listens only on the loopback interface, and uses no relay, hole punching or mDNS. It
+// limits the connections, streams and memory of each peer. A connection proves only which key is at the
 // other end: the handler of each stream must check the peer's permissions.
 package peer

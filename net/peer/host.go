@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/libp2p/go-libp2p/core/network"
+	libpeer "github.com/libp2p/go-libp2p/core/peer"
 	"github.com/libp2p/go-libp2p/core/protocol"
 	"github.com/libp2p/go-libp2p/gologshim"
 	"github.com/multiformats/go-multiaddr"
@@ -40,6 +41,15 @@ type Options struct {
 	Listen []string
 	// Public allows addresses in Listen that other machines can reach.
 	Public bool
+	// Relays are the hosts, as ParseHost returns them, that pass connections on to this one. It stays
+	// connected to each.
+	Relays []Address
+	// RelayFor lists the peers to which this host passes connections on.
+	RelayFor []ID
+	// HolePunching makes the host replace relayed connections to protected peers with direct ones.
+	HolePunching bool
+	// MDNS makes the host announce its addresses on the LAN, and look there for the peers that it dials.
+	MDNS bool
 	// Known is the file of known peers.
 	Known *KnownPeers
 	// Trust is asked before a peer that is met for the first time, at an address that does
@@ -66,6 +76,10 @@ type Host struct {
 	net    *connections
 	ctx    context.Context
 	cancel context.CancelFunc
+	log    *slog.Logger
+
+	puncher    *puncher // nil without hole punching
+	background sync.WaitGroup
 
 	mu       sync.Mutex
 	closed   bool
@@ -92,14 +106,14 @@ func New(opts Options) (*Host, error) {
 	if err != nil {
 		return nil, fmt.Errorf("peer: %w", err)
 	}
-	out := &Host{opts: opts, net: n}
+	out := &Host{opts: opts, net: n, log: slog.New(opts.Log)}
 	out.ctx, out.cancel = context.WithCancel(context.Background())
 	var without error // a family of addresses that this machine does not have
 	for _, hostPort := range opts.Listen {
 		err := out.listen(hostPort)
 		if isUnsupportedWildcard(hostPort, err) {
 			without = err
-			slog.New(opts.Log).Warn("cannot listen: this machine has no address of that kind", "listen", hostPort, "error", err.Error())
+			out.log.Warn("cannot listen: this machine has no address of that kind", "listen", hostPort, "error", err.Error())
 			continue
 		}
 		if err != nil {
@@ -109,7 +123,28 @@ func New(opts Options) (*Host, error) {
 	if without != nil && len(out.net.ListenAddresses()) == 0 {
 		return nil, errors.Join(without, out.Close())
 	}
+	if err := out.startServices(); err != nil {
+		return nil, errors.Join(fmt.Errorf("peer: %w", err), out.Close())
+	}
 	return out, nil
+}
+
+// startServices starts the optional parts that the options ask for.
+func (h *Host) startServices() error {
+	if h.opts.HolePunching {
+		if err := h.startPuncher(); err != nil {
+			return err
+		}
+	}
+	if len(h.opts.RelayFor) > 0 {
+		if err := h.startRelay(); err != nil {
+			return err
+		}
+	}
+	if h.opts.MDNS && len(h.opts.Listen) > 0 {
+		h.background.Go(h.announceOnLAN)
+	}
+	return h.startRelayClient()
 }
 
 // isUnsupportedWildcard reports whether a host was to listen at all addresses of a family, such as [::], of
@@ -203,9 +238,18 @@ func checkPortFree(at netip.AddrPort) error {
 // ID returns the host's own ID.
 func (h *Host) ID() ID { return h.opts.Identity.ID() }
 
-// Addresses returns where the host can be reached, sorted. They state its key, and no
-// repository.
+// Addresses returns where the host can be reached: directly, and then through its relays. They state its
+// key, and no repository.
 func (h *Host) Addresses() []Address {
+	all := h.directAddresses()
+	for _, relay := range h.opts.Relays {
+		all = append(all, Address{Peer: h.ID(), Relay: relay.Peer, HostPort: relay.HostPort})
+	}
+	return all
+}
+
+// directAddresses returns the addresses at which the host listens, sorted.
+func (h *Host) directAddresses() []Address {
 	var found []Address
 	all, err := h.net.InterfaceListenAddresses()
 	if err != nil {
@@ -282,6 +326,11 @@ func (h *Host) Peers() []ID {
 	return all
 }
 
+// RelayedPeers returns the number of peers that are connected only through a relay.
+func (h *Host) RelayedPeers() int {
+	return len(slices.DeleteFunc(h.net.Peers(), func(p libpeer.ID) bool { return !h.net.isOnlyRelayed(p) }))
+}
+
 // Close ends all streams and connections, and waits for the functions that handle them.
 // Closing it again does nothing.
 func (h *Host) Close() error {
@@ -294,7 +343,9 @@ func (h *Host) Close() error {
 	}
 	h.cancel()
 	h.handlers.Wait()
-	if err := h.net.Close(); err != nil {
+	err := h.net.Close()
+	h.background.Wait()
+	if err != nil {
 		return fmt.Errorf("peer: %w", err)
 	}
 	return nil

@@ -18,6 +18,7 @@ import (
 	"github.com/libp2p/go-libp2p/core/peerstore"
 	"github.com/libp2p/go-libp2p/core/protocol"
 	"github.com/libp2p/go-libp2p/core/sec"
+	"github.com/libp2p/go-libp2p/core/transport"
 	"github.com/libp2p/go-libp2p/p2p/host/eventbus"
 	"github.com/libp2p/go-libp2p/p2p/host/peerstore/pstoremem"
 	"github.com/libp2p/go-libp2p/p2p/muxer/yamux"
@@ -35,15 +36,16 @@ import (
 )
 
 // connections is the parts of libp2p that the host is made of: a swarm with two transports,
-// and the negotiation of protocols. libp2p's own constructor brings relays, holes in
-// firewalls, discovery, WebRTC and more, which every command of the program would have to
-// load, and hosts that tell each other about themselves, which ours need not.
+// and the negotiation of protocols. libp2p's own constructor brings WebRTC, port mapping and
+// more, which every command of the program would have to load, and hosts that tell each other
+// about themselves, which ours need not.
 type connections struct {
 	*swarm.Swarm
 	protocols *multistream.MultistreamMuxer[protocol.ID]
 	trimmer   *connmgr.BasicConnMgr
-	timeout   time.Duration // for what a stream is for
-	closers   []io.Closer   // what the swarm does not close itself, the last one first
+	upgrader  transport.Upgrader // secures and multiplexes TCP and relayed connections
+	timeout   time.Duration      // for what a stream is for
+	closers   []io.Closer        // what the swarm does not close itself, the last one first
 }
 
 // negotiationWait is how long a peer may take to say what a stream is for.
@@ -79,8 +81,13 @@ func newConnections(opts Options) (_ *connections, err error) {
 	if err := errors.Join(peers.AddPrivKey(self, private), peers.AddPubKey(self, private.GetPublic())); err != nil {
 		return nil, err
 	}
-	n.Swarm, err = swarm.NewSwarm(self, peers, eventbus.NewBus(), swarm.WithResourceManager(resources),
-		swarm.WithDialTimeout(opts.DialTimeout), swarm.WithDialTimeoutLocal(opts.DialTimeout))
+	how := []swarm.Option{
+		swarm.WithResourceManager(resources), swarm.WithDialTimeout(opts.DialTimeout), swarm.WithDialTimeoutLocal(opts.DialTimeout),
+	}
+	if opts.HolePunching {
+		how = append(how, swarm.WithUDPBlackHoleSuccessCounter(nil)) // failed punches would make it give up on UDP
+	}
+	n.Swarm, err = swarm.NewSwarm(self, peers, eventbus.NewBus(), how...)
 	if err != nil {
 		return nil, err
 	}
@@ -117,6 +124,7 @@ func (n *connections) addTCP(private crypto.PrivKey, resources network.ResourceM
 	if err != nil {
 		return err
 	}
+	n.upgrader = up
 	t, err := tcp.NewTCPTransport(up, resources, nil, tcp.DisableReuseport())
 	if err != nil {
 		return err
@@ -195,8 +203,13 @@ func (n *connections) open(ctx context.Context, p libpeer.ID, id protocol.ID) (n
 	if err != nil {
 		return nil, err
 	}
+	return selectProtocol(ctx, s, id)
+}
+
+// selectProtocol tells the peer what a new stream is for. It resets the stream if that fails.
+func selectProtocol(ctx context.Context, s network.Stream, id protocol.ID) (network.Stream, error) {
 	stop := context.AfterFunc(ctx, func() { _ = s.ResetWithError(network.StreamProtocolNegotiationFailed) })
-	_, err = multistream.SelectOneOf([]protocol.ID{id}, s)
+	_, err := multistream.SelectOneOf([]protocol.ID{id}, s)
 	if err == nil {
 		err = s.SetProtocol(id)
 	}

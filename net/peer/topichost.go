@@ -12,22 +12,17 @@ import (
 	"github.com/libp2p/go-libp2p/core/host"
 	"github.com/libp2p/go-libp2p/core/network"
 	libpeer "github.com/libp2p/go-libp2p/core/peer"
-	"github.com/libp2p/go-libp2p/core/peerstore"
 	"github.com/libp2p/go-libp2p/core/protocol"
 	"github.com/libp2p/go-libp2p/p2p/host/eventbus"
-	"github.com/multiformats/go-multiaddr"
 )
 
 // errNoMember says that somebody does not take part in a topic.
 var errNoMember = errors.New("the peer is not a member of the topic")
 
-// errNotHere is what a view answers where a router asks for what is not its business.
-var errNotHere = errors.New("a topic cannot open connections")
-
 // topicHost is the host as seen by the router of one topic: it shows only the topic's members, and cannot
 // dial. It implements as much of a libp2p host as the router needs.
 type topicHost struct {
-	host *Host
+	serviceHost
 	opts TopicOptions
 	ctx  context.Context
 	bus  event.Bus
@@ -43,7 +38,7 @@ type topicHost struct {
 var _ host.Host = (*topicHost)(nil)
 
 func newTopicHost(ctx context.Context, h *Host, opts TopicOptions) *topicHost {
-	v := &topicHost{host: h, opts: opts, ctx: ctx, bus: eventbus.NewBus(), streams: map[network.Stream]bool{}}
+	v := &topicHost{serviceHost: serviceHost{h}, opts: opts, ctx: ctx, bus: eventbus.NewBus(), streams: map[network.Stream]bool{}}
 	v.met, _ = v.bus.Emitter(new(event.EvtPeerIdentificationCompleted)) // it fails for what is no pointer only
 	return v
 }
@@ -178,34 +173,13 @@ func (s *pacedStream) Read(p []byte) (int, error) {
 	return n, err
 }
 
-// ID implements host.Host.
-func (v *topicHost) ID() libpeer.ID { return v.host.net.LocalPeer() }
-
-// Peerstore implements host.Host.
-func (v *topicHost) Peerstore() peerstore.Peerstore { return v.host.net.Peerstore() }
-
-// Addrs implements host.Host.
-func (v *topicHost) Addrs() []multiaddr.Multiaddr { return nil }
-
 // Network implements host.Host.
 func (v *topicHost) Network() network.Network { return topicNetwork{v.host.net, v} }
-
-// Mux implements host.Host.
-func (v *topicHost) Mux() protocol.Switch { return nil }
-
-// Connect implements host.Host.
-func (v *topicHost) Connect(context.Context, libpeer.AddrInfo) error { return errNotHere }
 
 // SetStreamHandlerMatch implements host.Host. A topic has one protocol.
 func (v *topicHost) SetStreamHandlerMatch(id protocol.ID, _ func(protocol.ID) bool, fn network.StreamHandler) {
 	v.SetStreamHandler(id, fn)
 }
-
-// RemoveStreamHandler implements host.Host.
-func (v *topicHost) RemoveStreamHandler(id protocol.ID) { v.host.Unhandle(string(id)) }
-
-// Close implements host.Host. The host is not the router's to close.
-func (v *topicHost) Close() error { return nil }
 
 // ConnManager implements host.Host. Which connections to keep is not the router's to say.
 func (v *topicHost) ConnManager() connmgr.ConnManager { return nopConnManager{} }

@@ -28,7 +28,7 @@ const (
 // Host provides the repositories that a Server serves.
 type Host interface {
 	// Repository returns a repository by its name, which CheckRepository has passed, or fails
-	// with an error that wraps repo.ErrNoRepository.
+	// with an error that wraps repo.ErrNoRepository. ctx ends with the conversation.
 	Repository(ctx context.Context, name string) (Repository, error)
 	// Allow reports whether a peer may do something with a repository: nil if so, otherwise an
 	// error that wraps ErrDenied. A peer that may not read is told that there is no such repository.
@@ -161,6 +161,8 @@ func (s *Server) converse(ctx context.Context, w *wire, peer string, report *Rep
 		return s.create(ctx, w, peer, m)
 	}
 
+	ctx, end := context.WithCancel(ctx)
+	defer end()
 	r, name, err := s.greet(ctx, w, peer, opening)
 	report.Repository = name
 	if err != nil {

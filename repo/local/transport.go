@@ -15,6 +15,9 @@ import (
 	"aergo/repo/key"
 )
 
+// MDNSVariable is the environment variable that, set to 1, lets a program look for daemons on the LAN.
+const MDNSVariable = "AERGO_MDNS"
+
 // transport connects to a repository that a daemon serves.
 type transport interface {
 	// open opens a stream of a protocol, and returns it with the name that the repository has there.
@@ -70,6 +73,7 @@ func (u User) newPeerTransport(typed string, private key.Private) (transport, er
 
 	host, err := peer.New(peer.Options{
 		Identity: identity, Known: peer.OpenKnownPeers(durable.Disk(u.Home), knownPeersFile), Trust: u.noteNewHost,
+		MDNS: u.Getenv != nil && u.Getenv(MDNSVariable) == "1",
 	})
 	if err != nil {
 		return nil, err

@@ -61,8 +61,8 @@ type User struct {
 	Note     func(line string)
 	Detail   func(line string)
 
-	// Getenv gives AERGO_TOKENS and AERGO_AUTHORITIES, for addresses with https://, as os.Getenv does; nil
-	// gives none.
+	// Getenv gives AERGO_TOKENS and AERGO_AUTHORITIES, for addresses with https://, and AERGO_MDNS, as
+	// os.Getenv does; nil gives none.
 	Getenv func(name string) string
 
 	// Clock, Random and Edition are those of repo.Options. A daemon has its own.

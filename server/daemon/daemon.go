@@ -66,6 +66,7 @@ type Daemon struct {
 	log          *slog.Logger
 	repositories *Repositories
 	metrics      *metrics
+	topology     topology
 	peers        *peer.Host
 	transfers    *transfer.Server
 	tunnel       *tunnel.Server
@@ -106,6 +107,9 @@ func Start(ctx context.Context, opts Options) (*Daemon, error) {
 		opts.Log = io.Discard
 	}
 	d := &Daemon{opts: opts, log: newLogger(opts, level), streams: map[*trackedStream]bool{}, unlock: func() {}}
+	if d.topology, err = opts.Settings.topology(); err != nil {
+		return nil, err
+	}
 	d.repositories = NewRepositories(opts.Settings.Root, opts.Settings.OpenRepositories, d.repositoryOptions)
 	d.repositories.tend = d.runSealer
 	d.repositories.cacheBytes, _ = bytesize.Parse(opts.Settings.StoreCache) // Load has checked it
@@ -162,6 +166,7 @@ func (d *Daemon) start() error {
 	d.peers, err = peer.New(peer.Options{
 		Identity: identity, Known: peer.OpenKnownPeers(folder, knownFile), Listen: d.opts.Settings.Listen, Public: d.opts.Settings.Public,
 		Log: d.log.WithGroup("libp2p").Handler(), Limits: peerLimits(d.opts.Settings.Conversations),
+		Relays: d.topology.relays, RelayFor: d.topology.relayFor, HolePunching: d.opts.Settings.HolePunching, MDNS: d.opts.Settings.MDNS,
 	})
 	if err != nil {
 		return err
@@ -216,6 +221,7 @@ func (d *Daemon) repositoryOptions(folder string) (repo.Options, error) {
 	opts.Changed = func() { d.hosting.markChanged(folder) }
 	opts.Command = ""
 	opts.Daemon = true
+	opts.Dial = d.topology.confine(opts.Dial)
 	opts.Room = d.quotas.SpaceCheck(d.hosting.nameAt(folder))
 	return opts, err
 }
@@ -230,6 +236,9 @@ func (d *Daemon) optionsByName(repository string, args ...string) (repo.Options,
 	opts.Args = args
 	return opts, err
 }
+
+// IdentityPath returns the file in which the daemon of a root keeps its key.
+func IdentityPath(root string) string { return filepath.Join(root, ownFolder, identityFile) }
 
 // IdentityOf returns the name of the key of the daemon that serves a root, or is going to. The key
 // is made if there is none.

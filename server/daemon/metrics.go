@@ -59,6 +59,7 @@ func newMetrics(d *Daemon) *metrics {
 	}
 	m.registry.MustRegister(
 		gauge("aergo_peers", "Peers that are connected.", func() int { return len(d.peers.Peers()) }),
+		gauge("aergo_peers_relayed", "Peers that are connected only through a relay.", func() int { return d.peers.RelayedPeers() }),
 		gauge("aergo_conversations", "Peer requests in progress.", func() int { return int(d.activeConversations.Load()) }),
 		gauge("aergo_postgres_connections", "Postgres clients that are logged in.", d.postgresConnections),
 		gauge("aergo_merging", "Merges in progress or waiting.", func() int { return int(d.activeMerges.Load()) }),

@@ -64,7 +64,7 @@ type membership struct {
 // peerLocation is the address at which a server of the network has the repository.
 type peerLocation struct {
 	address    peer.Address
-	hostPorts  []string // of all its addresses
+	places     []string // of all its addresses
 	identity   string
 	repository string
 }
@@ -328,11 +328,11 @@ func (m *membership) loadMembers(ctx context.Context) error {
 			if name == "" {
 				name = m.name
 			}
-			hostPorts := members[at.Peer].hostPorts
+			places := members[at.Peer].places
 			if at.HostPort != "" {
-				hostPorts = append(hostPorts, at.HostPort)
+				places = append(places, at.Place())
 			}
-			members[at.Peer] = peerLocation{address: at, hostPorts: hostPorts, identity: s.Name, repository: name}
+			members[at.Peer] = peerLocation{address: at, places: places, identity: s.Name, repository: name}
 			owners[key.Public(s.Key)] = at.Peer
 		}
 	}
@@ -354,7 +354,7 @@ func (m *membership) gossipMembers() []gossip.Member {
 	defer m.mu.Unlock()
 	var all []gossip.Member
 	for id, at := range m.members {
-		all = append(all, gossip.Member{ID: id, Addresses: at.hostPorts})
+		all = append(all, gossip.Member{ID: id, Addresses: at.places})
 	}
 	return all
 }

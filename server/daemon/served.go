@@ -60,7 +60,10 @@ func keyOf(ctx context.Context, id peer.ID) (key.Public, error) {
 type transferHost struct{ d *Daemon }
 
 // Repository implements transfer.Host.
-func (h transferHost) Repository(_ context.Context, name string) (transfer.Repository, error) {
+func (h transferHost) Repository(ctx context.Context, name string) (transfer.Repository, error) {
+	if from, route := h.d.forwardedRoute(name); route != nil {
+		return h.d.forwarder().Open(ctx, from, route)
+	}
 	if _, err := h.d.repositories.folder(name); err != nil {
 		return nil, err
 	}
@@ -72,6 +75,12 @@ func (h transferHost) Allow(ctx context.Context, from, name string, action trans
 	who, err := keyOf(ctx, peer.ID(from))
 	if err != nil {
 		return err
+	}
+	if through, route := h.d.forwardedRoute(name); route != nil {
+		if action != transfer.Read {
+			return fmt.Errorf("%w: a ledger that is reached through a link can only be read", transfer.ErrDenied)
+		}
+		name = through
 	}
 	// Nodes of a network read each other's copies, and bring each other files, for which they name no branch.
 	if (action == transfer.Read || branch == "") && h.d.networks.lookup(name).isMember(peer.ID(from)) {

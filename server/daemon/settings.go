@@ -38,6 +38,9 @@ type Settings struct {
 
 	Ethereum, EthereumDev string
 
+	Relays, RelayFor, Neighbours []string
+	HolePunching, MDNS           bool
+
 	// Services hold their own settings, and serve one daemon. service.Find picks one by its type.
 	Services []service.Service
 }
@@ -99,6 +102,7 @@ func (s *Settings) settings() []setting.Setting {
 		{Name: "push_bytes", Help: "accept at most `N` bytes in one push", Into: &s.PushBytes},
 		{Name: "stop_wait", Help: "when asked to stop, wait at most `DURATION` for work in progress", Into: &s.StopWait},
 	}
+	all = append(all, s.topologySettings()...)
 	for _, each := range s.Services {
 		if c, ok := each.(service.Configurable); ok {
 			all = append(all, c.Settings()...)
@@ -169,6 +173,9 @@ func (s Settings) check() error {
 		return setting.Invalidf("origins", "%v", err)
 	}
 	if _, err := s.proxies(); err != nil {
+		return err
+	}
+	if _, err := s.topology(); err != nil {
 		return err
 	}
 	for _, each := range s.Services {

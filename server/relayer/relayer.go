@@ -2,13 +2,15 @@
 // policy, freezes a link whose ledger contradicts itself, and relays for the links that ask for it.
 //
 // It does so only for repositories that the operator names, because their administrators write the addresses,
-// and the daemon connects to them with its own key and rights.
+// and the daemon connects to them with its own key and rights. For the same reason the operator names the
+// links whose ledgers the daemon forwards to its own readers.
 package relayer
 
 import (
 	"context"
 	"log/slog"
 	"os"
+	"path"
 	"slices"
 	"strings"
 
@@ -37,9 +39,11 @@ func chores(log *slog.Logger) []links.Task {
 // Service follows links. It is a service.Service.
 type Service struct {
 	Repositories []string
-	Addresses    string // path of a file with lines REPOSITORY LINK ADDRESS; may be empty
+	Addresses    string   // path of a file with lines REPOSITORY LINK ADDRESS; may be empty
+	Forward      []string // patterns of REPOSITORY/LINK, as of path.Match
 
-	host service.Host
+	host      service.Host
+	overrides map[string]map[string]string // of addresses, by repository and link
 }
 
 // Settings implements service.Configurable.
@@ -47,6 +51,10 @@ func (s *Service) Settings() []setting.Setting {
 	return []setting.Setting{
 		{Name: "links", Help: "follow the links of `REPOSITORY`, with the daemon's key; may be repeated", Into: &s.Repositories},
 		{Name: "links_at", Help: "read the addresses of linked ledgers from `FILE`, with lines REPOSITORY LINK ADDRESS", Into: &s.Addresses, IsPath: true},
+		{
+			Name: "links_forward", Into: &s.Forward,
+			Help: "let a repository's readers read the linked ledgers that match `PATTERN`, such as shop/eu or shop/*; may be repeated",
+		},
 	}
 }
 
@@ -57,12 +65,17 @@ func (s *Service) Check() error {
 			return setting.Invalidf("links", "%q is not a repository name", name)
 		}
 	}
+	for _, pattern := range s.Forward {
+		if _, err := path.Match(pattern, ""); err != nil || !strings.Contains(pattern, "/") {
+			return setting.Invalidf("links_forward", "%q is not a pattern of REPOSITORY/LINK, such as shop/eu or shop/*", pattern)
+		}
+	}
 	return nil
 }
 
 // Start implements service.Service.
 func (s *Service) Start(host service.Host) error {
-	if len(s.Repositories) == 0 {
+	if len(s.Repositories)+len(s.Forward) == 0 {
 		return nil
 	}
 	addresses, err := s.addresses()
@@ -70,7 +83,7 @@ func (s *Service) Start(host service.Host) error {
 		return err
 	}
 
-	s.host = host
+	s.host, s.overrides = host, addresses
 	changes := map[string]chan struct{}{}
 	for _, name := range slices.Compact(slices.Sorted(slices.Values(s.Repositories))) {
 		changes[name] = make(chan struct{}, 1)

@@ -86,6 +86,7 @@ PATH or beside aergo. To build it, run go install ./cmd/aergo-evm.`
   AERGO_PAGER         the pager for long output (default: PAGER or less)
   AERGO_TOKENS        TOKEN@HOST, to sign in over HTTPS instead of with your key
   AERGO_AUTHORITIES   a file of additional root certificates for HTTPS
+  AERGO_MDNS          1 looks for daemons on the LAN, as for aergo://PEER/NAME
   HTTPS_PROXY         the proxy for all hosts except those in NO_PROXY
   NO_COLOR            turns colours off
   AWS_...             see aergo help object-stores

@@ -92,7 +92,10 @@ current owner or delegates, and prints who they are.
 If you may not read the other ledger, ask for a file from aergo prove and link
 with --proof. A database (sqlite:PATH, postgres://USER@HOST/DATABASE) cannot
 prove its rows, so it needs witnesses. For a Bitcoin node
-(bitcoin:http://HOST:PORT), witnesses are optional.`,
+(bitcoin:http://HOST:PORT), witnesses are optional.
+
+With --via, the address route: fetches all proofs through the daemon of the
+route's first link, so that this machine contacts no other.`,
 		Example: "  aergo link add acme aergo://acme.example/orders\n  aergo link add prices ../prices --delay 10m --max-age 24h\n  aergo link add leaf --via main/child\n" +
 			"  aergo link add bank sqlite:bank.db --witness ada --witness ben",
 		Args: cli.ExpectArgs(1, 2),

@@ -58,7 +58,7 @@ func (a Commands) resolveAddress(typed string) (string, error) {
 		return "", cli.Usagef("omit the password here, and put the full address in AERGO_LINK_NAME (NAME is the link's name in capitals)",
 			"the address has a password, which everybody could read in the ledger")
 	}
-	if attestor.IsAddress(typed) {
+	if attestor.IsAddress(typed) || typed == links.Forwarded {
 		return typed, nil
 	}
 	return a.Address(typed)

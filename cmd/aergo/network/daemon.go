@@ -101,7 +101,7 @@ AERGO_HOME. The root defaults to the current folder.`,
 			f.NoOptDefVal = "true"
 		}
 	}
-	c.AddCommand(newDaemonToken(a), newDaemonSchedules(a))
+	c.AddCommand(newDaemonInit(a), newDaemonToken(a), newDaemonSchedules(a))
 	c.AddCommand(hostcmd.Commands(a.App, a.findHost)...)
 	c.Flags().StringVar(&config, "config", "", "read the settings from `FILE`")
 	c.Flags().BoolVar(&show, "show-config", false, "print the settings, and where each comes from, then exit")
@@ -238,7 +238,7 @@ func (a Commands) serve(ctx context.Context, settings daemon.Settings, config st
 		}
 	}
 	d, err := daemon.Start(ctx, daemon.Options{
-		Settings: settings, Repository: a.servedOptions, Caller: a.Env.Options, Program: "aergo " + cli.Version(), Log: a.UI.Err,
+		Settings: settings, Repository: a.servedOptions(settings), Caller: a.Env.Options, Program: "aergo " + cli.Version(), Log: a.UI.Err,
 		NotifySocket: a.Env.Getenv("NOTIFY_SOCKET"),
 	})
 	if err != nil {
@@ -284,13 +284,21 @@ func (a Commands) joinStore(ctx context.Context, typed, root string) error {
 	return r.Close()
 }
 
-// servedOptions returns the options for opening a repository that is served.
-func (a Commands) servedOptions(folder string) (repo.Options, error) {
-	user, err := a.SilentUser() // the daemon has a log instead
-	if err != nil {
-		return repo.Options{}, err
+// servedOptions returns the function that gives the options for opening a served repository.
+func (a Commands) servedOptions(settings daemon.Settings) func(folder string) (repo.Options, error) {
+	return func(folder string) (repo.Options, error) {
+		user, err := a.SilentUser() // the daemon has a log instead
+		if err != nil {
+			return repo.Options{}, err
+		}
+		user.Getenv = func(name string) string {
+			if name == local.MDNSVariable && settings.MDNS { // mirrors and links dial as commands do
+				return "1"
+			}
+			return a.Env.Getenv(name)
+		}
+		return user.Options(folder), nil
 	}
-	return user.Options(folder), nil
 }
 
 // announce says where a daemon is.

@@ -27,6 +27,7 @@ type NetworkFoundedJSON struct {
 // foundOptions holds the arguments and flags for founding a network.
 type foundOptions struct {
 	repo.FoundRequest
+	reach   reachFlags
 	root    string
 	tickets []string
 }
@@ -49,7 +50,7 @@ reach your daemon. The daemon serves the repository's parent folder, unless
 		Example: "  aergo network init\n  aergo network init --address ada.example:7846 --delegate ben,4f0c... --engine instant",
 		Args:    cli.ExpectArgs(0, 0),
 		RunE: func(c *cobra.Command, _ []string) (err error) {
-			if len(req.tickets) > 0 && len(req.Addresses) == 0 {
+			if len(req.tickets) > 0 && req.reach.isEmpty() {
 				return cli.Usagef("usage: aergo network init --address HOST:PORT",
 					"network init: --address is missing; the other delegates need it to reach your daemon")
 			}
@@ -65,7 +66,7 @@ reach your daemon. The daemon serves the repository's parent folder, unless
 		"allow `TIME` to produce and distribute each block (default: 250ms; 300ms with instant)")
 	f.IntVar(&options.seats, "seats", 0, "elect at most `N` delegates (default: 7, or the number of founders)")
 	f.StringVar(&options.file, "settings", "", settingsHelp)
-	f.StringSliceVar(&req.Addresses, "address", nil, addressHelp)
+	req.reach.add(c)
 	f.StringVar(&req.root, "root", "", rootHelp)
 	f.Uint64Var(&req.Tokens, "tokens", foundTokens, "give each delegate `N` tokens, which it stakes for itself")
 	f.StringVarP(&req.Message, "message", "m", "", "describe the change with `MESSAGE`")
@@ -126,7 +127,7 @@ func (a Commands) foundNetwork(ctx context.Context, req foundOptions) error {
 // completeAddresses completes the addresses of the owner and of the tickets for the repository in a folder,
 // and finds its daemon's root.
 func (a Commands) completeAddresses(req *foundOptions, dir string) (err error) {
-	for _, text := range req.Addresses { // the name in a whole address determines the root
+	for _, text := range req.reach.addresses { // the name in a whole address determines the root
 		at, _ := peer.ParseAddress(text)
 		if root, named := strings.CutSuffix(dir, string(filepath.Separator)+filepath.FromSlash(at.Repository)); named && req.root == "" {
 			req.root = root
@@ -136,7 +137,7 @@ func (a Commands) completeAddresses(req *foundOptions, dir string) (err error) {
 		return err
 	}
 	name, err := filepath.Rel(req.root, dir)
-	if (err != nil || name == "." || !filepath.IsLocal(name)) && len(req.Addresses) > 0 {
+	if (err != nil || name == "." || !filepath.IsLocal(name)) && !req.reach.isEmpty() {
 		return cli.Usagef("name a folder that contains the repository, as in aergo network init --root "+filepath.Dir(dir),
 			"network init: the repository is not inside the daemon's root, %s", req.root)
 	}
@@ -148,7 +149,7 @@ func (a Commands) completeAddresses(req *foundOptions, dir string) (err error) {
 		}
 		req.Delegates = append(req.Delegates, t)
 	}
-	req.Addresses, err = nodeAddresses(req.Addresses, req.root, filepath.ToSlash(name))
+	req.Addresses, err = req.reach.nodeAddresses(req.root, filepath.ToSlash(name))
 	if err != nil {
 		return err
 	}
@@ -201,7 +202,7 @@ func (a Commands) printFounded(req foundOptions, names, readers []string, trust 
 	a.UI.Printf("From now on delegates run this repository: %s\n\n", ui.Clean(strings.Join(names, ", ")))
 	a.UI.Printf("Each delegate needs a daemon. Start yours:\n  %s\n", daemonCommand(req.root, req.Addresses))
 	if len(req.Addresses) > 0 {
-		a.UI.Printf("While it runs, the others run this in the folders where they created their tickets:\n  aergo network join %s\n", req.Addresses[0])
+		a.UI.Printf("While it runs, the others run this in the folders where they created their tickets:\n  %s\n", joinCommand(req.Addresses[0]))
 	}
 
 	if len(readers) > 0 {

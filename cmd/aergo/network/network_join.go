@@ -160,7 +160,7 @@ func (a Commands) printDelegate(dir string, at peer.Address, addresses []string)
 			return err
 		}
 		if id == at.Peer {
-			a.UI.Printf("The other nodes expect your daemon at %s. Start it:\n  %s\n", at.HostPort, daemonCommand(root, addresses))
+			a.UI.Printf("The other nodes expect your daemon %s. Start it:\n  %s\n", describePlace(at), daemonCommand(root, addresses))
 			return nil
 		}
 	}

@@ -4,11 +4,8 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"net/netip"
-	"os"
 	"path/filepath"
 	"slices"
-	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -18,7 +15,6 @@ import (
 	"aergo/net/peer"
 	"aergo/repo"
 	"aergo/repo/object"
-	"aergo/server/daemon"
 	"aergo/server/daemon/setting"
 )
 
@@ -27,13 +23,10 @@ type TicketJSON struct {
 	Ticket string `json:"ticket"`
 }
 
-const (
-	addressHelp = "the `HOST:PORT` at which others reach your daemon, or aergo://PEER@HOST:PORT/NAME (repeatable)"
-	rootHelp    = "the folder `DIR` that your daemon will serve and keep its key in"
-)
+const rootHelp = "the folder `DIR` that your daemon will serve and keep its key in"
 
 func newNetworkTicket(a Commands) *cobra.Command {
-	var addresses []string
+	var reach reachFlags
 	var root, name string
 	c := &cobra.Command{
 		Use:   "ticket",
@@ -48,18 +41,21 @@ join there later.`,
 		Example: "  aergo network ticket --address ben.example:7846\n  aergo network ticket --address 10.0.0.2:7846 --root /srv/aergo --name ben",
 		Args:    cli.ExpectArgs(0, 0),
 		RunE: func(c *cobra.Command, _ []string) error {
-			return a.ticket(c.Context(), name, root, addresses)
+			return a.ticket(c.Context(), name, root, reach)
 		},
 	}
 	f := c.Flags()
-	f.StringSliceVar(&addresses, "address", nil, addressHelp)
+	reach.add(c)
 	f.StringVar(&root, "root", "", rootHelp)
 	f.StringVar(&name, "name", "", "use `NAME` in the network (default: your identity's name)")
-	_ = c.MarkFlagRequired("address")
 	return c
 }
 
-func (a Commands) ticket(ctx context.Context, name, root string, typed []string) error {
+func (a Commands) ticket(ctx context.Context, name, root string, reach reachFlags) error {
+	if reach.isEmpty() {
+		return cli.Usagef("usage: aergo network ticket --address HOST:PORT; behind NAT, give --relay or --mdns instead",
+			"network ticket: --address is missing; the other nodes need it to reach your daemon")
+	}
 	if name != "" {
 		if err := directory.CheckIdentity(name); err != nil {
 			return err
@@ -69,7 +65,7 @@ func (a Commands) ticket(ctx context.Context, name, root string, typed []string)
 	if err != nil {
 		return err
 	}
-	addresses, err := nodeAddresses(typed, root, "")
+	addresses, err := reach.nodeAddresses(root, "")
 	if err != nil {
 		return err
 	}
@@ -101,44 +97,6 @@ func (a Commands) daemonRoot(typed string) (string, error) {
 	return settings.Root, nil
 }
 
-// nodeAddresses returns the addresses by which others find a repository at the daemon of a root. A whole
-// address stays as it is; HOST:PORT gets the daemon's key, which is made if there is none, and the name,
-// which may be empty.
-func nodeAddresses(typed []string, root, name string) ([]string, error) {
-	var all []peer.Address
-	for _, text := range typed {
-		whole := strings.HasPrefix(text, peer.Scheme)
-		at, err := peer.ParseAddress(peer.Scheme + strings.TrimPrefix(text, peer.Scheme))
-		switch ip, _ := netip.ParseAddrPort(at.HostPort); {
-		case whole && err != nil:
-			return nil, err
-		case whole && (at.Peer == "" || at.HostPort == "" || at.Repository == ""):
-			return nil, cli.Usagef("aergo daemon --root DIR --show-peer prints PEER; or give HOST:PORT alone",
-				"%s: the address must have all parts of aergo://PEER@HOST:PORT/NAME", text)
-		case err != nil, at.HostPort == "", strings.HasSuffix(at.HostPort, ":0"), ip.Addr().IsUnspecified():
-			return nil, cli.Usagef("name this machine as the others reach it, such as ben.example:7846",
-				"%q is not a HOST:PORT that others can reach", text)
-		}
-		all = append(all, at)
-	}
-
-	var out []string
-	for _, at := range all {
-		if at.Peer == "" {
-			err := os.MkdirAll(root, 0o777)
-			if err == nil {
-				at.Peer, err = daemon.IdentityOf(root)
-			}
-			if err != nil {
-				return nil, err
-			}
-		}
-		at.Repository = cmp.Or(at.Repository, name)
-		out = append(out, at.String())
-	}
-	return out, nil
-}
-
 // readTicket reads a ticket. Its addresses get the name of a repository unless they have one: the one that
 // aergo network join gives its copy.
 func readTicket(typed, name string) (repo.Ticket, error) {
@@ -150,7 +108,7 @@ func readTicket(typed, name string) (repo.Ticket, error) {
 	all := t.Addresses()
 	for i, text := range all {
 		at, err := peer.ParseAddress(text)
-		if err != nil || at.Peer == "" || at.HostPort == "" {
+		if err != nil || at.Peer == "" {
 			return t, fmt.Errorf("%w: %.300q is not the address of a daemon", repo.ErrBadTicket, text)
 		}
 		at.Repository = cmp.Or(at.Repository, name)
@@ -158,36 +116,6 @@ func readTicket(typed, name string) (repo.Ticket, error) {
 	}
 	t.Address, t.More = all[0], all[1:]
 	return t, nil
-}
-
-// daemonCommand returns the command that starts the daemon of a root for its addresses.
-func daemonCommand(root string, addresses []string) string {
-	var listen []string
-	public := ""
-	for _, text := range addresses {
-		at, err := peer.ParseAddress(text)
-		if err != nil || at.HostPort == "" {
-			continue
-		}
-
-		// The name of a machine may be that of a router in front of it, so the daemon listens on all that it
-		// has.
-		ip, _ := netip.ParseAddrPort(at.HostPort)
-		port := at.HostPort[strings.LastIndex(at.HostPort, ":"):]
-		switch {
-		case ip.Addr().IsLoopback():
-		case strings.HasPrefix(at.HostPort, "localhost:"):
-			at.HostPort = "127.0.0.1" + port
-		case ip.Addr().Is6():
-			at.HostPort, public = "[::]"+port, " --public"
-		default:
-			at.HostPort, public = "0.0.0.0"+port, " --public"
-		}
-		if option := " --listen " + at.HostPort; !slices.Contains(listen, option) {
-			listen = append(listen, option)
-		}
-	}
-	return "aergo daemon --root " + root + strings.Join(listen, "") + public
 }
 
 func newNetworkAdmit(a Commands) *cobra.Command {
@@ -241,7 +169,7 @@ func (a Commands) admitMachine(ctx context.Context, r directoryAPI, req repo.Dir
 	if err := a.changeDirectoryOf(ctx, r, req, done); err != nil || a.UI.JSON {
 		return err
 	}
-	a.UI.Printf("On the new machine, run this in the folder where the ticket was created:\n  aergo network join %s\n", ui.Clean(from.String()))
+	a.UI.Printf("On the new machine, run this in the folder where the ticket was created:\n  %s\n", ui.Clean(joinCommand(from.String())))
 	return nil
 }
 

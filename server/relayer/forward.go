@@ -1,0 +1,91 @@
+package relayer
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"path"
+	"slices"
+	"strings"
+
+	"aergo/bridge/fetchers"
+	"aergo/bridge/links"
+	"aergo/contract/link"
+	"aergo/contract/link/via"
+	"aergo/net/transfer"
+	"aergo/repo"
+)
+
+// Forwards reports whether the readers of a repository may read the ledger of one of its links.
+func (s *Service) Forwards(repository, name string) bool {
+	return slices.ContainsFunc(s.Forward, func(pattern string) bool {
+		ok, _ := path.Match(pattern, repository+"/"+name) // Check has refused bad patterns
+		return ok
+	})
+}
+
+// Open returns the ledger at the end of a route of links, for reading until ctx ends. The route's first link
+// is the repository's own, and the daemon at its address is asked for the rest. The caller checks rights.
+// The error wraps repo.ErrNoRepository if the route leads nowhere.
+func (s *Service) Open(ctx context.Context, repository string, route []string) (transfer.Repository, error) {
+	if len(route) > via.MaxHops { // each takes a connection, and ledgers may link each other in a circle
+		return nil, fmt.Errorf("%w: a route has at most %d links", repo.ErrNoRepository, via.MaxHops)
+	}
+
+	c := fetchers.Client(nil, repo.Options{})
+	c.From = s.overrides[repository]
+	var first *link.Link
+	err := s.host.Use(ctx, repository, func(r *repo.Repo) (err error) {
+		c.API, c.Options = r, linkOptions(r)
+		first, err = c.Link(ctx, route[0])
+		return err
+	})
+	if errors.Is(err, links.ErrNoLink) {
+		return nil, fmt.Errorf("%w: %w", repo.ErrNoRepository, err)
+	}
+	if err != nil {
+		return nil, err
+	}
+
+	// Only a daemon can say whether the next ledger forwards its own links.
+	address := c.Address(first)
+	isLedger := (first.Kind == link.Aergo || first.Kind == via.Name) && address != "" && address != links.Forwarded
+	if !isLedger || len(route) > 1 && !links.IsDaemon(address) {
+		return nil, fmt.Errorf("%w: link %s does not lead to a daemon", repo.ErrNoRepository, first.Name)
+	}
+
+	remote, done, err := c.Dial(ctx, strings.Join(append([]string{address}, route[1:]...), "/"))
+	if err != nil {
+		return nil, err
+	}
+	context.AfterFunc(ctx, func() { _, _ = done(), c.Close() }) // nothing was written
+	return forwardedLedger{remote}, nil
+}
+
+// forwardedLedger is another daemon's repository, of which only reading is passed on. It is a
+// transfer.Repository. Its readers check every hash and signature, so they need not trust this daemon.
+type forwardedLedger struct{ remote repo.Remote }
+
+// Home implements transfer.Repository.
+func (f forwardedLedger) Home(ctx context.Context) (repo.Home, error) { return f.remote.Home(ctx) }
+
+// Refs implements transfer.Repository.
+func (f forwardedLedger) Refs(ctx context.Context) (repo.RemoteRefs, error) {
+	return f.remote.Refs(ctx)
+}
+
+// Objects implements transfer.Repository.
+func (f forwardedLedger) Objects() repo.Source { return f.remote.Objects() }
+
+// Merge implements transfer.Repository. The other daemon would take the push for this daemon's own.
+func (f forwardedLedger) Merge(context.Context, repo.Source, repo.RemoteMerge) (repo.RemoteMergeResult, error) {
+	return repo.RemoteMergeResult{}, transfer.ErrDenied
+}
+
+// Attest implements repo.Attester.
+func (f forwardedLedger) Attest(ctx context.Context, known repo.AttestRequest) (repo.Attestation, error) {
+	if by, ok := f.remote.(repo.Attester); ok {
+		return by.Attest(ctx, known)
+	}
+	return repo.Attestation{}, nil
+}
