@@ -178,11 +178,7 @@ settings: {store_cache: 100MB}
 		push(t, address(p), fmt.Sprint("part", i))
 	}
 
-	lost := pods[0]
-	must.Do(t, lost.daemon.Process.Kill())
-	lost.daemon.Wait()
-	run(t, "find", lost.volumePath("data"), "-mindepth", "1", "-delete")
-	lost.start(t)
+	pods[0].restartEmpty(t)
 	for _, p := range pods {
 		wantRows(t, address(p), "part0", "part1", "part2")
 		p.stop(t)
@@ -241,10 +237,16 @@ func testNetwork(t *testing.T) {
 	push(t, address(pods[3]), "washer")
 	wantRows(t, address(pods[3]), "bolt", "nut", "washer")
 
+	// A delegate that has lost its disk returns with new keys.
+	pods[2].restartEmpty(t)
+	ticket := pods[2].aergo(t, "network", "ticket", "--address", "net-2.net-peers.ledgers.svc:7846")
+	pods[0].aergo(t, "-C", "/srv/root/stock", "network", "replace", "net-2", "--by", ticket)
+	run(t, found, namespace, "net", "stock")
+	pods[2].aergo(t, "-C", "/srv/root/stock", "network", "status", "--until", "ready", "--wait", "2m")
+	pods[2].aergo(t, "-C", "/srv/root/stock", "get", "parts", "washer")
+
 	// A first pod that has lost its disk does not found a second network.
-	pods[0].stop(t)
-	run(t, "find", pods[0].volumePath("data"), "-mindepth", "1", "-delete")
-	pods[0].start(t)
+	pods[0].restartEmpty(t)
 	if _, err := try(found, namespace, "net", "stock"); err == nil || !strings.Contains(err.Error(), "aergo network replace") {
 		t.Errorf("founding again: %v", err)
 	}

@@ -222,6 +222,14 @@ func (p *pod) start(t *testing.T) {
 	await(t, func() error { return p.probe(c.StartupProbe) })
 }
 
+// restartEmpty kills the daemon, and starts the pod again with an empty disk.
+func (p *pod) restartEmpty(t *testing.T) {
+	must.Do(t, p.daemon.Process.Kill())
+	p.daemon.Wait()
+	run(t, "find", p.volumePath("data"), "-mindepth", "1", "-delete")
+	p.start(t)
+}
+
 // probe makes a probe's request once.
 func (p *pod) probe(what probe) error {
 	for _, port := range p.Spec.Containers[0].Ports {
