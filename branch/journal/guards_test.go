@@ -37,13 +37,16 @@ func TestStoredAccessListsBelongToExecutedTransactions(t *testing.T) {
 		{"of a later transaction", []object.AccessList{{Place: 1}}, false},
 		{"none", nil, false},
 	} {
-		c := Contents{Pending: emptyPool(1)}
+		c := decoder{Contents: Contents{Pending: emptyPool(1)}}
 		addTo(c.Pending, "t", 1)
 		executed := clone(c.Pending)
 		execute(executed, 1)
 		executed.Done.Access = &object.Access{Lists: test.lists}
 
 		err := c.applyFrame(append(object.AppendArray(nil, 1), doneRecord(&executed.Done)...))
+		if err == nil {
+			_, err = c.result.decode()
+		}
 		if (err == nil) != test.isValid || err != nil && !strings.Contains(err.Error(), "the access lists do not match") {
 			t.Errorf("%s: error is %v", test.name, err)
 		}

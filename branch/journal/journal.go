@@ -60,6 +60,23 @@ type Contents struct {
 	Pending  *branch.PendingBatch // nil if there is no file
 	Sealed   *Commit              // set if the last record says that the transactions were committed
 	Position wal.Position
+
+	staleBytes int64 // of the result records that later ones have replaced
+}
+
+// decoder decodes a file. Each result record replaces the one before and may be as large as the pool, so
+// only the last is decoded in full.
+type decoder struct {
+	Contents
+	result *storedResult // nil if there is none
+}
+
+// storedResult is a result record whose large parts are still encoded.
+type storedResult struct {
+	branch.PendingResult
+	tree, receipts, lists []byte
+	hasLists              bool
+	stored                uint64 // the transactions that the file has before the record
 }
 
 // Load reads the current file.
@@ -83,17 +100,20 @@ func (j *Journal) Load() (Contents, error) {
 
 // parse decodes a file up to its end or a torn tail.
 func parse(file uint64, data []byte) (Contents, error) {
-	c := Contents{}
+	var c decoder
 	length, err := wal.EachFrame(data, c.applyFrame)
+	if err == nil && c.result != nil {
+		c.Pending.Done, err = c.result.decode()
+	}
 	if err != nil {
 		return Contents{}, err
 	}
 	c.Position = wal.Position{File: file, LengthBytes: length}
-	return c, nil
+	return c.Contents, nil
 }
 
 // applyFrame applies the records of one frame.
-func (c *Contents) applyFrame(payload []byte) error {
+func (c *decoder) applyFrame(payload []byte) error {
 	if err := wal.CheckVersion(payload, poolVersion); err != nil {
 		return err
 	}
@@ -115,7 +135,7 @@ func (c *Contents) applyFrame(payload []byte) error {
 }
 
 // applyRecord applies the next record of a frame.
-func (c *Contents) applyRecord(r *object.Reader) {
+func (c *decoder) applyRecord(r *object.Reader) {
 	n := r.Array(8)
 	kind := r.UintMax(recordTime)
 	if r.Err() == nil && (kind == recordStart) != (c.Pending == nil) {
@@ -139,13 +159,12 @@ func (c *Contents) applyRecord(r *object.Reader) {
 		p.Closed = append(p.Closed, object.ChunkRef{Hash: r.Hash(), Count: r.UintMax(object.MaxSizeBytes)})
 		p.Open.Reset()
 	case recordDone, recordDoneOpaque:
-		readResult(r, p)
-		p.Done.IsOpaque = kind == recordDoneOpaque
-		if hasLists {
-			readLists(r, &p.Done)
-		}
+		c.dropResult()
+		c.result = readResult(r, p.Count(), hasLists)
+		c.result.IsOpaque = kind == recordDoneOpaque
 	case recordMove:
-		p.Base, p.Done = r.Hash(), branch.PendingResult{}
+		c.dropResult()
+		p.Base = r.Hash()
 	case recordSealed:
 		c.Sealed = &Commit{Batch: r.Hash(), Block: r.Hash()}
 	case recordTime:
@@ -171,41 +190,58 @@ func readAdd(r *object.Reader, p *branch.PendingBatch) {
 	}
 }
 
-func readResult(r *object.Reader, p *branch.PendingBatch) {
-	d := branch.PendingResult{Count: r.Uint(), State: r.Hash()}
-	tree, err := dtt.Decode(r.Bytes(wal.MaxBytes))
-	if r.Err() == nil && err != nil {
-		r.Fail("%v", err)
+func (c *decoder) dropResult() {
+	if d := c.result; d != nil {
+		c.staleBytes += int64(len(d.tree) + len(d.receipts) + len(d.lists))
 	}
-	d.Tree, d.Runs = tree, r.Runs()
-	receipts, err := object.DecodeReceipts(r.Bytes(wal.MaxBytes))
-	if r.Err() == nil && err != nil {
-		r.Fail("%v", err)
+	c.result = nil
+}
+
+func readResult(r *object.Reader, stored uint64, hasLists bool) *storedResult {
+	d := &storedResult{stored: stored, hasLists: hasLists}
+	d.Count = r.Uint()
+	d.State = r.Hash()
+	d.tree = r.Bytes(wal.MaxBytes)
+	d.Runs = r.Runs()
+	d.receipts = r.Bytes(wal.MaxBytes)
+	if hasLists {
+		d.lists = r.Bytes(object.MaxAccessBytes)
 	}
-	if r.Err() != nil {
-		return
+	return d
+}
+
+// decode decodes the rest of the record, and checks that its parts agree.
+func (s *storedResult) decode() (branch.PendingResult, error) {
+	d := s.PendingResult
+	var err error
+	if d.Tree, err = dtt.Decode(s.tree); err != nil {
+		return d, damaged("%v", err)
+	}
+	receipts, err := object.DecodeReceipts(s.receipts)
+	if err != nil {
+		return d, damaged("%v", err)
 	}
 	d.Receipts = *receipts
 	received := uint64(0)
 	for i := range d.Receipts.Runs {
 		received += d.Receipts.Runs[i].Count
 	}
-	if d.Count > p.Count() || d.Count != uint64(d.Tree.Len()) || d.Count != runset.Count(d.Runs) || d.Count != received {
-		r.Fail("%d transactions are marked as executed, but only %d are stored", d.Count, p.Count())
-		return
+	if d.Count > s.stored || d.Count != uint64(d.Tree.Len()) || d.Count != runset.Count(d.Runs) || d.Count != received {
+		return d, damaged("%d transactions are marked as executed, but only %d are stored", d.Count, s.stored)
 	}
-	p.Done = d
+	if !s.hasLists {
+		return d, nil
+	}
+
+	if d.Access, err = object.DecodeAccess(s.lists); err != nil {
+		return d, damaged("%v", err)
+	}
+	if lists := d.Access.Lists; len(lists) == 0 || lists[len(lists)-1].Place >= d.Count {
+		return d, damaged("the access lists do not match the %d executed transactions", d.Count)
+	}
+	return d, nil
 }
 
-func readLists(r *object.Reader, d *branch.PendingResult) {
-	lists, err := object.DecodeAccess(r.Bytes(object.MaxAccessBytes))
-	switch {
-	case r.Err() != nil:
-	case err != nil:
-		r.Fail("%v", err)
-	case len(lists.Lists) == 0 || lists.Lists[len(lists.Lists)-1].Place >= d.Count:
-		r.Fail("the access lists do not match the %d executed transactions", d.Count)
-	default:
-		d.Access = lists
-	}
+func damaged(format string, args ...any) error {
+	return fmt.Errorf("%w: %s", wal.ErrDamaged, fmt.Sprintf(format, args...))
 }

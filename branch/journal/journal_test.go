@@ -495,3 +495,24 @@ func TestPoolsKeepTheirTime(t *testing.T) {
 		}
 	}
 }
+
+func TestReplacedResultsDoNotPileUp(t *testing.T) {
+	j, p := New(memfs.New(), "pool"), emptyPool(1)
+	for range 5000 {
+		addTo(p, "t", 1)
+	}
+	for update := range 200 {
+		addTo(p, "t", 1)
+		execute(p, byte(update))
+		p.Done.Receipts = object.Receipts{}
+		for i := range p.Count() { // which makes the result as large as the pool
+			p.Done.Receipts.Add(1, object.Receipt{Cost: i % 2})
+		}
+		_, err := j.Update(load(t, j), p)
+		must.Do(t, err)
+	}
+	c := load(t, j)
+	if !samePool(c.Pending, p) || c.Position.LengthBytes > 2*leastStaleBytes {
+		t.Errorf("the pool has %d transactions in %d bytes", c.Pending.Count(), c.Position.LengthBytes)
+	}
+}

@@ -17,7 +17,7 @@ func (j *Journal) Update(c Contents, p *branch.PendingBatch) (wal.Position, erro
 	var records [][]byte
 	before := c.Pending
 	p.Values = p.Values || object.NameStored(p.Open.Names())
-	fresh := before == nil || c.Sealed != nil || !extends(p, before)
+	fresh := before == nil || c.Sealed != nil || !extends(p, before) || c.isMostlyStale()
 	if fresh {
 		records = append(records, object.AppendHash(wal.Record(2, recordStart), p.Base))
 		before = &branch.PendingBatch{Base: p.Base, Open: object.NewChunkBuilder()}
@@ -49,6 +49,15 @@ func (j *Journal) Update(c Contents, p *branch.PendingBatch) (wal.Position, erro
 		records = append(records, doneRecord(&p.Done))
 	}
 	return j.write(c.Position, fresh, records)
+}
+
+// leastStaleBytes is how much a file may hold in replaced results, whatever its size.
+const leastStaleBytes = 256 << 10
+
+// isMostlyStale reports whether replaced results fill most of the file. A new file then keeps the cost of
+// loading in proportion to the pool, however many updates have made it.
+func (c Contents) isMostlyStale() bool {
+	return c.staleBytes > max(leastStaleBytes, c.Position.LengthBytes*3/4)
 }
 
 // extends reports whether p equals before or only adds to it.
