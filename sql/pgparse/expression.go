@@ -291,10 +291,12 @@ func (p *parser) isTest(left *Expr) *Expr {
 // bracketed reads expressions in brackets, or a query.
 func (p *parser) bracketed() (list []*Expr, q *Query) {
 	p.expect("(")
+	start := p.Pos
 	if p.isQuery() {
 		q = p.query()
 	} else if list = p.expressions(); len(list) == 1 && list[0].Op == Subquery { // x IN ((SELECT ...)) has no list
 		list, q = nil, p.queryFrom(list[0].Query)
+		q.tokens = p.Tokens[start:p.Pos]
 	}
 	p.expect(")")
 	return list, q

@@ -17,7 +17,7 @@ func (p *parser) query() *Query {
 
 	outer, start := len(p.common), p.Pos
 	q := p.queryWith(p.with())
-	q.source = p.Since(start)
+	q.tokens = p.Tokens[start:p.Pos]
 	p.common = p.common[:outer]
 	return q
 }
@@ -45,7 +45,7 @@ func (p *parser) queryWith(common []*CommonTable) *Query {
 
 // queryFrom reads the rest of a query that begins with an operand.
 func (p *parser) queryFrom(first *Query) *Query {
-	first.source = "" // clauses may be added to it
+	first.tokens = nil // clauses may be added to it
 	q := p.intersections(first)
 	for n := 0; p.Is("union", "except"); n++ {
 		p.checkChain(n)

@@ -9,6 +9,8 @@ import (
 	"reflect"
 	"slices"
 	"strings"
+
+	"aergo/sql/lexer"
 )
 
 // Statement is a query or a change of rows.
@@ -77,7 +79,7 @@ type Query struct {
 	WithTies      bool
 	Lock          *Lock
 
-	source string // as it was written, if it is a subquery
+	tokens []lexer.Token // if it is a subquery
 }
 
 // CommonTable is a query that WITH names.
@@ -231,7 +233,7 @@ const (
 )
 
 // IsLike reports whether two nodes do the same. same decides that for the expressions inside them. Queries
-// are alike only if they are written alike.
+// are alike only if they have the same tokens.
 func (e *Expr) IsLike(other *Expr, same func(a, b *Expr) bool) bool {
 	if e.Op != other.Op || e.Text != other.Text || e.N != other.N || !e.Query.isLike(other.Query) || !slices.Equal(e.Names, other.Names) ||
 		!reflect.DeepEqual(e.Type, other.Type) || !slices.EqualFunc(e.Args, other.Args, same) {
@@ -246,7 +248,10 @@ func (e *Expr) IsLike(other *Expr, same func(a, b *Expr) bool) bool {
 }
 
 func (q *Query) isLike(other *Query) bool {
-	return q == other || q != nil && other != nil && q.source != "" && q.source == other.source
+	if q == nil || other == nil || q.tokens == nil {
+		return q == other
+	}
+	return slices.EqualFunc(q.tokens, other.tokens, func(a, b lexer.Token) bool { return a.Text == b.Text || a.Word != "" && a.Word == b.Word })
 }
 
 func (w *Window) isLike(other *Window, same func(a, b *Expr) bool) bool {

@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/jackc/pgx/v5/pgconn"
+	"github.com/jackc/pgx/v5/pgtype"
 )
 
 // Answer is what a server has said to a statement.
@@ -63,7 +64,7 @@ func Ask(ctx context.Context, conn *pgconn.PgConn, st Statement) (a Answer) {
 		a.Columns += fmt.Sprintf(" %s:%d", f.Name, f.DataTypeOID)
 	}
 	for reader.NextRow() {
-		a.Rows = append(a.Rows, formatRow(reader.Values(), st.IsBinary))
+		a.Rows = append(a.Rows, formatRow(reader.Values(), reader.FieldDescriptions(), st.IsBinary))
 	}
 	tag, err := reader.Close()
 	if err != nil {
@@ -77,13 +78,22 @@ func Ask(ctx context.Context, conn *pgconn.PgConn, st Statement) (a Answer) {
 	return a
 }
 
-func formatRow(values [][]byte, isBinary bool) string {
+// hasNullFlag reports whether the binary format of a type is that of an array. Its second word says that the
+// array may hold NULL, which Postgres also says of some that hold none. The elements tell whether it does.
+func hasNullFlag(oid uint32) bool {
+	return slices.Contains([]uint32{pgtype.Int4ArrayOID, pgtype.Int8ArrayOID, pgtype.NumericArrayOID, pgtype.TextArrayOID}, oid)
+}
+
+func formatRow(values [][]byte, fields []pgconn.FieldDescription, isBinary bool) string {
 	cells := make([]string, len(values))
 	for i, v := range values {
 		switch {
 		case v == nil:
 			cells[i] = "∅"
 		case isBinary:
+			if hasNullFlag(fields[i].DataTypeOID) && len(v) >= 8 {
+				v = slices.Concat(v[:4], v[8:])
+			}
 			// The sign of a NaN depends on the processor.
 			cells[i] = strings.NewReplacer("fff8000000000000", "7ff8000000000000", "ffc00000", "7fc00000").Replace(fmt.Sprintf("%x", v))
 		default:

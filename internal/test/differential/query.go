@@ -231,7 +231,6 @@ func (g *generator) selection(types []*symbol, outer []column) string {
 // group returns GROUP BY and HAVING, the keys of the groups, and the scope of the items.
 func (g *generator) group(rows scope) (clauses string, keys []string, groups scope) {
 	groups = scope{outer: rows.outer, depth: 1, isFlat: true, isGrouped: true}
-	rows.isFlat = true
 	for range g.IntN(3) {
 		c := pick(g, rows.columns)
 		if !c.of.isComparable() {
@@ -244,6 +243,7 @@ func (g *generator) group(rows scope) (clauses string, keys []string, groups sco
 		groups.columns, keys = append(groups.columns, c), append(keys, c.name)
 	}
 
+	rows.isFlat = true
 	if keys != nil {
 		clauses = " GROUP BY " + list(keys)
 	}
