@@ -100,7 +100,15 @@ type Request struct {
 	Values      []int // the positions in a row that have to be set
 	Terms       []Term
 	IsBackwards bool
-	IsVarying   bool // each search names a revision
+	IsVarying   bool   // each search names a revision
+	Sieve       *Sieve // may be nil
+}
+
+// Sieve tells by one column which rows are still wanted, so that a table need not decode the others. A table
+// may ignore it.
+type Sieve struct {
+	Column int // among the request's Values
+	Admits func(v pgtype.Value) bool
 }
 
 // Search calls yield with the rows that may satisfy the terms, given their values, until yield returns false.

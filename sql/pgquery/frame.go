@@ -64,8 +64,11 @@ func (all frames) save(a *account) []value {
 	n := 0
 	for _, f := range all {
 		n += len(f.read)
+		if f.tracksPresence {
+			n++
+		}
 	}
-	saved := make([]value, 0, n)
+	saved := a.newRow(n)
 	for _, f := range all {
 		for _, at := range f.read {
 			saved = append(saved, f.row[at])

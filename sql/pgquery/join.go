@@ -16,6 +16,7 @@ type join struct {
 	conditions []*expr
 
 	order     []orderTerm // that the rows should have, if that costs nothing
+	cutoff    *cutoff     // of the sort that follows, if that takes the rows as they are
 	isPlanned bool
 	isOrdered bool    // they have it
 	tests     []*expr // the conditions that no step affects

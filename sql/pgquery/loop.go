@@ -23,9 +23,11 @@ type cache struct {
 // matches are saved rows, which can be found by a key.
 type matches struct {
 	rows [][]value
-	keys *rowSet   // nil if there are none
-	by   [][]int32 // the indexes of the rows that have each key
-	all  []int32
+	keys *rowSet // nil if there are none
+
+	// The rows with one key form a list, in the order of their arrival. Without keys, all rows form one list.
+	lists []struct{ first, last int32 }
+	next  []int32 // by row; -1 at the end of a list
 }
 
 // add saves the rows of some frames, unless a key is NULL and isNeeded is false.
@@ -36,16 +38,21 @@ func (m *matches) add(saved frames, key []value, a *account, isNeeded bool) {
 	}
 	at := int32(len(m.rows))
 	m.rows = append(m.rows, saved.save(a))
-	switch {
-	case m.keys == nil:
-		m.all = append(m.all, at)
-	case !isNull:
-		n, isNew := m.keys.add(key)
-		if isNew {
-			m.by = append(m.by, nil)
-		}
-		m.by[n] = append(m.by[n], at)
+	m.next = append(m.next, -1)
+	if isNull {
+		return
 	}
+
+	n := 0
+	if m.keys != nil {
+		n, _ = m.keys.add(key)
+	}
+	if n == len(m.lists) {
+		m.lists = append(m.lists, struct{ first, last int32 }{at, at})
+		return
+	}
+	m.next[m.lists[n].last] = at
+	m.lists[n].last = at
 }
 
 func newMatches(keys []*expr, a *account) matches {
@@ -55,14 +62,16 @@ func newMatches(keys []*expr, a *account) matches {
 	return matches{keys: newRowSet(typesOf(keys), a)}
 }
 
-func (m *matches) find(key []value) []int32 {
-	if m.keys == nil {
-		return m.all
+// find returns the index of the first row with a key, or -1.
+func (m *matches) find(key []value) int32 {
+	n, ok := 0, m.lists != nil
+	if m.keys != nil {
+		n, ok = m.keys.find(key)
 	}
-	if n, ok := m.keys.find(key); ok {
-		return m.by[n]
+	if !ok {
+		return -1
 	}
-	return nil
+	return m.lists[n].first
 }
 
 // keptRowBytes is a guess at what a row takes in a hash.
@@ -140,7 +149,7 @@ func (j *join) runFrom(i int, yield func() bool) bool {
 	}
 	if s.isKept {
 		s.values = evalAll(s.values, s.probes)
-		for _, at := range s.kept.find(s.values) {
+		for at := s.kept.find(s.values); at >= 0; at = s.kept.next[at] {
 			c.tick()
 			s.frames.restore(s.kept.rows[at])
 			if passes(s.others) && !j.runFrom(i+1, yield) {
@@ -161,14 +170,31 @@ func (j *join) runFrom(i int, yield func() bool) bool {
 		return s.full.run(c, proceed)
 	}
 	if s.search == nil && s.table != nil {
-		s.search = s.open(s.terms)
+		r := s.request(s.terms)
+		r.Sieve = j.sieve()
+		s.search = s.table.Open(r)
 	}
 	s.spent += searchCost + s.Rows*s.rowCost()
 	return s.read(s.search, s.args, proceed)
 }
 
-func (s *step) open(terms []Term) Search {
-	return s.table.Open(Request{Values: s.frame.read, Terms: terms, IsBackwards: s.isBackwards, IsVarying: s.revision != nil})
+func (s *step) request(terms []Term) Request {
+	return Request{Values: s.frame.read, Terms: terms, IsBackwards: s.isBackwards, IsVarying: s.revision != nil}
+}
+
+// sieve returns a test for the rows of a lone table that a sort would ignore, or nil. Leaving out a row must
+// not hide an error, so all conditions have to be plain comparisons.
+func (j *join) sieve() *Sieve {
+	s := j.steps[0]
+	if j.cutoff == nil || len(j.steps) > 1 || j.order[0].frame != s.frame || j.order[0].at >= len(s.columns) {
+		return nil
+	}
+	for _, x := range s.tests {
+		if !slices.Contains(s.sources, x) || x.comparison.isImplied {
+			return nil
+		}
+	}
+	return &Sieve{Column: j.order[0].at, Admits: j.cutoff.admits}
 }
 
 // read sets the step's frame to each row of its source.
@@ -218,7 +244,7 @@ func (s *step) keep(c *compiler) {
 				terms, args = append(terms, s.terms[i]), append(args, x)
 			}
 		}
-		search = s.open(terms)
+		search = s.table.Open(s.request(terms))
 	}
 
 	s.kept = newMatches(s.keys, s.account)
@@ -289,7 +315,7 @@ func (f *fullJoin) run(c *compiler, yield func() bool) bool {
 	more := f.left.run(func() bool {
 		hasMatch := false
 		key = evalAll(key, f.probes)
-		for _, at := range right.find(key) {
+		for at := right.find(key); at >= 0; at = right.next[at] {
 			c.tick()
 			f.rightFrames.restore(right.rows[at])
 			if !passes(f.conditions) {

@@ -2,7 +2,6 @@ package pgquery
 
 import (
 	"cmp"
-	"slices"
 
 	"aergo/sql/pgparse"
 	"aergo/sql/pgtype"
@@ -77,6 +76,22 @@ func (m *memory) close() {
 type account struct {
 	memory *memory
 	bytes  int64
+	slab   []value // the free part of the block from which newRow cuts rows
+}
+
+// maxSlabValues bounds a block of rows.
+const maxSlabValues = 1024
+
+// newRow returns an empty row with room for n values. Rows that are made in turn lie side by side, which makes
+// them cheaper to allocate and to read again. One of them holds on to its neighbours, so all have to be
+// dropped together.
+func (a *account) newRow(n int) []value {
+	if len(a.slab) < n || a.slab == nil {
+		a.slab = make([]value, max(n, min(int(a.bytes)/valueBytes/8, maxSlabValues)))
+	}
+	row := a.slab[:0:n]
+	a.slab = a.slab[n:]
+	return row
 }
 
 func (c *compiler) newAccount() *account { return &account{memory: &c.memory} }
@@ -89,12 +104,12 @@ func (a *account) charge(n int) {
 // keep returns a copy of a row, and charges it.
 func (a *account) keep(row []value) []value {
 	a.charge(rowBytes(row))
-	return slices.Clone(row)
+	return append(a.newRow(len(row)), row...)
 }
 
 func (a *account) release() {
 	a.memory.usedBytes -= a.bytes
-	a.bytes = 0
+	a.bytes, a.slab = 0, nil
 }
 
 func rowBytes(row []value) int {
@@ -111,17 +126,35 @@ func rowBytes(row []value) int {
 type rowSet struct {
 	types   []pgtype.Type
 	numbers map[string]int
+	byValue map[int64]int // instead, for the rows that are one integer
 	account *account
 	key     []byte
 }
 
 func newRowSet(types []pgtype.Type, a *account) *rowSet {
-	return &rowSet{types: types, numbers: map[string]int{}, account: a}
+	s := &rowSet{types: types, numbers: map[string]int{}, account: a}
+	if len(types) == 1 && isInteger(types[0]) {
+		s.byValue = map[int64]int{}
+	}
+	return s
+}
+
+// integerOf returns the key of a row in byValue, and reports whether the row belongs there.
+func (s *rowSet) integerOf(row []value) (int64, bool) {
+	if s.byValue == nil {
+		return 0, false
+	}
+	n, ok := row[0].(int64)
+	return n, ok
 }
 
 // find returns the number of a row, and whether the set has the row.
 func (s *rowSet) find(row []value) (int, bool) {
 	s.key = s.key[:0]
+	if integer, ok := s.integerOf(row); ok {
+		n, ok := s.byValue[integer]
+		return n, ok
+	}
 	for i, t := range s.types {
 		s.key = pgtype.AppendKey(s.key, t, row[i])
 	}
@@ -135,7 +168,11 @@ func (s *rowSet) add(row []value) (n int, isNew bool) {
 		return n, false
 	}
 	s.account.charge(entryBytes + len(s.key))
-	n = len(s.numbers)
-	s.numbers[string(s.key)] = n
+	n = len(s.numbers) + len(s.byValue)
+	if integer, ok := s.integerOf(row); ok {
+		s.byValue[integer] = n
+	} else {
+		s.numbers[string(s.key)] = n
+	}
 	return n, true
 }

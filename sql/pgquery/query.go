@@ -262,7 +262,7 @@ func (c *compiler) orderRows(r *relation, q *pgparse.Query, outer *scope) *relat
 
 	window := c.rowWindow(q, outer, keys)
 	if keys != nil {
-		r.run = c.sort(r.run, keys, window)
+		r.run = c.sort(r.run, &cutoff{keys: keys}, window)
 	}
 	r.run = window.apply(r.run)
 	return r

@@ -203,13 +203,17 @@ func keepFirsts(run rowFunc, keys []sortKey) rowFunc {
 
 // sortOutputs sorts the rows, unless the join can read them in that order.
 func (c *compiler) sortOutputs(s *selection, run rowFunc, keys []sortKey, window rowWindow, isPlain bool) rowFunc {
-	sorted := c.sort(run, keys, window)
+	by := &cutoff{keys: keys}
+	sorted := c.sort(run, by, window)
 	if !isPlain || slices.ContainsFunc(keys, func(k sortKey) bool { return s.outputs[k.at].frame == nil }) {
 		return sorted
 	}
 	for _, k := range keys {
 		x := s.outputs[k.at]
 		s.from.order = append(s.from.order, orderTerm{x.frame, x.at, k.isDescending})
+	}
+	if window.limit != nil && !slices.ContainsFunc(s.outputs, func(x *expr) bool { return x.frame == nil }) {
+		s.from.cutoff = by
 	}
 	return func(yield func([]value) bool) bool {
 		s.from.plan()

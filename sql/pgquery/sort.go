@@ -2,10 +2,15 @@ package pgquery
 
 import (
 	"cmp"
+	"encoding/binary"
+	"math"
 	"slices"
+	"strings"
 
 	"aergo/sql/pgparse"
 	"aergo/sql/pgtype"
+	"aergo/sql/pgtype/datetime"
+	"aergo/sql/pgtype/numeric"
 )
 
 // sortKey is a position in rows to sort by.
@@ -13,10 +18,11 @@ type sortKey struct {
 	at                       int
 	compare                  func(a, b value) int
 	isDescending, nullsFirst bool
+	isPadded                 bool // spaces at the end do not count
 }
 
 func newSortKey(at int, t pgtype.Type, term pgparse.Term) sortKey {
-	return sortKey{at, must(pgtype.Comparer(t)), term.Descending, term.NullsFirst}
+	return sortKey{at, must(pgtype.Comparer(t)), term.Descending, term.NullsFirst, t == pgtype.BPChar}
 }
 
 func (k *sortKey) order(a, b value) int {
@@ -34,6 +40,53 @@ func (k *sortKey) order(a, b value) int {
 	return k.compare(a, b)
 }
 
+const signBit = 1 << 63
+
+// abbreviate returns a number for a value. If the numbers of two values differ, they are in the order of the
+// values.
+func (k *sortKey) abbreviate(v value) uint64 {
+	var n uint64
+	switch v := v.(type) {
+	case nil:
+		if k.nullsFirst {
+			return 0
+		}
+		return math.MaxUint64
+	case int64:
+		n = uint64(v) ^ signBit
+	case datetime.Date:
+		n = uint64(v) ^ signBit
+	case datetime.Timestamp:
+		n = uint64(v) ^ signBit
+	case string:
+		if k.isPadded {
+			v = strings.TrimRight(v, " ")
+		}
+		var first [8]byte
+		copy(first[:], v)
+		n = binary.BigEndian.Uint64(first[:])
+	case numeric.Number:
+		n = abbreviateFloat(v.Float())
+	case float64:
+		n = abbreviateFloat(v)
+	}
+	if k.isDescending {
+		return ^n
+	}
+	return n
+}
+
+// abbreviateFloat returns bits that sort as floats do, with NaN last.
+func abbreviateFloat(f float64) uint64 {
+	switch {
+	case math.IsNaN(f):
+		return math.MaxUint64
+	case f < 0:
+		return ^math.Float64bits(f)
+	}
+	return math.Float64bits(f) | signBit // which -0 has already
+}
+
 func compareRows(keys []sortKey, a, b []value) int {
 	for i := range keys {
 		k := &keys[i]
@@ -46,15 +99,40 @@ func compareRows(keys []sortKey, a, b []value) int {
 
 // sortedOrder returns the indexes of rows in the order of the keys. Equal rows keep their order.
 func (c *compiler) sortedOrder(rows [][]value, keys []sortKey) []int32 {
-	order := make([]int32, len(rows))
-	for i := range order {
-		order[i] = int32(i)
+	// Most comparisons need only the entries, which lie side by side in memory.
+	type entry struct {
+		first, second uint64
+		at            int32
 	}
-	if len(keys) > 0 {
-		slices.SortFunc(order, func(a, b int32) int {
-			c.tick()
-			return cmp.Or(compareRows(keys, rows[a], rows[b]), int(a-b))
-		})
+	entries := make([]entry, len(rows))
+	isExact := true // rows with the same first number have the same first value
+	for i, row := range rows {
+		e := &entries[i]
+		e.at = int32(i)
+		if len(keys) > 0 {
+			v := row[keys[0].at]
+			_, isInteger := v.(int64)
+			e.first = keys[0].abbreviate(v)
+			isExact = isExact && (v == nil || isInteger && e.first != 0 && e.first != math.MaxUint64)
+		}
+		if len(keys) > 1 && isExact {
+			e.second = keys[1].abbreviate(row[keys[1].at])
+		}
+	}
+	slices.SortFunc(entries, func(a, b entry) int {
+		c.tick()
+		switch {
+		case a.first != b.first:
+			return cmp.Compare(a.first, b.first)
+		case a.second != b.second && isExact:
+			return cmp.Compare(a.second, b.second)
+		}
+		return cmp.Or(compareRows(keys, rows[a.at], rows[b.at]), int(a.at-b.at))
+	})
+
+	order := make([]int32, len(rows))
+	for i, e := range entries {
+		order[i] = e.at
 	}
 	return order
 }
@@ -67,28 +145,40 @@ func (c *compiler) sortRows(rows [][]value, keys []sortKey) [][]value {
 	return sorted
 }
 
+// cutoff is the last row that a sort with a LIMIT still needs.
+type cutoff struct {
+	keys  []sortKey
+	worst []value // nil while all rows are needed
+}
+
+// admits reports whether a row may be needed, given its value for the first key.
+func (t *cutoff) admits(v value) bool {
+	return t.worst == nil || t.keys[0].order(v, t.worst[t.keys[0].at]) <= 0
+}
+
 // sort sorts rows. If a window needs only the first n of them, it keeps about 2n at a time: whenever it has
 // that many it drops the worse half, and from then on ignores rows that come after the nth.
-func (c *compiler) sort(run rowFunc, keys []sortKey, window rowWindow) rowFunc {
+func (c *compiler) sort(run rowFunc, by *cutoff, window rowWindow) rowFunc {
+	keys := by.keys
 	return func(yield func([]value) bool) bool {
 		kept := c.newAccount()
 		defer kept.release()
 		needed := max(window.needed(), 1)
 		var rows [][]value
-		var worst []value
+		by.worst = nil
 
 		run(func(row []value) bool {
-			if worst != nil && compareRows(keys, row, worst) >= 0 {
+			if by.worst != nil && compareRows(keys, row, by.worst) >= 0 {
 				return true
 			}
 			rows = append(rows, kept.keep(row))
 			if len(rows)/2 > needed {
 				rows = c.sortRows(rows, keys)[:needed:needed]
-				worst = rows[needed-1]
 				kept.release()
-				for _, row := range rows {
-					kept.charge(rowBytes(row))
+				for i, row := range rows {
+					rows[i] = kept.keep(row)
 				}
+				by.worst = rows[needed-1]
 			}
 			return true
 		})

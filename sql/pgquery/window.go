@@ -215,8 +215,9 @@ type partition struct {
 func (w *windowCall) compute(c *compiler, inputs [][]value, order []int32, kept *account) []value {
 	results := make([]value, len(inputs))
 	w.frame.evaluateOffsets()
+	p := &partition{account: c.newAccount()}
 	for len(order) > 0 {
-		p := &partition{account: c.newAccount()}
+		*p = partition{rows: p.rows[:0], peers: p.peers[:0], starts: p.starts[:0], account: p.account}
 		for i, at := range order {
 			if i > 0 && compareRows(w.keys[:w.partition], p.rows[0], inputs[at]) != 0 {
 				break

@@ -299,6 +299,9 @@ func (s *search) readRows(yield func([]pgtype.Value) bool) (more bool, err error
 			return err == nil, err
 		}
 		for i := range b.Len() {
+			if s.Sieve != nil && !s.isAdmitted(b, i) {
+				continue
+			}
 			if err := s.decodeRow(b, i); err != nil {
 				return false, err
 			}
@@ -307,6 +310,17 @@ func (s *search) readRows(yield func([]pgtype.Value) bool) (more bool, err error
 			}
 		}
 	}
+}
+
+// isAdmitted reports whether a row passes the sieve. A value that is hard to decode does.
+func (s *search) isAdmitted(b *columnar.Batch, i int) bool {
+	f := s.fieldOf(s.Sieve.Column)
+	enc := b.Columns[f].At(i)
+	if value.IsLong(enc) {
+		return true
+	}
+	v, ok := s.memos[f].decode(s.table.columns[s.Sieve.Column].Type, enc)
+	return !ok || s.Sieve.Admits(v)
 }
 
 func (s *search) decodeRow(b *columnar.Batch, i int) error {
