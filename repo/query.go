@@ -6,6 +6,7 @@ import (
 
 	"aergo/ops/query"
 	rowkey "aergo/repo/state/key"
+	"aergo/sql/pgtable"
 	"aergo/sql/sqledit"
 	"aergo/sql/sqlquery"
 	"aergo/table"
@@ -206,6 +207,11 @@ type querySource struct{ *Repo }
 
 // Reader implements sqlquery.Source.
 func (s querySource) Reader() *query.Reader { return query.NewReader(s.in) }
+
+// PostgresView implements sqlquery.Source.
+func (querySource) PostgresView(ctx context.Context, req sqlquery.ViewRequest) (*sqlquery.Builtin, error) {
+	return pgtable.ReadView(ctx, req)
+}
 
 // History implements sqlquery.Source.
 func (s querySource) History(ctx context.Context, tableName, key, at string, fn func(query.Change) error) error {

@@ -2,7 +2,6 @@ package edit
 
 import (
 	"context"
-	"errors"
 	"slices"
 
 	"aergo/branch"
@@ -141,52 +140,6 @@ func (d *Draft) IsUnaffected(before, now query.Snapshot) (bool, error) {
 	}
 	is, err := now.Tree.GetAll(d.ctx, keys, workers)
 	return slices.EqualFunc(was, is, func(a, b []byte) bool { return (a == nil) == (b == nil) && string(a) == string(b) }), err
-}
-
-// WriteTo replays the recorded writes on s. If asOne is set, the row changes between two schema changes form
-// one transaction. split reports that there were too many for that, and that they were written as requested
-// instead.
-func (d *Draft) WriteTo(s *Script, asOne bool) (split bool, err error) {
-	asOne = asOne || d.defersReferences
-	var rows [][]table.Spec
-	flush := func() error {
-		defer func() { rows = nil }()
-		if asOne && len(rows) > 1 && !slices.ContainsFunc(rows, func(specs []table.Spec) bool { return specs[0].Call != nil }) {
-			if err := writeAsOne(s, rows); !errors.Is(err, table.ErrTooManyOps) {
-				return err
-			}
-			split = true
-		}
-		for _, specs := range rows {
-			if err := s.Write(specs); err != nil {
-				return err
-			}
-		}
-		return nil
-	}
-
-	for _, t := range d.levels {
-		for _, req := range t.schemas {
-			if err := flush(); err != nil {
-				return false, err
-			}
-			if _, err := s.ChangeSchema(req); err != nil {
-				return false, err
-			}
-		}
-		rows = append(rows, t.rows...)
-	}
-	err = flush()
-	return split, err
-}
-
-// writeAsOne writes several transactions as one. It fails early if there are clearly too many, to avoid
-// copying them all.
-func writeAsOne(s *Script, all [][]table.Spec) error {
-	if len(all) > table.MaxOps {
-		return table.ErrTooManyOps
-	}
-	return s.Write(slices.Concat(all...))
 }
 
 // Close returns the pending transactions of a draft that has no savepoints, and their encoded chunks.

@@ -13,7 +13,6 @@ import (
 	"aergo/ops/query"
 	"aergo/repo/state"
 	rowkey "aergo/repo/state/key"
-	"aergo/table/normalize"
 )
 
 const (
@@ -106,8 +105,12 @@ func (s *duplicateSearch) add(k []byte) error {
 	if err != nil || len(comps) == 1 && comps[0].Type() == rowkey.TypeInt && !texts {
 		return err
 	}
+	spelling, err := s.keys.Spelling(name)
+	if err != nil {
+		return err
+	}
 	from := len(s.others)
-	for _, other := range normalize.KeyVariants(comps) {
+	for _, other := range spelling.Variants(comps) {
 		if other[0].Type() == rowkey.TypeText && !texts || other[0].Type() == rowkey.TypeInt && !integers {
 			continue
 		}

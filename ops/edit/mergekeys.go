@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"aergo/branch"
+	"aergo/format/keyless"
 	"aergo/internal/hint"
 	"aergo/internal/problem"
 	"aergo/merge"
@@ -304,11 +305,32 @@ func (k *keySetter) setKeys(onBranch object.Hash, head branch.Block, isMerged bo
 		if err := changeSchema(k.ctx, change, on, tree, SchemaChange{Table: t.table, Key: names}, new(SchemaChangeResult)); err != nil {
 			return head, k.explainMisfits(&t, names, err)
 		}
+		if isMerged && t.dropsGeneratedKey() {
+			if err := k.dropGeneratedKey(change, on, t.table); err != nil {
+				return head, err
+			}
+		}
 	}
 	if p.Count() == 0 {
 		return head, nil
 	}
 	return k.seal(onBranch, head, p, message)
+}
+
+// dropsGeneratedKey reports whether a side has replaced the generated key by other columns, and dropped it.
+// The merge has to bring that column back for a while.
+func (t *keyChange) dropsGeneratedKey() bool {
+	_, inOurs := t.ours.Column(keyless.Column)
+	_, inTheirs := t.theirs.Column(keyless.Column)
+	return keyless.Is(t.base) && (!inOurs || !inTheirs)
+}
+
+func (k *keySetter) dropGeneratedKey(change *plumbing.Change, on Base, tableName string) error {
+	tree, err := k.ledger.PendingState(k.ctx, on.Pending, on.Head)
+	if err != nil {
+		return err
+	}
+	return changeSchema(k.ctx, change, on, tree, SchemaChange{Table: tableName, Drop: []string{keyless.Column}}, new(SchemaChangeResult))
 }
 
 // explainMisfits returns the error of a merge whose rows could not be moved to the given key. The user has

@@ -13,7 +13,6 @@ import (
 	"aergo/repo/state"
 	rowkey "aergo/repo/state/key"
 	"aergo/table"
-	"aergo/table/normalize"
 	"aergo/table/value"
 )
 
@@ -134,7 +133,7 @@ func (s *Normalizer) normalizeOp(spec *table.Spec, touched map[string]touchedRow
 	}
 	isNew := !exists
 	if touched != nil {
-		row := spec.Table + "\x00" + normalize.CanonicalKey(key)
+		row := spec.Table + "\x00" + query.SpellingOf(schema).Canonical(key)
 		if exists {
 			row = spec.Table + "\x00" + string(rowkey.Append(nil, key...)) // two existing rows may be spellings of the same key
 		}

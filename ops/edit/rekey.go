@@ -8,7 +8,9 @@ import (
 	"strings"
 
 	"aergo/format"
+	"aergo/format/keyless"
 	"aergo/internal/hint"
+	"aergo/ops/query"
 	"aergo/repo/editions"
 	rowkey "aergo/repo/state/key"
 	"aergo/table"
@@ -90,6 +92,22 @@ func (ch *schemaChanger) rekey() ([][]table.Spec, error) {
 	return ch.moveRows(old)
 }
 
+// declareGeneratedKey gives the table the column of generated keys, if the request makes that its key. If the
+// table has had the column before, it returns with its values, so that rows get their former keys.
+func (ch *schemaChanger) declareGeneratedKey() error {
+	if _, has := ch.next.Column(keyless.Column); has || !keyless.Is(ch.req.Key) || ch.next.IsOpen() {
+		return nil
+	}
+	c := table.Column{Name: keyless.Column, ID: ch.next.NewID(keyless.Column), Type: value.TypeText, Position: ch.next.Next()}
+	at := slices.IndexFunc(ch.next.Dropped, func(c table.Column) bool { return c.Name == keyless.Column })
+	if at >= 0 {
+		c = ch.next.Dropped[at]
+		c.Dropped = false
+	}
+	ch.next = ch.next.With(c)
+	return nil
+}
+
 // fieldOf returns the name under which rows store a column.
 func (ch *schemaChanger) fieldOf(name string) string {
 	if c, ok := ch.next.Column(name); ok {
@@ -104,6 +122,10 @@ func (ch *schemaChanger) moveRows(old []string) ([][]table.Spec, error) {
 	var bad misfits
 	taken := map[string][]rowkey.Component{}
 	oldKeys := map[string]bool{}
+	spelling := query.SpellingOf(ch.next)
+	if keyless.Is(ch.req.Key) {
+		ch.nextKey = keyless.KeysAfter("")
+	}
 	err := ch.eachRow(func(tuple, row []byte) error {
 		comps, err := rowkey.Decode(tuple)
 		if err != nil {
@@ -114,7 +136,7 @@ func (ch *schemaChanger) moveRows(old []string) ([][]table.Spec, error) {
 			bad.add(tuple, nil)
 			return nil
 		}
-		canonical := normalize.CanonicalKey(key)
+		canonical := spelling.Canonical(key)
 		if other, twice := taken[canonical]; twice {
 			return hint.With(fmt.Errorf("table %s: %w: rows %s and %s would have the same key, %s",
 				ch.req.Table, ErrColumns, keytext.Format(other), keytext.Format(comps), keytext.Format(key)),
@@ -179,6 +201,10 @@ func (ch *schemaChanger) rekeyRow(
 		}
 		field := ch.fieldOf(name)
 		at := slices.IndexFunc(fields, func(f value.Field) bool { return f.Name == field })
+		if at < 0 && ch.nextKey != nil {
+			key = append(key, rowkey.Text(ch.nextKey()))
+			continue
+		}
 		if at < 0 {
 			return nil, nil, false
 		}
@@ -216,12 +242,13 @@ func (ch *schemaChanger) mergeKeys() ([][]table.Spec, error) {
 	first := map[string][]byte{}
 	groups := map[string][][]byte{}
 	var order []string
+	spelling := query.SpellingOf(ch.next)
 	err := ch.eachRow(func(tuple, _ []byte) error {
 		comps, err := rowkey.Decode(tuple)
 		if err != nil {
 			return err
 		}
-		canonical := normalize.CanonicalKey(comps)
+		canonical := spelling.Canonical(comps)
 		one, seen := first[canonical]
 		if !seen {
 			first[canonical] = slices.Clone(tuple)

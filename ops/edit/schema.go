@@ -85,6 +85,7 @@ func ChangeSchema(ctx context.Context, r *plumbing.Repository, req SchemaChange)
 
 // changeSchema adds the transactions for req to on.Pending, whose state is tree.
 func changeSchema(ctx context.Context, c *plumbing.Change, on Base, tree state.Tree, req SchemaChange, out *SchemaChangeResult) error {
+	tree = tree.Cached(state.NewCache(on.Ledger.Objects, authorCacheBytes))
 	overlay := branch.NewOverlay(ctx, on.Ledger.Runtime, tree)
 	writer, err := newSpecWriter(ctx, c, on, tree, overlay)
 	if err != nil {
@@ -122,6 +123,7 @@ type schemaChanger struct {
 	retyped []string               // columns whose values must be checked
 	dates   map[string]*dateColumn // the retyped columns that become dates
 	moving  map[string]bool        // encoded keys of the rows that move to a new key
+	nextKey func() string          // for rows that move to generated keys and have none yet
 	out     *SchemaChangeResult
 	write   func(i int, specs []table.Spec) (bool, error)
 }
@@ -132,6 +134,7 @@ func (ch *schemaChanger) run() error {
 		ch.renameColumns,
 		ch.dropColumns,
 		ch.declareColumns,
+		ch.declareGeneratedKey,
 		ch.setCounters,
 		ch.reorder,
 		ch.inferDateLayouts,

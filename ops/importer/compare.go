@@ -66,7 +66,7 @@ func (c *comparison) compareExisting(ctx context.Context, t *Table, check func()
 		if more && bytes.Equal(at.tuple, r.Tuple) {
 			return c.compareRow(r.Tuple, r.Data, &at)
 		}
-		if i, ok := c.file.keys().findVariant(r.Tuple); ok {
+		if i, ok := c.file.keys().findVariant(r.Tuple); ok && !c.file.isOtherRow(t.Schema, i, r.Tuple) {
 			strays = append(strays, row{i, bytes.Clone(r.Tuple), bytes.Clone(r.Data)})
 		} else if !c.isPart {
 			return c.emitChange(format.Change{Tuple: r.Tuple, Removed: true}, r.Data, nil)

@@ -223,7 +223,7 @@ func (im *importer) checkKeys(ctx context.Context, c *comparison) error {
 	}
 
 	for _, two := range im.file.keys().doubled {
-		if !c.seen[two[0]] || !c.seen[two[1]] {
+		if (!c.seen[two[0]] || !c.seen[two[1]]) && !im.file.isOtherRow(im.before.Schema, two[0], im.file.tuples()[two[1]]) {
 			return im.file.Rows.DuplicateKeyError(two[0], two[1])
 		}
 	}

@@ -5,6 +5,7 @@ import (
 
 	"aergo/format"
 	"aergo/ops/importer/change"
+	"aergo/ops/query"
 	"aergo/repo/state/key"
 	"aergo/table"
 	"aergo/table/normalize"
@@ -63,6 +64,13 @@ func (m *keyMatcher) findVariant(tuple []byte) (i int, ok bool) {
 		}
 	}
 	return 0, false
+}
+
+// isOtherRow reports whether a table tells the key of the file's row i from another spelling of that key.
+func (f File) isOtherRow(schema *table.Schema, i int, tuple []byte) bool {
+	own, _ := key.Decode(f.rowAt(i, true).tuple) // findVariant has decoded both
+	other, _ := key.Decode(tuple)
+	return query.SpellingOf(schema).TellsApart(own, other)
 }
 
 // hasTypes reports whether the parts of a key have the types that the file's have.

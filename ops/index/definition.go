@@ -23,6 +23,7 @@ const (
 	Declared   Origin = "index"
 	Unique     Origin = "unique"
 	References Origin = "references"
+	Key        Origin = "key"
 )
 
 // Definition is an index of a table.
@@ -70,6 +71,17 @@ func Of(name string, s *table.Schema) []Definition {
 		}
 	}
 	return all
+}
+
+// OfKey returns an index on the key columns of a table. It serves keys that are stored as texts which do not
+// sort as their values do, such as decimals. Nobody declares it: the first search makes it.
+func OfKey(name string, s *table.Schema) Definition {
+	d := Definition{Table: name, Name: string(Key), Origin: Key, Columns: s.Key}
+	for part, column := range s.Key {
+		c, _ := s.Column(column)
+		d.fields = append(d.fields, columnar.Field{InKey: true, Part: part, Type: c.Type})
+	}
+	return d
 }
 
 // version changes whenever files or entries are written in another way. Those of other versions are not

@@ -49,7 +49,11 @@ func (k *KeyFinder) Find(tableName string, comps []rowkey.Component) ([]rowkey.C
 	isText := comps[0].Type() == rowkey.TypeText
 	if kinds.rows || kinds.odd || isText && kinds.integers || !isText && kinds.texts ||
 		len(comps) > 1 || !normalize.IsCanonicalKey(rowkey.Append(nil, comps...)) {
-		others = normalize.KeyVariants(comps)
+		spelling, err := k.Spelling(tableName)
+		if err != nil {
+			return nil, false, err
+		}
+		others = spelling.Variants(comps)
 	}
 	for _, other := range others {
 		if !kinds.has(other[0]) {
@@ -66,6 +70,12 @@ func (k *KeyFinder) Find(tableName string, comps []rowkey.Component) ([]rowkey.C
 		kinds.integers = kinds.integers || comps[0].Type() == rowkey.TypeInt
 	}
 	return comps, false, err
+}
+
+// Spelling returns the spelling of a table's keys.
+func (k *KeyFinder) Spelling(tableName string) (KeySpelling, error) {
+	schema, err := k.schemas.Of(tableName)
+	return SpellingOf(schema), err
 }
 
 func (k *KeyFinder) has(tableName string, comps []rowkey.Component) (bool, error) {

@@ -72,14 +72,18 @@ func (q *Reader) Table(ctx context.Context, name, rev string) (*TableReader, err
 	if err := CheckCanRead(ctx, q.r, name, rev); err != nil {
 		return nil, err
 	}
-	id, err := s.Schemas(ctx).CurrentTableID(name)
+	schemas := s.Schemas(ctx)
+	schemas.parse = plumbing.Shared(q.r, newSchemaCache).parse
+	id, err := schemas.CurrentTableID(name)
 	if err != nil {
 		return nil, err
 	}
-	if err := CheckTable(ctx, s.Tree, id); err != nil {
-		return nil, err
+	schema, err := schemas.Named(id)
+	if schema == nil || len(schema.Columns)+len(schema.Key) == 0 {
+		if err := CheckTable(ctx, s.Tree, id); err != nil {
+			return nil, err
+		}
 	}
-	schema, err := SchemaIn(ctx, s, id)
 	prefix := rowkey.TablePrefix(id)
 	return &TableReader{
 		Name: name, Schema: schema, Erasures: q.erasures, in: q.r, tree: s.Tree, id: id, prefix: prefix, end: rowkey.PrefixEnd(prefix),
@@ -97,7 +101,7 @@ func (q *Reader) ReadValue(ctx context.Context, enc []byte) ([]byte, error) {
 // TableReader is a table at a revision.
 type TableReader struct {
 	Name   string
-	Schema *table.Schema // nil if there is none
+	Schema *table.Schema // nil if there is none; shared with other readers
 	// Erasures are those that its rows are sure to follow. What is worked out from them is of no use under
 	// others.
 	Erasures *erasure.Set

@@ -5,7 +5,7 @@
 // each folder of a repository has one counter for a sequence, and all its branches draw from that counter.
 //
 // Folders cannot ask each other, so they count in different places. The folder in which the sequence was
-// created counts from its start, unless it is a clone. Every other folder, including a copy or a restored
+// created counts from its start, unless it has a remote. Every other folder, including a copy or a restored
 // backup, counts from a random value in the far half of the range. Two of those collide only if one counts
 // up to where the other began: for two clones that each draw 10,000 integers the chance is 1 in 50,000, and
 // for bigints it is negligible. A merge then reports rival rows, and loses nothing.
@@ -127,7 +127,7 @@ type Counters struct {
 // Of returns the counters of a repository.
 func Of(r *plumbing.Repository) *Counters {
 	return plumbing.Shared(r, func(opener *plumbing.Repository) *Counters {
-		c := &Counters{known: map[string]*counter{}, isClone: func() bool { return opener.Config().Remotes["origin"] != "" }}
+		c := &Counters{known: map[string]*counter{}, isClone: func() bool { return len(opener.Config().Remotes) > 0 }}
 		if r.Opts.DerivedPath != "" {
 			c.folder, _ = filepath.Abs(filepath.Join(r.Opts.DerivedPath, "sequences")) // or else in memory
 		}

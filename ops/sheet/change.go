@@ -20,7 +20,6 @@ import (
 	"aergo/table"
 	"aergo/table/inputerr"
 	"aergo/table/keytext"
-	"aergo/table/normalize"
 	"aergo/table/value"
 )
 
@@ -240,7 +239,11 @@ func (d *Session) checkKeys(ctx context.Context, changes []*Change) error {
 		if err != nil {
 			return err
 		}
-		spelled := row{c.Table, normalize.CanonicalKey(key)}
+		spelling, err := keys.Spelling(id)
+		if err != nil {
+			return err
+		}
+		spelled := row{c.Table, spelling.Canonical(key)}
 		if added[spelled] || exists && !deleted[row{c.Table, string(rowkey.Append(nil, key...))}] {
 			c.Problem = KeyTaken
 		}

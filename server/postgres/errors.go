@@ -9,6 +9,7 @@ import (
 
 	"github.com/jackc/pgx/v5/pgproto3"
 
+	"aergo/branch"
 	"aergo/internal/problem"
 	"aergo/ops/edit"
 	"aergo/repo"
@@ -94,7 +95,8 @@ func codeOf(ctx context.Context, err error) string {
 	}{
 		{database.ErrUnknown, "08007"}, {sqledit.ErrOvertaken, "40001"}, {database.ErrReadOnly, "25006"}, {ErrPassword, "28P01"},
 		{locks.ErrBusy, codeLockBusy}, {locks.ErrDeadlock, "40P01"},
-		{errStale, codeUnsupported}, {problem.ErrStopping, "57P01"}, {errGone, "08006"}, {errBug, codeInternal},
+		{errStale, codeUnsupported}, {branch.ErrUpgrade, codeUnsupported},
+		{problem.ErrStopping, "57P01"}, {errGone, "08006"}, {errBug, codeInternal},
 		{repo.ErrNoRepository, "3D000"}, {repo.ErrNoRevision, "3D000"}, {ref.ErrNotFound, "3D000"}, {repo.ErrNoTable, "42P01"},
 		{table.ErrRowExists, "23505"}, {edit.ErrClosed, codeNotPermitted}, {edit.ErrContractRefuses, "P0001"},
 		{copyformat.ErrRow, codeBadCopy}, {copyformat.ErrOption, codeUnsupported},

@@ -32,7 +32,11 @@ const accounts = `CREATE TABLE accounts (id INT PRIMARY KEY, owner TEXT UNIQUE, 
 
 func newWorld(t testing.TB, tune ...func(*Options)) *world {
 	t.Helper()
-	opts := repotest.Options(t)
+	return newWorldOf(t, repotest.Options(t), tune...)
+}
+
+func newWorldOf(t testing.TB, opts repo.Options, tune ...func(*Options)) *world {
+	t.Helper()
 	opts.DerivedPath = t.TempDir()
 	w := &world{t: t, repo: repotest.Init(t, faultfs.New(), opts)}
 	_, err := w.repo.Execute(t.Context(), repo.ExecuteRequest{SQL: accounts}, nil)

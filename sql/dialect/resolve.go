@@ -15,6 +15,8 @@ type Table struct {
 	Takes   bool   // arguments, or a revision that can differ from row to row
 	Part    bool   // it has more columns than these, so * is refused
 	View    string // the query of a view, of which nothing else is known but its name
+	// Fallback returns another query for a view whose own is not valid in this dialect, or "". It may be nil.
+	Fallback func() (string, error)
 
 	// Of a table of the repository:
 	Key  []string // the columns of its key

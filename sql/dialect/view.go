@@ -68,6 +68,21 @@ func (r *resolver) resolveView(s *source, revision string) {
 		r.refuse(s.name, "write "+name+" AS OF 'REVISION'", "view %s needs the same revision for all rows", name)
 	}
 
+	err := r.resolveViewQuery(s, text, revision)
+	if errors.As(err, new(*Error)) && s.table.Fallback != nil {
+		other, failure := s.table.Fallback()
+		check(failure)
+		if other != "" {
+			err = r.resolveViewQuery(s, other, revision)
+		}
+	}
+	check(err)
+}
+
+// resolveViewQuery makes a query the content of a source that is a view.
+func (r *resolver) resolveViewQuery(s *source, text, revision string) (err error) {
+	defer catch(&err)
+	name := s.table.Name
 	script, _, err := Parse(text[:min(len(text), maxViewBytes)])
 	if err != nil || len(text) > maxViewBytes || len(script) != 1 || !script[0].canBeView() {
 		r.refuse(s.name, "give it a valid query with CREATE OR REPLACE VIEW", "view %s has an invalid query", name)
@@ -85,6 +100,7 @@ func (r *resolver) resolveView(s *source, revision string) {
 	}
 	check(err)
 	s.table, s.view, s.columns = nil, script[0].query, script[0].query.columns
+	return nil
 }
 
 // findTable returns the table or view with a name. The query of a view may be older than the table's present

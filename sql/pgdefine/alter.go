@@ -53,6 +53,8 @@ func (e *tableEdit) alter(a *pgparse.Action) {
 			e.dropConstraint(c, a.Cascades)
 		case a.Kind == pgparse.RenameConstraint:
 			e.renameConstraint(c, a.To)
+		default:
+			e.validate(c)
 		}
 	default:
 		if a.Kind == pgparse.DropColumn && findColumn(e.t, a.Name) < 0 {

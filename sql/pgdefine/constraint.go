@@ -98,10 +98,7 @@ func (e *tableEdit) attach(c *pgschema.Constraint) {
 	case pgschema.ForeignKey:
 		r = e.referenceRule(c)
 	case pgschema.Check:
-		if !e.isNew && e.hasRow(e.t.Name, "NOT ("+c.Check+")") {
-			check(&pgschema.Error{Code: pgschema.CodeCheck, Table: e.t.Name, Constraint: c.Name,
-				Message: fmt.Sprintf("check constraint %q of relation %q is violated by some row", c.Name, e.t.Name)})
-		}
+		e.checkRows(c)
 		record.Check, _ = e.t.StoreExpression(c.Check)
 		text, class := e.translate(must(pgparse.ParseExpr(c.Check)))
 		if _, err := aergosql.CompileCheck(text); class == truthClass && c.Columns != nil && err == nil {
@@ -120,6 +117,36 @@ func (e *tableEdit) attach(c *pgschema.Constraint) {
 	write(pgschema.NoteName(pgschema.ConstraintNote, c.Name), pgschema.Encode(record))
 	e.remark(pgschema.NoteName(pgschema.RemarkNote, c.Name), c.Comment)
 	e.t.Constraints = append(e.t.Constraints, c)
+}
+
+// checkRows fails if a row breaks a check.
+func (e *tableEdit) checkRows(c *pgschema.Constraint) {
+	if !e.isNew && e.hasRow(e.t.Name, "NOT ("+c.Check+")") {
+		check(&pgschema.Error{Code: pgschema.CodeCheck, Table: e.t.Name, Constraint: c.Name,
+			Message: fmt.Sprintf("check constraint %q of relation %q is violated by some row", c.Name, e.t.Name)})
+	}
+}
+
+// validate fails if a row breaks a constraint. Merges and other writers can break those that have no rule.
+func (e *tableEdit) validate(c *pgschema.Constraint) {
+	switch {
+	case c.IsUnique():
+		fail(codeWrongKind, "constraint %q of relation %q is not a foreign key or check constraint", c.Name, e.t.Name)
+	case c.Rule != "":
+	case c.Kind == pgschema.Check:
+		e.checkRows(c)
+	default:
+		parent := e.edit(must(e.w.Script.Schemas()).TableName(c.Table)).t
+		if to, ok := parent.ReferencedColumns(c); ok {
+			e.checkParents(c, parent, to)
+		}
+	}
+}
+
+func (e *tableEdit) checkParents(c *pgschema.Constraint, parent *pgschema.Table, to []int) {
+	e.withRows(func(db *pgtable.Database) {
+		check(db.CheckReference(pgschema.Reference{From: e.t, Constraint: c, To: to}, parent))
+	})
 }
 
 // detach removes a constraint other than the primary key.
@@ -165,12 +192,10 @@ func (e *tableEdit) referenceRule(c *pgschema.Constraint) *edit.Rule {
 		if _, err := pgtype.FindOperator("=", a.Type, b.Type); err != nil {
 			fail(pgparse.CodeTypeMismatch, "foreign key constraint %q cannot be implemented: %s and %s are incompatible", c.Name, a.Type, b.Type)
 		}
-		isRule = isRule && a.Storage == b.Storage && (a.Type != pgtype.BPChar && b.Type != pgtype.BPChar || a.Type == b.Type && a.Mod == b.Mod)
+		isRule = isRule && e.areStoredAlike(a, b)
 	}
 	if !e.isNew {
-		e.withRows(func(db *pgtable.Database) {
-			check(db.CheckReference(pgschema.Reference{From: e.t, Constraint: c, To: to}, parent.t))
-		})
+		e.checkParents(c, parent.t, to)
 	}
 
 	if !isRule {
@@ -186,6 +211,17 @@ func (e *tableEdit) referenceRule(c *pgschema.Constraint) *edit.Rule {
 		r.Columns = append(r.Columns, e.t.Columns[c.Columns[slices.Index(to, at)]].Name)
 	}
 	return r
+}
+
+// areStoredAlike reports whether a rule finds the parent of each value in a column, by the parent's stored key.
+// It does not for padded texts of different lengths. Nor does it for decimals, whose keys keep their digits,
+// but an edition without notes has nothing better.
+func (r *runner) areStoredAlike(child, parent pgschema.Column) bool {
+	isSame := child.Type == parent.Type && child.Mod == parent.Mod
+	if child.Storage != parent.Storage || child.Storage == value.TypeDecimal && r.rules().SchemaNotes {
+		return false
+	}
+	return isSame || child.Type != pgtype.BPChar && parent.Type != pgtype.BPChar
 }
 
 // rulesOn returns the IDs of the unnamed rules of a kind that are about one column alone. Of the checks,
@@ -307,13 +343,6 @@ func (e *tableEdit) dropPrimaryKey() {
 	names := e.t.Names(e.t.Key)
 	e.without(func([]int) bool { return true }, func() {
 		e.keepOrder()
-		e.declare(hiddenKey())
-		e.save()
-		next := keyless.KeysAfter("")
-		e.eachKey(e.t.Name, func(key []rowkey.Component) {
-			generated := value.Field{Name: keyless.Column, Enc: value.AppendText(nil, next())}
-			check(e.w.Write(table.Spec{Code: table.Put, Table: e.t.ID, Key: key, Fields: []value.Field{generated}}))
-		})
 		e.req.Key = []string{keyless.Column}
 		e.note(pgschema.KeyNote, "")
 		e.save()

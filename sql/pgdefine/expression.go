@@ -3,6 +3,8 @@ package pgdefine
 import (
 	"slices"
 	"strings"
+	"time"
+	"unicode"
 
 	"aergo/contract/aergosql"
 	"aergo/sql/lexer"
@@ -161,20 +163,77 @@ func (e *tableEdit) translate(x *pgparse.Expr) (text, class string) {
 		if text, class = e.translate(x.Args[0]); class == wide && x.Type.Modifiers == nil && !x.Type.IsArray {
 			return text, class
 		}
-	case pgparse.Is, pgparse.Between, pgparse.In, pgparse.Operator:
+	case pgparse.Any:
+		if list := arrayElements(x); x.Text == "=" && list != nil { // pg_dump writes IN like this
+			return e.translateOperation(&pgparse.Expr{Op: pgparse.In, Args: append(x.Args[:1:1], list...)})
+		}
+	case pgparse.Is, pgparse.Between, pgparse.In, pgparse.Operator, pgparse.Call:
 		return e.translateOperation(x)
 	}
 	return "", ""
 }
 
+// arrayElements returns the elements of the ARRAY[...] that follows ANY, or nil.
+func arrayElements(x *pgparse.Expr) []*pgparse.Expr {
+	if len(x.Args) != 2 {
+		return nil
+	}
+	list := x.Args[1]
+	if list.Op == pgparse.Cast && list.Type.Name == "text" && list.Args[0].Op == pgparse.Array {
+		list = list.Args[0]
+	}
+	if list.Op != pgparse.Array {
+		return nil
+	}
+	return list.Args
+}
+
+// literalOf returns the text of a quoted literal, perhaps cast to the named type, and reports whether x is one.
+func literalOf(x *pgparse.Expr, typeName string) (string, bool) {
+	if x.Op == pgparse.Cast && x.Type.Name == typeName && !x.Type.IsArray {
+		x = x.Args[0]
+	}
+	return x.Text, x.Op == pgparse.String
+}
+
+// translateOperand is translate for an operand that follows one of a class. Rules see dates as texts.
+func (e *tableEdit) translateOperand(x *pgparse.Expr, after string) (text, class string) {
+	if day, ok := literalOf(x, "date"); ok && after == dateClass {
+		if _, err := time.Parse(time.DateOnly, day); err == nil {
+			return lexer.Literal(day), dateClass
+		}
+	}
+	return e.translate(x)
+}
+
+// translateCall returns a call whose arguments have one class.
+func translateCall(name string, args []string, of string) (text, class string) {
+	list := "(" + strings.Join(args, ", ") + ")"
+	switch isUnary := len(args) == 1; {
+	case isUnary && of == textClass && (name == "length" || name == "char_length"):
+		return "length" + list, numberClass
+	case isUnary && of == textClass && (name == "btrim" || name == "ltrim" || name == "rtrim"):
+		return strings.TrimPrefix(name, "b") + list, of
+	case isUnary && of == numberClass && name == "abs", len(args) > 1 && name == "coalesce":
+		return name + list, of
+	}
+	return "", ""
+}
+
+// isCaseless reports whether a pattern of LIKE means the same in rules, which ignore case and have no escapes.
+func isCaseless(pattern *pgparse.Expr) bool {
+	text, ok := literalOf(pattern, "text")
+	return ok && !strings.ContainsFunc(text, func(r rune) bool { return r == '\\' || unicode.IsLetter(r) || r > unicode.MaxASCII })
+}
+
 func (e *tableEdit) translateOperation(x *pgparse.Expr) (text, class string) {
 	var args []string
 	for i, arg := range x.Args {
-		text, own := e.translate(arg)
+		text, own := e.translateOperand(arg, class)
 		if own == "" || i > 0 && own != class {
 			return "", ""
 		}
-		if len(arg.Args) > 0 && arg.Op != pgparse.Cast {
+		if len(arg.Args) > 0 && arg.Op != pgparse.Cast && arg.Op != pgparse.Call {
 			text = "(" + text + ")"
 		}
 		args, class = append(args, text), own
@@ -185,6 +244,8 @@ func (e *tableEdit) translateOperation(x *pgparse.Expr) (text, class string) {
 		return x.Op == pgparse.Operator && slices.Contains(operators, operator)
 	}
 	switch {
+	case x.Op == pgparse.Call && len(x.Names) == 0:
+		return translateCall(x.Text, args, class)
 	case x.Op == pgparse.Is && (x.Text == "null" || x.Text == "not null"):
 		return args[0] + " IS " + operator, truthClass
 	case x.Op == pgparse.Between && x.Text == "":
@@ -196,6 +257,8 @@ func (e *tableEdit) translateOperation(x *pgparse.Expr) (text, class string) {
 	case len(args) < 2:
 	case isOneOf("AND", "OR") && class == truthClass, isOneOf("+", "-", "*") && class == numberClass:
 		return strings.Join(args, " "+operator+" "), class
+	case isOneOf("~~", "!~~") && class == textClass && isCaseless(x.Args[1]):
+		return args[0] + map[string]string{"~~": " LIKE ", "!~~": " NOT LIKE "}[operator] + args[1], truthClass
 	case isOneOf("=", "<>"), isOneOf("<", "<=", ">", ">=") && class != truthClass:
 		return args[0] + " " + operator + " " + args[1], truthClass
 	}

@@ -46,6 +46,8 @@ type Constraint struct {
 	Check   string // the condition of a check
 	IsIndex bool   // it was made by CREATE UNIQUE INDEX
 	Comment string
+	// IsDeclared says that Check is in the dialect of Postgres, and not in the language of rules.
+	IsDeclared bool
 
 	Options
 }
@@ -261,9 +263,10 @@ func (t *Table) readConstraintNote(name, text string) {
 	case r.HasRule && ruled != nil && ruled.Kind == r.Kind && ruled.Table == r.Table && SameColumns(ruled.Columns, columns):
 		ruled.Columns, ruled.IsIndex, ruled.Options = columns, r.IsIndex, r.Options
 		ruled.Check = cmp.Or(check, ruled.Check)
+		ruled.IsDeclared = check != ""
 	case r.HasRule || ruled != nil:
 	case r.Kind == Check && check != "", r.Kind == ForeignKey && len(r.Key) == len(columns) && len(columns) > 0:
-		t.addConstraint(&Constraint{Name: name, Kind: r.Kind, Columns: columns, Check: check, Options: r.Options})
+		t.addConstraint(&Constraint{Name: name, Kind: r.Kind, Columns: columns, Check: check, IsDeclared: check != "", Options: r.Options})
 	}
 }
 

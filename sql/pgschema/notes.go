@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"aergo/ops/query"
 	"aergo/sql/lexer"
 	"aergo/sql/pgparse"
 	"aergo/sql/pgtype"
@@ -23,12 +24,12 @@ const (
 	ReferencedNote = "referenced" // present if a foreign key without a rule may refer to the table
 
 	// Of a column:
-	TypeNote      = "type"      // see Column.TypeNoteText
-	DefaultNote   = "default"   // an expression; a constant is a rule instead
-	LiteralNote   = "literal"   // see LiteralNoteText
-	GeneratedNote = "generated" // an expression
-	IdentityNote  = "identity"  // an Identity
-	SequenceNote  = "sequence"  // a Sequence, in JSON
+	TypeNote      = query.TypeNote // see Column.TypeNoteText
+	DefaultNote   = "default"      // an expression; a constant is a rule instead
+	LiteralNote   = "literal"      // see LiteralNoteText
+	GeneratedNote = "generated"    // an expression
+	IdentityNote  = "identity"     // an Identity
+	SequenceNote  = "sequence"     // a Sequence, in JSON
 
 	// Of a name:
 	ConstraintNote = "constraint" // a ConstraintRecord, in JSON

@@ -1,9 +1,12 @@
 package pgschema
 
 import (
+	"errors"
 	"strings"
 
+	"aergo/ops/edit"
 	"aergo/ops/sequence"
+	rowkey "aergo/repo/state/key"
 	"aergo/sql/lexer"
 	"aergo/sql/pgparse"
 )
@@ -32,4 +35,31 @@ func SequenceOf(expression string) string {
 	}
 	last := len(names) - 1
 	return StoredName(strings.Join(names[:last], "."), names[last])
+}
+
+const codeExhausted = "2200H"
+
+// NextValue draws a value from a sequence. script has the rows whose keys the value should avoid, and may be
+// nil.
+func (d *Database) NextValue(s OwnedSequence, script *edit.Script) (int64, error) {
+	branch, err := d.Branch()
+	if err != nil {
+		return 0, err
+	}
+	var isTaken func(n int64) (bool, error)
+	if script != nil && s.Table != nil && len(s.Table.Key) == 1 && s.Table.Key[0] == s.Column {
+		isTaken = func(n int64) (bool, error) {
+			_, exists, err := script.Find(s.Table.ID, []rowkey.Component{rowkey.Int(n)})
+			return exists, err
+		}
+	}
+
+	n, err := sequence.Of(d.reader.Repository()).Next(d.ctx, s.Definition, branch, isTaken)
+	switch {
+	case !errors.Is(err, sequence.ErrExhausted):
+		return n, err
+	case s.Increment > 0:
+		return 0, pgparse.Errorf(codeExhausted, "nextval: reached maximum value of sequence %q (%d)", s.Name, s.Max)
+	}
+	return 0, pgparse.Errorf(codeExhausted, "nextval: reached minimum value of sequence %q (%d)", s.Name, s.Min)
 }

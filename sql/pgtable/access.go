@@ -89,7 +89,7 @@ func (t *storedTable) chooseAccess(terms []pgquery.Term) access {
 	for i := range t.indexes {
 		d := &t.indexes[i]
 		p := t.prefixOf(terms, d.columns)
-		rows := p.rows(all, terms, d.Origin == index.Unique && len(p.equal) == len(d.columns))
+		rows := p.rows(all, terms, (d.Origin == index.Unique || d.Origin == index.Key) && len(p.equal) == len(d.columns))
 		if rows < a.rows && !isPoint {
 			a.index, a.indexed, a.rows = d, p, rows
 		}

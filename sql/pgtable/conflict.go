@@ -16,6 +16,10 @@ func (t *target) Conflicts(columns []int, on *pgparse.Conflict) (func(row []pgty
 	}
 	var finders []func(row []pgtype.Value) ([]pgtype.Value, error)
 	for _, c := range arbiters {
+		if slices.Equal(c.Columns, t.Table.Key) && t.keyRows != nil {
+			finders = append(finders, t.keyRows.find)
+			continue
+		}
 		if slices.Equal(c.Columns, t.Table.Key) {
 			finders = append(finders, t.findByKey)
 			continue
@@ -42,6 +46,27 @@ func (t *target) Conflicts(columns []int, on *pgparse.Conflict) (func(row []pgty
 		}
 		return nil, nil
 	}, nil
+}
+
+// hasLooseKey reports whether equal values can be different stored keys. A numeric without a scale keeps its
+// digits, so 1.5 and 1.50 would be two rows. A table without fixed columns has no index to find them by.
+func (t *storedTable) hasLooseKey() bool {
+	isLoose := func(at int) bool { return t.Columns[at].Type == pgtype.Numeric && t.Columns[at].Mod < 0 }
+	return !t.isShown && slices.ContainsFunc(t.Table.Key, isLoose)
+}
+
+// checkKeyFree refuses a row whose loose key equals that of another row. own is the row's ID, or nil if it is
+// new.
+func (t *target) checkKeyFree(row []pgtype.Value, own pgtype.Value) error {
+	if t.keyRows == nil || t.db.opts.Explain != nil {
+		return nil
+	}
+	t.db.workspace.DependOnReads()
+	other, err := t.keyRows.find(row)
+	if other == nil || other[len(other)-1] == own {
+		return err
+	}
+	return t.Violation(t.db.opts.Env, t.Constraints[0], row)
 }
 
 // findByKey returns the row that has the key of another by now, or nil.

@@ -52,6 +52,7 @@ type Database struct {
 	leftSteps int64          // for the functions of contracts
 
 	reservedBytes int64
+	isFallback    bool // it reads a view for aergo's own SQL
 }
 
 // Open returns the database of a workspace. ctx is that of the workspace's step.

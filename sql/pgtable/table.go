@@ -71,7 +71,11 @@ func (db *Database) newTable(name, revision string, rows *query.TableReader) (*s
 	}
 
 	if !t.isShown && index.IsSupported(rows.Repository()) {
-		for _, d := range index.Of(name, rows.Schema) {
+		all := index.Of(name, rows.Schema)
+		if isOrdered && len(t.sorted) < len(t.Table.Key) {
+			all = append(all, index.OfKey(name, rows.Schema))
+		}
+		for _, d := range all {
 			each := tableIndex{Definition: d}
 			for _, column := range d.Columns {
 				each.columns = append(each.columns, t.Column(column))

@@ -20,14 +20,16 @@ type target struct {
 	*storedTable
 	checks  []rowCheck
 	nextKey func() string // for a table whose key is hidden; nil until it is needed
-	uniques []*uniqueRows // that ON CONFLICT searches
+	uniques []*uniqueRows // that have to know of the statement's writes
 	indexed []*indexRows  // likewise
+	keyRows *uniqueRows   // among uniques; nil unless the key is loose
 
 	outgoing, incoming []*keyChanges // see findKeys
 	hasKeys, defers    bool          // whether they were found, and whether references were deferred then
 }
 
-// rowCheck is a CHECK that no rule of the table enforces.
+// rowCheck is a CHECK in the dialect of Postgres. It is tested here even if a rule enforces it too, since
+// Postgres tests checks before it looks for duplicates.
 type rowCheck struct {
 	constraint *pgschema.Constraint
 	test       func(row []pgtype.Value) (pgtype.Value, error)
@@ -79,7 +81,7 @@ func (t *storedTable) withColumns(names []string) *storedTable {
 func (db *Database) newTarget(stored *storedTable) (*target, error) {
 	t := &target{storedTable: stored}
 	for _, c := range t.Constraints {
-		if c.Kind != pgschema.Check || c.Rule != "" {
+		if c.Kind != pgschema.Check || !c.IsDeclared {
 			continue
 		}
 		e, err := pgparse.ParseExpr(c.Check)
@@ -91,6 +93,12 @@ func (db *Database) newTarget(stored *storedTable) (*target, error) {
 			return nil, err
 		}
 		t.checks = append(t.checks, rowCheck{c, test})
+	}
+	slices.SortFunc(t.checks, func(a, b rowCheck) int { return strings.Compare(a.constraint.Name, b.constraint.Name) })
+
+	if t.hasLooseKey() {
+		t.keyRows = t.newUniqueRows(t.Table.Key)
+		t.uniques = append(t.uniques, t.keyRows)
 	}
 	return t, nil
 }
@@ -143,7 +151,7 @@ func (t *storedTable) IsLocked(id string) (bool, error) {
 	return err == nil && t.db.opts.IsLocked(append(key.TablePrefix(tableID), id...)), err
 }
 
-// checkRow refuses a row that breaks a constraint which the table's rules do not enforce.
+// checkRow refuses a row that breaks NOT NULL or a CHECK.
 func (t *target) checkRow(row []pgtype.Value) error {
 	env, row, exceptions := t.db.opts.Env, row[:len(t.columns)], row[len(t.columns):]
 	for i, v := range row {

@@ -1,11 +1,16 @@
 package pgtable
 
 import (
+	"context"
 	"errors"
+	"time"
 
+	"aergo/sql/dialect"
 	"aergo/sql/lexer"
+	"aergo/sql/pgparse"
 	"aergo/sql/pgquery"
 	"aergo/sql/pgtype"
+	"aergo/sql/sqledit"
 	"aergo/sql/sqlquery"
 	"aergo/table/value"
 )
@@ -30,18 +35,84 @@ func (db *Database) findView(name, revision string) (*pgquery.Relation, error) {
 	if stored == "" {
 		return nil, err
 	}
-	return &pgquery.Relation{View: &pgquery.View{
-		Name: stored, Query: definition, Revision: revision,
-		Fallback: func() (*pgquery.Relation, error) { return db.nativeView(stored, revision) },
-	}}, nil
+	view := &pgquery.View{Name: stored, Query: definition, Revision: revision}
+	if !db.isFallback {
+		view.Fallback = func() (*pgquery.Relation, error) { return db.nativeView(stored, revision) }
+	}
+	return &pgquery.Relation{View: view}, nil
+}
+
+// ReadView implements sqlquery.Source.PostgresView. The views that it reads do not fall back to aergo's own
+// SQL in turn, since an invalid view would go back and forth between the two for ever.
+func ReadView(ctx context.Context, req sqlquery.ViewRequest) (*sqlquery.Builtin, error) {
+	now := time.UnixMilli(int64(req.Source.Reader().Repository().Now()))
+	env := &pgtype.Env{Transaction: now, Statement: now}
+	withPlan := func(fn func(plan *Plan) error) error {
+		db := Open(ctx, &sqledit.Workspace{Source: req.Source, MemoryBytes: req.MemoryBytes}, Options{Env: env})
+		defer db.Close()
+		db.isFallback = true
+		st, err := pgparse.Parse(selectAll(req.Name, req.Revision))
+		if err != nil {
+			return err
+		}
+		plan, err := db.Compile(st, nil)
+		if err != nil {
+			return err
+		}
+		return fn(plan)
+	}
+
+	b := &sqlquery.Builtin{}
+	err := withPlan(func(plan *Plan) error {
+		for _, c := range plan.Columns {
+			b.Columns = append(b.Columns, sqlquery.Column{Name: c.Name, Type: c.Type.Storage()})
+		}
+		return nil
+	})
+	if errors.As(err, new(*pgparse.Error)) {
+		return nil, nil
+	}
+	if err != nil {
+		return nil, err
+	}
+
+	b.Rows = func(_ []string, yield func(cells ...any) error) error {
+		err := withPlan(func(plan *Plan) error {
+			_, err := plan.Run(nil, func(row []pgtype.Value) error { return yield(cellsOf(env, plan.Columns, row)...) })
+			return err
+		})
+		if coded := new(pgparse.Error); errors.As(err, &coded) {
+			return dialect.ErrorAt("", 0, coded.Help, "in view %s: %s", req.Name, coded.Message)
+		}
+		return err
+	}
+	return b, nil
+}
+
+// cellsOf returns a row as a sqlquery.Builtin has it. A value that aergo cannot store becomes a text.
+func cellsOf(env *pgtype.Env, columns []pgquery.Column, row []pgtype.Value) []any {
+	cells := make([]any, len(row))
+	for i, v := range row {
+		enc, err := pgtype.Encode(nil, columns[i].Type, v)
+		cells[i] = enc
+		if err != nil {
+			cells[i] = pgtype.Show(env, columns[i].Type, v)
+		}
+	}
+	return cells
+}
+
+// selectAll returns the query for all of a view, in both dialects.
+func selectAll(name, revision string) string {
+	if revision == "" {
+		return "SELECT * FROM " + lexer.Quote(name)
+	}
+	return "SELECT * FROM " + lexer.Quote(name) + " AS OF " + lexer.Literal(revision)
 }
 
 // nativeView returns the rows that a view has in aergo's own SQL.
 func (db *Database) nativeView(name, revision string) (*pgquery.Relation, error) {
-	sql := "SELECT * FROM " + lexer.Quote(name)
-	if revision != "" {
-		sql += " AS OF " + lexer.Literal(revision)
-	}
+	sql := selectAll(name, revision)
 	r := &pgquery.Relation{}
 	err := db.workspace.Query(db.ctx, sql+" LIMIT 0", func(row sqlquery.Row) error {
 		r.Columns = append(r.Columns, ColumnsOf(row.Columns)...)

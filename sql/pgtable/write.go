@@ -33,6 +33,9 @@ func (t *target) Insert(row []pgtype.Value) error {
 	if spec.Key, err = t.keyOf(row); err != nil {
 		return err
 	}
+	if err := t.checkKeyFree(row, nil); err != nil {
+		return err
+	}
 	for column, c := range t.columns {
 		if row[column] == nil || slices.Contains(t.Table.Key, column) {
 			continue
@@ -103,6 +106,9 @@ func (t *target) Update(old, next []pgtype.Value, assigned []pgquery.Assigned) e
 	var specs []table.Spec
 	to := parts
 	if u.movesKey {
+		if err := t.checkKeyFree(next, old[len(old)-1]); err != nil {
+			return err
+		}
 		if specs, to, err = t.move(tableID, parts, next); err != nil {
 			return err
 		}

@@ -41,8 +41,15 @@ func (x *executor) insert(st *dialect.Statement, effect *Effect) error {
 		len(on) > 0 && !slices.Equal(slices.Sorted(slices.Values(on)), slices.Sorted(slices.Values(t.key))) {
 		return errors.Join(err, st.ErrorAt("", "ON CONFLICT must name the key of %s, which is %s", t.name, strings.Join(t.key, ", ")))
 	}
+	if t.computed, err = x.computedColumnsOf(st, t, columns, true); err != nil {
+		return err
+	}
+	if t.generated, err = x.computedColumnsOf(st, t, sets, false); err != nil {
+		return err
+	}
 	for _, name := range t.key {
-		if !slices.Contains(columns, name) && (!keyless.Is(t.key) || st.Conflict() == dialect.ConflictUpdates) {
+		isSupplied := keyless.Is(t.key) || t.computed.has(name)
+		if !slices.Contains(columns, name) && (!isSupplied || st.Conflict() == dialect.ConflictUpdates) {
 			return t.errMissingKey(st, name)
 		}
 	}
@@ -88,7 +95,12 @@ func (x *executor) eachBatch(st *dialect.Statement, fn func(batch *dialect.State
 
 // insertRow inserts a row with values for some columns. Other columns get their defaults, even when the row
 // replaces another. An explicit NULL stays NULL.
-func (x *executor) insertRow(st *dialect.Statement, t target, columns []string, values [][]byte, effect *Effect) error {
+func (x *executor) insertRow(st *dialect.Statement, t target, columns []string, values [][]byte, effect *Effect) (err error) {
+	if t.computed != nil {
+		if columns, values, err = t.completeRow(st, columns, values); err != nil {
+			return err
+		}
+	}
 	spec := table.Spec{Code: table.Insert, Table: t.id, Whole: true}
 	for i, name := range columns {
 		if slices.Contains(t.key, name) || isNull(values[i]) {
@@ -105,7 +117,6 @@ func (x *executor) insertRow(st *dialect.Statement, t target, columns []string, 
 			spec.Fields = append(spec.Fields, f)
 		}
 	}
-	var err error
 	if given := t.keyValues(columns, values); keyless.Is(t.key) && (len(given) == 0 || isNull(given[keyless.Column])) {
 		spec.Key, err = x.newKey(t)
 	} else {
@@ -178,6 +189,11 @@ func (x *executor) update(st *dialect.Statement, effect *Effect) error {
 	if err != nil {
 		return err
 	}
+	if st.Verb() == dialect.Update {
+		if t.generated, err = x.computedColumnsOf(st, t, sets, false); err != nil {
+			return err
+		}
+	}
 	var scanned uint64
 	var seen map[string]bool // rows that were found, where they can be found twice
 	if st.IsJoined() {
@@ -233,6 +249,7 @@ func (x *executor) changesOf(st *dialect.Statement, t target, sets []string, fou
 	put, incr := table.Spec{Code: table.Put, Table: t.id, Key: key}, table.Spec{Code: table.Incr, Table: t.id, Key: key}
 	moves := map[string][]byte{}
 	var same []string // columns that get the value that they have
+	var changed []value.Field
 	for i, name := range sets {
 		current, next, added := found[dialect.FoundSet(i, dialect.FoundCurrent)],
 			found[dialect.FoundSet(i, dialect.FoundNext)], found[dialect.FoundSet(i, dialect.FoundAdded)]
@@ -244,6 +261,7 @@ func (x *executor) changesOf(st *dialect.Statement, t target, sets []string, fou
 		}
 		if slices.Contains(t.key, name) {
 			moves[name] = slices.Clone(next)
+			changed = append(changed, value.Field{Name: name, Enc: next})
 			continue
 		}
 		if !isNull(next) {
@@ -251,11 +269,19 @@ func (x *executor) changesOf(st *dialect.Statement, t target, sets []string, fou
 				return nil, nil, err
 			}
 		}
+		changed = append(changed, value.Field{Name: name, Enc: next})
 		if typ, _ := t.column(name); value.IsNumber(current) && value.IsNumber(added) && typ != value.TypeText {
 			incr.Fields = append(incr.Fields, value.Field{Name: name, Enc: slices.Clone(added)})
 			continue
 		}
 		put.Fields = append(put.Fields, value.Field{Name: name, Enc: slices.Clone(next)})
+	}
+	if t.generated != nil && changed != nil {
+		generated, err := x.regenerate(st, t, key, changed)
+		if err != nil {
+			return nil, nil, err
+		}
+		put.Fields = append(put.Fields, generated...)
 	}
 	var specs []table.Spec
 	for _, s := range []table.Spec{put, incr} {

@@ -22,6 +22,9 @@ type target struct {
 	schema   *table.Schema // nil if there is none
 	key      []string
 	defaults []value.Field // by the names of their columns
+
+	computed  *computedColumns // for the rows that the statement inserts
+	generated *computedColumns // for the rows that it updates
 }
 
 // findTarget returns the table that a statement names. Case is ignored, unless two tables differ by it alone.

@@ -83,6 +83,10 @@ type joinSource struct{ *repo.Repo }
 
 func (s joinSource) Reader() *query.Reader { return query.NewReader(s.Inside()) }
 
+func (joinSource) PostgresView(context.Context, sqlquery.ViewRequest) (*sqlquery.Builtin, error) {
+	return nil, nil
+}
+
 func (s joinSource) History(ctx context.Context, tableName, key, at string, fn func(query.Change) error) error {
 	return query.History(ctx, s.Inside(), tableName, key, at, fn)
 }

@@ -15,7 +15,6 @@ import (
 	"aergo/sql/dialect"
 	"aergo/sql/lexer"
 	"aergo/table/keytext"
-	"aergo/table/value"
 )
 
 // historyTable is a virtual table whose rows are made while they are read: the log, a diff and the like.
@@ -158,9 +157,8 @@ func (c *historyCursor) Column(to sqlite3.Context, n int) error {
 		if err != nil {
 			return err
 		}
-		if !value.Absent(v) && value.KindOf(v) != value.KindNull {
-			to.ResultRawText(value.AppendPlain(nil, v))
-		}
+		typed := column{kind: c.table.columns[n].Kind}
+		typed.setResult(to, v, new([]byte)) // the value has the kind of its column
 	}
 	return nil
 }

@@ -226,19 +226,24 @@ func (s *Session) Function(name string) (*dialect.Table, error) {
 		return t, nil
 	}
 	for _, h := range s.allHistories() {
-		if h.name != name {
-			continue
+		if h.name == name {
+			err := s.declareHistory(h)
+			return s.histories[name], err
 		}
-		connect := func(db *sqlite3.Conn, _, _, _ string, _ ...string) (*historyTable, error) {
-			return h, db.DeclareVTab(h.declaration())
-		}
-		if err := sqlite3.CreateModule(s.conn, name, nil, connect); err != nil { //nolint:staticcheck // likewise
-			return nil, err
-		}
-		s.histories[name] = &dialect.Table{Name: name, Columns: h.columns, Takes: true}
-		return s.histories[name], nil
 	}
 	return nil, nil
+}
+
+// declareHistory makes a table known to SQLite and to Function.
+func (s *Session) declareHistory(h *historyTable) error {
+	connect := func(db *sqlite3.Conn, _, _, _ string, _ ...string) (*historyTable, error) {
+		return h, db.DeclareVTab(h.declaration())
+	}
+	err := sqlite3.CreateModule(s.conn, h.name, nil, connect) //nolint:staticcheck // as in declare
+	if err == nil {
+		s.histories[h.name] = &dialect.Table{Name: h.name, Columns: h.columns, Takes: true}
+	}
+	return err
 }
 
 // jsonTable describes SQLite's tables of the elements of JSON.

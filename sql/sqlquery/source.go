@@ -27,6 +27,15 @@ type Source interface {
 	OpenCells(ctx context.Context, req explain.OpenCellsRequest, fn func(exchange.OpenCell) error) error
 	Branches(ctx context.Context) (all []ref.Branch, current ref.Name, err error)
 	Tags(ctx context.Context) ([]ref.Tag, error)
+	// PostgresView returns the rows that a view has by the rules of Postgres, or nil if it is not valid there.
+	PostgresView(ctx context.Context, req ViewRequest) (*Builtin, error)
+}
+
+// ViewRequest names a view to read.
+type ViewRequest struct {
+	Source         Source // of its tables, with the limits of the query that reads it
+	Name, Revision string
+	MemoryBytes    int64
 }
 
 // MaxBytes bounds the size of a script.

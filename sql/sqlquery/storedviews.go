@@ -3,7 +3,9 @@ package sqlquery
 import (
 	"errors"
 	"maps"
+	"math"
 	"slices"
+	"strconv"
 	"strings"
 
 	"aergo/ops/query"
@@ -84,7 +86,24 @@ func (s *Session) fallBackToView(ref tableRef, missing error) (*dialect.Table, e
 	if _, names, err := dialect.Parse(v.definition); err == nil {
 		maps.Copy(s.words, names)
 	}
-	return &dialect.Table{Name: v.name, View: v.definition, Takes: ref.each}, nil
+	fallback := func() (string, error) { return s.declarePostgresView(v.name, ref.revision) }
+	return &dialect.Table{Name: v.name, View: v.definition, Takes: ref.each, Fallback: fallback}, nil
+}
+
+// declarePostgresView returns a query for the rows that a view has by the rules of Postgres, or "" if the
+// view is not valid there.
+func (s *Session) declarePostgresView(name, revision string) (string, error) {
+	b, err := s.source.PostgresView(s.ctx, ViewRequest{Source: s.source, Name: name, Revision: revision, MemoryBytes: s.memoryBytes})
+	if b == nil {
+		return "", err
+	}
+
+	h := &historyTable{session: s, name: "aergo_view_" + strconv.Itoa(len(s.histories)), rows: b.Rows}
+	for _, c := range b.Columns {
+		h.columns = append(h.columns, dialect.Column{Name: c.Name, Kind: KindOf(c.Type)})
+	}
+	// With a LIMIT, SQLite keeps the rows for a join instead of asking for them again and again.
+	return "SELECT * FROM " + h.name + " LIMIT " + strconv.FormatInt(math.MaxInt64, 10), s.declareHistory(h)
 }
 
 // viewRows gives the rows of aergo_views.

@@ -13,7 +13,6 @@ import (
 
 // SQLSTATEs of the functions of sequences.
 const (
-	codeExhausted = "2200H"
 	codeReadOnly  = "25006"
 	codeWrongKind = "42809"
 	codeNotYet    = "55000"
@@ -87,35 +86,12 @@ func (d *Database) nextValue(s pgschema.OwnedSequence, _ []any) any {
 	if err := d.checkMayCount(); err != nil {
 		return err
 	}
-	n, err := d.workspace.Draw(func() (int64, error) {
-		branch, err := d.definitions.Branch()
-		if err != nil {
-			return 0, err
-		}
-		return d.counters().Next(d.ctx, s.Definition, branch, d.keyTest(s))
-	})
-	switch {
-	case errors.Is(err, sequence.ErrExhausted) && s.Increment > 0:
-		return pgparse.Errorf(codeExhausted, "nextval: reached maximum value of sequence %q (%d)", s.Name, s.Max)
-	case errors.Is(err, sequence.ErrExhausted):
-		return pgparse.Errorf(codeExhausted, "nextval: reached minimum value of sequence %q (%d)", s.Name, s.Min)
-	case err != nil:
+	n, err := d.workspace.Draw(func() (int64, error) { return d.definitions.NextValue(s, d.workspace.Script) })
+	if err != nil {
 		return err
 	}
 	d.current[s.Counter], d.lastCounter = n, s.Counter
 	return n
-}
-
-// keyTest returns a function that reports whether a row has a value of a sequence as its key, or nil if the
-// sequence does not give keys.
-func (d *Database) keyTest(s pgschema.OwnedSequence) func(int64) (bool, error) {
-	if d.workspace.Script == nil || s.Table == nil || len(s.Table.Key) != 1 || s.Table.Key[0] != s.Column {
-		return nil
-	}
-	return func(n int64) (bool, error) {
-		_, exists, err := d.workspace.Script.Find(s.Table.ID, []rowkey.Component{rowkey.Int(n)})
-		return exists, err
-	}
 }
 
 func (d *Database) setValue(s pgschema.OwnedSequence, v []any) any {

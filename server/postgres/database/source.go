@@ -9,6 +9,8 @@ import (
 	"aergo/ops/query"
 	"aergo/repo"
 	"aergo/repo/ref"
+	"aergo/sql/pgtable"
+	"aergo/sql/sqlquery"
 )
 
 // revisionResolver resolves revisions for one transaction. Each stays the block that it was when first named,
@@ -86,6 +88,11 @@ type source struct {
 
 // Reader implements sqlquery.Source.
 func (s source) Reader() *query.Reader { return query.NewReader(s.Inside()) }
+
+// PostgresView implements sqlquery.Source.
+func (source) PostgresView(ctx context.Context, req sqlquery.ViewRequest) (*sqlquery.Builtin, error) {
+	return pgtable.ReadView(ctx, req)
+}
 
 // History implements sqlquery.Source.
 func (s source) History(ctx context.Context, tableName, key, at string, fn func(query.Change) error) error {

@@ -1,0 +1,150 @@
+package edit
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+
+	"aergo/internal/hint"
+	"aergo/ops/plumbing"
+	rowkey "aergo/repo/state/key"
+	"aergo/table"
+)
+
+// WriteTo replays the recorded writes on s. If asOne is set, the row changes between two schema changes form
+// one transaction. split reports that there were too many for that, and that they were written as requested
+// instead.
+func (d *Draft) WriteTo(s *Script, asOne bool) (split bool, err error) {
+	r := &draftReplay{script: s, asOne: asOne || d.defersReferences, defersReferences: d.defersReferences}
+	for _, t := range d.levels {
+		for _, req := range t.schemas {
+			if err := r.changeSchema(req); err != nil {
+				return false, err
+			}
+		}
+		r.rows = append(r.rows, t.rows...)
+	}
+	err = r.flush()
+	return r.isSplit, err
+}
+
+// draftReplay writes a draft to a script, which enforces all rules after each transaction.
+type draftReplay struct {
+	script           *Script
+	asOne            bool
+	defersReferences bool
+
+	rows    [][]table.Spec // that have not been written yet
+	isSplit bool
+}
+
+// changeSchema writes the rows so far, and then a schema change. Rows that still lack their parents wait
+// until after the change, if that is about another table.
+func (r *draftReplay) changeSchema(req SchemaChange) error {
+	if refusal := r.flush(); refusal != nil {
+		if !r.defersReferences || !errors.Is(refusal, ErrBreaksRule) {
+			return refusal
+		}
+		schemas, err := r.script.Schemas()
+		if err != nil {
+			return err
+		}
+		id, err := schemas.TableID(req.Table)
+		if err != nil {
+			return err
+		}
+		if slices.ContainsFunc(slices.Concat(r.rows...), func(spec table.Spec) bool { return spec.Table == id || spec.Call != nil }) {
+			return refusal
+		}
+	}
+	_, err := r.script.ChangeSchema(req)
+	return err
+}
+
+// flush writes the rows. If a rule refuses them, those that were not written remain.
+func (r *draftReplay) flush() error {
+	hasCalls := slices.ContainsFunc(r.rows, isCall)
+	if r.asOne && len(r.rows) > 1 && !hasCalls {
+		if fits, err := r.tryAsOne(); fits {
+			return err
+		}
+		r.isSplit = true
+		if r.defersReferences && !slices.ContainsFunc(r.rows, isSchemaOrCall) {
+			return r.writeInPasses()
+		}
+	}
+	for ; len(r.rows) > 0; r.rows = r.rows[1:] {
+		if err := r.script.Write(r.rows[0]); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// tryAsOne writes the rows as one transaction, and reports whether they fit into one.
+func (r *draftReplay) tryAsOne() (fits bool, err error) {
+	err = writeAsOne(r.script, r.rows)
+	if err == nil {
+		r.rows = nil
+	}
+	return !errors.Is(err, table.ErrTooManyOps), err
+}
+
+// maxPasses bounds the passes of writeInPasses, and so the depth of a large cascade.
+const maxPasses = 16
+
+// writeInPasses writes rows that are too many for one transaction, and that break references in the order in
+// which they were requested. A write that a rule refuses waits for the next pass, and so do later writes of
+// the same row. Each row therefore ends as it does in the draft.
+//
+// If a parent is deleted before its 100,000 children, the first pass deletes the children and the second the
+// parent.
+func (r *draftReplay) writeInPasses() error {
+	for range maxPasses {
+		var waiting [][]table.Spec
+		isWaiting := map[string]bool{}
+		for _, specs := range r.rows {
+			if !slices.ContainsFunc(specs, func(spec table.Spec) bool { return isWaiting[rowOf(spec)] }) {
+				err := r.script.Write(specs)
+				if err == nil {
+					continue
+				}
+				if !errors.Is(err, ErrBreaksRule) {
+					return err
+				}
+			}
+			waiting = append(waiting, specs)
+			for _, spec := range specs {
+				isWaiting[rowOf(spec)] = true
+			}
+		}
+
+		isStuck := len(waiting) == len(r.rows)
+		r.rows = waiting
+		if waiting == nil {
+			return nil
+		}
+		if fits, err := r.tryAsOne(); fits {
+			return err
+		}
+		if isStuck {
+			break
+		}
+	}
+	return hint.With(fmt.Errorf("%w: too many of the changed rows refer to each other", plumbing.ErrTooLarge),
+		"make the changes in several smaller transactions")
+}
+
+// rowOf returns a name for the row of an operation.
+func rowOf(spec table.Spec) string {
+	return string(rowkey.Append(rowkey.TablePrefix(spec.Table), spec.Key...))
+}
+
+// writeAsOne writes several transactions as one. It fails early if there are clearly too many, to avoid
+// copying them all.
+func writeAsOne(s *Script, all [][]table.Spec) error {
+	if len(all) > table.MaxOps {
+		return table.ErrTooManyOps
+	}
+	return s.Write(slices.Concat(all...))
+}

@@ -1,0 +1,41 @@
+package query
+
+import (
+	"bytes"
+
+	lru "github.com/hashicorp/golang-lru/v2"
+
+	"aergo/ops/plumbing"
+	"aergo/table"
+)
+
+// schemaCache holds parsed schemas by their rows. Without it, parsing them is a fifth of the work of a short
+// SQL statement. It is safe for concurrent use.
+type schemaCache struct {
+	parsed *lru.Cache[string, *table.Schema]
+}
+
+const (
+	cachedSchemas        = 128
+	maxCachedSchemaBytes = 16 << 10
+)
+
+func newSchemaCache(*plumbing.Repository) *schemaCache {
+	parsed, _ := lru.New[string, *table.Schema](cachedSchemas) // fails only for a size below 1
+	return &schemaCache{parsed}
+}
+
+// parse is table.ParseSchema. The caller must not change the result.
+func (c *schemaCache) parse(row []byte) (*table.Schema, error) {
+	if len(row) > maxCachedSchemaBytes {
+		return table.ParseSchema(row)
+	}
+	if s, ok := c.parsed.Get(string(row)); ok {
+		return s, nil
+	}
+	s, err := table.ParseSchema(bytes.Clone(row)) // the schema points into its row, which points into a node
+	if err == nil {
+		c.parsed.Add(string(row), s)
+	}
+	return s, err
+}

@@ -1,0 +1,62 @@
+package query
+
+import (
+	"slices"
+
+	rowkey "aergo/repo/state/key"
+	"aergo/table"
+	"aergo/table/normalize"
+	"aergo/table/value"
+)
+
+// TypeNote is the topic of the schema note that holds a column's declared type in SQL.
+const TypeNote = "type"
+
+// KeySpelling tells which keys of a table name the same row. Usually these are all spellings that package
+// normalize knows, such as 1 and 1.0. But in a column that was declared with one of Postgres' text types,
+// different texts are different keys.
+type KeySpelling struct{ isExact []bool } // by key column; nil if none is
+
+// SpellingOf returns the spelling of keys under a schema, which may be nil.
+func SpellingOf(schema *table.Schema) (s KeySpelling) {
+	if schema == nil || len(schema.Notes) == 0 {
+		return s
+	}
+	for i, name := range schema.Key {
+		c, _ := schema.Column(name)
+		if c.Type != value.TypeText || schema.Note(TypeNote+"."+c.Field()) == "" {
+			continue
+		}
+		if s.isExact == nil {
+			s.isExact = make([]bool, len(schema.Key))
+		}
+		s.isExact[i] = true
+	}
+	return s
+}
+
+// Variants is normalize.KeyVariants for the table.
+func (s KeySpelling) Variants(key []rowkey.Component) [][]rowkey.Component {
+	return slices.DeleteFunc(normalize.KeyVariants(key), func(other []rowkey.Component) bool { return s.TellsApart(key, other) })
+}
+
+// TellsApart reports whether two keys differ in a column whose texts have only one spelling.
+func (s KeySpelling) TellsApart(a, b []rowkey.Component) bool {
+	for i := range min(len(s.isExact), len(a), len(b)) {
+		if s.isExact[i] && a[i].String() != b[i].String() {
+			return true
+		}
+	}
+	return false
+}
+
+// Canonical is normalize.CanonicalKey for the table.
+func (s KeySpelling) Canonical(key []rowkey.Component) string {
+	canonical := normalize.CanonicalKey(key)
+	for i := range min(len(s.isExact), len(key)) {
+		if s.isExact[i] {
+			canonical += string(rowkey.Append(nil, rowkey.Text(key[i].String())))
+		}
+	}
+	return canonical
+}

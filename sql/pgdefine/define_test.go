@@ -1,0 +1,151 @@
+package pgdefine_test
+
+import (
+	"context"
+	"errors"
+	"os"
+	"strings"
+	"testing"
+
+	"aergo/branch"
+	"aergo/internal/test/faultfs"
+	"aergo/internal/test/must"
+	"aergo/internal/test/repotest"
+	"aergo/ops/edit"
+	"aergo/ops/query"
+	"aergo/repo"
+	"aergo/repo/editions"
+	"aergo/sql/pgdefine"
+	"aergo/sql/pgparse"
+	"aergo/sql/pgtable"
+	"aergo/sql/pgtype"
+	"aergo/sql/sqledit"
+	"aergo/sql/sqlquery"
+)
+
+// source is a repository as statements read it.
+type source struct{ *repo.Repo }
+
+func (s source) Reader() *query.Reader { return query.NewReader(s.Inside()) }
+
+func (s source) History(ctx context.Context, tableName, key, at string, fn func(query.Change) error) error {
+	return query.History(ctx, s.Inside(), tableName, key, at, fn)
+}
+
+func (source) PostgresView(ctx context.Context, req sqlquery.ViewRequest) (*sqlquery.Builtin, error) {
+	return pgtable.ReadView(ctx, req)
+}
+
+func newSource(t *testing.T, edition uint64) source {
+	opts := repotest.Options(t)
+	opts.Edition = &edition
+	return source{repotest.Init(t, faultfs.New(), opts)}
+}
+
+func options(context.Context, *sqledit.Workspace) pgtable.Options {
+	return pgtable.Options{Env: &pgtype.Env{}}
+}
+
+func runStatement(ctx context.Context, w *sqledit.Workspace, sql string) error {
+	if pgparse.IsDefinition(sql) {
+		d, err := pgparse.ParseDefinition(sql)
+		if err == nil {
+			_, err = (&pgdefine.Statement{Definition: d, Options: options, Notice: func(string) {}}).Run(ctx, w)
+		}
+		return err
+	}
+
+	st, err := pgparse.Parse(sql)
+	if err != nil {
+		return err
+	}
+	db := pgtable.Open(ctx, w, options(ctx, w))
+	defer db.Close()
+	plan, err := db.Compile(st, nil)
+	if err == nil {
+		_, err = plan.Run(nil, func([]pgtype.Value) error { return nil })
+	}
+	return err
+}
+
+// run runs statements, which have "; " between them, as one transaction. It keeps their changes unless
+// dryRun is set.
+func (s source) run(ctx context.Context, script string, dryRun bool) error {
+	_, err := edit.RunScript(ctx, s.Inside(), "sql", dryRun, func(to *edit.Script) error {
+		var spare sqlquery.SessionCache
+		defer spare.Close()
+		tx, err := sqledit.Begin(ctx, sqledit.Options{
+			Repo: s.Inside(), Source: s, Base: to.Base(), Spare: &spare, MayWrite: func(context.Context) error { return nil },
+			MemoryBytes: 64 << 20, WriteBytes: 64 << 20,
+		})
+		if err != nil {
+			return err
+		}
+		defer tx.Close()
+		for sql := range strings.SplitSeq(script, "; ") {
+			run := func(ctx context.Context, w *sqledit.Workspace) error { return runStatement(ctx, w, sql) }
+			if err := tx.RunStep(ctx, sqledit.Step{Defines: true, Run: run}); err != nil {
+				return err
+			}
+		}
+		_, err = tx.WriteTo(ctx, to, sqledit.WriteOptions{})
+		return err
+	})
+	return err
+}
+
+func TestRefusals(t *testing.T) {
+	text, err := os.ReadFile("testdata/refusals.txt")
+	must.Do(t, err)
+	s := newSource(t, editions.Latest)
+	for line := range strings.Lines(string(text)) {
+		want, script, _ := strings.Cut(strings.TrimSpace(line), " ")
+		if want == "" || want == "#" {
+			continue
+		}
+		err := s.run(t.Context(), script, want != "setup")
+		var coded interface{ SQLState() string }
+		switch {
+		case want == "setup":
+			must.Do(t, err)
+		case want == "00000" && err == nil:
+		case !errors.As(err, &coded) || coded.SQLState() != want:
+			t.Errorf("%s: %v, want %s", script, err, want)
+		}
+	}
+}
+
+// TestChecksHoldForAllWriters lists the checks that become rules, each with a row that passes and one that
+// fails. Edition 2 has nothing but rules.
+func TestChecksHoldForAllWriters(t *testing.T) {
+	for _, k := range [][4]string{
+		{"int", "x BETWEEN 1 AND 3 AND x NOT IN (2) AND -x * 2 < 0", "1", "2"},
+		{"int", "abs(x) < 3 AND coalesce(x, 9) <> 9", "-2", "NULL"},
+		{"text", "length(trim(x)) > 1", "'éé'", "' é '"},
+		{"text", "x LIKE '%_@_%' AND x NOT LIKE '% %'", "'a@b'", "'a @b'"},
+		{"varchar(3)", "(x)::text = ANY ((ARRAY['a'::character varying, 'b'::character varying])::text[])", "'b'", "'B'"},
+		{"date", "x >= '2020-01-01' AND x < '2021-01-01'::date", "'2020-01-01'", "'2019-12-31'"},
+	} {
+		s := newSource(t, editions.Edition2)
+		must.Do(t, s.run(t.Context(), "CREATE TABLE t (id int PRIMARY KEY, x "+k[0]+" CHECK ("+k[1]+"))", false))
+		for i, want := range []error{nil, edit.ErrBreaksRule} {
+			_, err := s.Execute(t.Context(), repo.ExecuteRequest{SQL: "INSERT INTO t VALUES (1, " + k[2+i] + ")", DryRun: true}, nil)
+			if !errors.Is(err, want) {
+				t.Errorf("%s for %s: %v", k[1], k[2+i], err)
+			}
+		}
+	}
+}
+
+func TestEditionWithoutNotesRefusesWhatItCannotStore(t *testing.T) {
+	s := newSource(t, editions.Edition2)
+	must.Do(t, s.run(t.Context(), "CREATE TABLE p (id int PRIMARY KEY, code text UNIQUE NOT NULL DEFAULT 'a'); CREATE INDEX ON p (code DESC)", false))
+	for _, column := range []string{
+		"serial", "timestamptz DEFAULT now()", "int REFERENCES p ON DELETE CASCADE", "text REFERENCES p (code)", "text CHECK (x LIKE 'a%')",
+		"int GENERATED ALWAYS AS (1) STORED",
+	} {
+		if err := s.run(t.Context(), "CREATE TABLE t (x "+column+")", true); !errors.Is(err, branch.ErrUpgrade) {
+			t.Errorf("%s: %v", column, err)
+		}
+	}
+}
