@@ -23,7 +23,7 @@ func families() []family {
 		rewriteFamily(), stashFamily(), revertFamily(), branchFamily(),
 		peerFamily(), cloneFamily(), proposalFamily(), daemonFamily(),
 		maintenanceFamily(), upgradeFamily(), eraseFamily(), crashFamily(), rivalFamily(),
-		registryFamily(), formulaFamily(), workbookFamily(), uploadFamily(),
+		registryFamily(), formulaFamily(), workbookFamily(), uploadFamily(), definitionFamily(),
 	}
 }
 

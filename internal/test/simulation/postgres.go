@@ -2,6 +2,7 @@ package simulation
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"net"
 	"strings"
@@ -9,8 +10,10 @@ import (
 
 	"github.com/jackc/pgx/v5/pgconn"
 
+	"aergo/internal/problem"
 	"aergo/repo"
 	"aergo/server/postgres"
+	"aergo/sql/pgschema"
 )
 
 // portMark begins a statement that the simulation sends over the Postgres port. A script gives it to aergo
@@ -25,20 +28,48 @@ func (a *actor) sqlLine(format string, args ...any) string {
 	return `sql "` + fmt.Sprintf(format, args...) + `"`
 }
 
+// portCommand begins the line for statements that only the port can run. A script gives them to psql, with
+// portFunction.
+const portCommand = "port "
+
+// portFunction takes an identity, a folder and statements.
+const portFunction = `port() {
+	: >url; AERGO_IDENTITY=$1 aergo -C "$2" sql --serve >url & server=$!
+	until [ -s url ] || ! kill -0 $server; do sleep 0.05; done
+	psql -Xq -c "$3" "$(cat url)" && result=0 || result=1
+	kill $server; wait $server || :; return $result
+}
+`
+
+func portLine(format string, args ...any) string {
+	return portCommand + `"` + fmt.Sprintf(format, args...) + `"`
+}
+
 // executeOverPort runs a line as a client of aergo sql --serve, and reports whether it has. The server needs
-// the repository itself, so it cannot run where a test has put something in front of that.
+// the repository itself. Where a test has put something in front of that, a statement goes to aergo sql if it
+// can, and otherwise to a repository that is opened for it.
 func (a *actor) executeOverPort(line string) (out outcome, ok bool) {
-	sql, isMarked := strings.CutPrefix(line, `sql "`+portMark)
-	if !isMarked || a.Wrap != nil || a.Called != nil || a.site == a.hub {
+	sql, needsPort := strings.CutPrefix(line, portCommand+`"`)
+	sql, isMarked := strings.CutPrefix(sql, `sql "`+portMark)
+	isHidden := a.Wrap != nil || a.Called != nil || a.site == a.hub
+	if !needsPort && (!isMarked || isHidden) {
 		return outcome{}, false
 	}
-	return a.outcomeOf(func(api repo.API) error {
-		r, ok := api.(*repo.Repo)
-		if !ok {
-			return fmt.Errorf("a %T cannot be served", api)
+
+	serve := func(r *repo.Repo) error { return serveStatement(a.ctx, r, a.identity, strings.TrimSuffix(sql, `"`)) }
+	var err error
+	out = a.outcomeOf(func(api repo.API) error {
+		if r, ok := api.(*repo.Repo); ok {
+			err = serve(r)
+		} else {
+			err = a.inspect(a.site, serve)
 		}
-		return serveStatement(a.ctx, r, a.identity, strings.TrimSuffix(sql, `"`))
-	}), true
+		return err
+	})
+	if violated := new(pgschema.Error); errors.As(err, &violated) { // which no command reports
+		out.exit, out.problem.Code = problem.ExitNo, violated.Code
+	}
+	return out, true
 }
 
 // serveStatement serves a repository for one statement. It returns the server's own error, which says more

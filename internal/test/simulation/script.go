@@ -11,12 +11,21 @@ import (
 )
 
 // script records a history as lines for a shell.
-type script struct{ lines []string }
+type script struct {
+	lines    []string
+	usesPort bool
+}
 
 func (s *script) add(line string) { s.lines = append(s.lines, line) }
 
 func (s *script) addCommand(at *site, line string, out outcome) {
-	switch line = at.name + " " + line; {
+	if statements, ok := strings.CutPrefix(line, portCommand); ok {
+		line, s.usesPort = portCommand+at.identity+" "+at.folder+" "+statements, true
+	} else {
+		line = at.name + " " + line
+	}
+
+	switch {
 	case out.hasCrashed:
 		s.add(line + " || : # the power fails during this command, which only the simulation can repeat")
 	case out.exit != problem.ExitDone:
@@ -54,6 +63,9 @@ func (s *script) render(w *world) string {
 	text.WriteString(`set -e; cd "$(mktemp -d)"; export AERGO_HOME="$PWD/home"; status=2` + "\n")
 	text.WriteString(`trap '[ -z "$daemon" ] || { kill $daemon; wait; }; rm -rf "$PWD"; exit $status' EXIT; daemon=` + "\n")
 	text.WriteString(`refused() { ! "$@"; }` + "\n")
+	if s.usesPort {
+		text.WriteString(portFunction)
+	}
 	for _, at := range w.sites() {
 		fmt.Fprintf(&text, "%s() { AERGO_IDENTITY=%s aergo -C %s \"$@\"; }\n", at.name, at.identity, at.folder)
 	}

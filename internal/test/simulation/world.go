@@ -70,6 +70,8 @@ type world struct {
 	team   []*site
 	daemon *daemon // nil until a person needs it
 
+	ticketNumbers map[string]bool // that a sequence has handed out
+
 	hasErased bool // a value has been erased in the hub
 
 	writesLeft int         // until the power fails; 0 if it will not

@@ -1,0 +1,110 @@
+package simulation
+
+import (
+	"fmt"
+
+	"aergo/repo/editions"
+)
+
+// Tables that are defined over the Postgres port. Each reply refers to a ticket.
+const (
+	tickets = "tickets"
+	replies = "replies"
+)
+
+// definitionFamily plays with what only the Postgres port can define: sequences, cascades, deferred
+// references and declared types. Before edition 3 the tables are plain, and much of this is refused.
+func definitionFamily() family {
+	return family{setup: (*actor).createTickets, operations: []operation{
+		{"open-ticket", 5, (*actor).openTicket},
+		{"reply", 4, (*actor).replyToTicket},
+		{"reply-first", 2, (*actor).replyBeforeTicket},
+		{"close-ticket", 3, (*actor).closeTicket},
+		{"alter-tickets", 2, (*actor).alterTickets},
+	}}
+}
+
+func (a *actor) createTickets() {
+	columns, options := ", number bigserial UNIQUE, made timestamptz NOT NULL DEFAULT now()", " ON DELETE CASCADE INITIALLY DEFERRED"
+	if !editions.Of(a.plan.Edition).SchemaNotes {
+		columns, options = "", ""
+	}
+	a.prepare(portLine("CREATE TABLE tickets (id varchar(9) PRIMARY KEY%s)", columns))
+	a.prepare(portLine("CREATE TABLE replies (id text PRIMARY KEY, ticket varchar(9) NOT NULL REFERENCES tickets%s)", options))
+}
+
+// newRowIn returns the insertion of a row whose key is a new word. A reference can hold back it or its revert.
+func (a *actor) newRowIn(table string) edit {
+	key := a.newWord(table[:1])
+	return edit{kind: insertion, cell: cell{table: table, row: key}, word: key, dependent: true}
+}
+
+func (a *actor) openTicket() bool {
+	ticket := a.newRowIn(tickets)
+	return a.change(a.sqlLine("INSERT INTO tickets (id) VALUES ('%s')", ticket.row), ticket) && a.checkNumber(ticket.row)
+}
+
+// checkNumber checks that a new ticket has a number which no branch or clone has ever drawn.
+func (a *actor) checkNumber(ticket string) bool {
+	t := a.view.table(tickets)
+	if t.columns["number"] == "" || a.violation != nil {
+		return a.violation == nil
+	}
+	number := t.rows[ticket]["number"]
+	if number == "" || a.ticketNumbers[number] {
+		a.report(violationf("sequence", "", "%s: ticket %s has got the number %q, which is not new", a.name, ticket, number))
+	}
+	if a.ticketNumbers == nil {
+		a.ticketNumbers = map[string]bool{}
+	}
+	a.ticketNumbers[number] = true
+	return a.violation == nil
+}
+
+func (a *actor) replyToTicket() bool {
+	ticket, reply := a.pickKey(a.view.table(tickets)), a.newRowIn(replies)
+	return ticket != "" && a.change(a.sqlLine("INSERT INTO replies (id, ticket) VALUES ('%s', '%s')", reply.row, ticket), reply)
+}
+
+// replyBeforeTicket breaks the reference until its transaction ends.
+func (a *actor) replyBeforeTicket() bool {
+	ticket, reply := a.newRowIn(tickets), a.newRowIn(replies)
+	line := portLine("INSERT INTO replies (id, ticket) VALUES ('%[1]s', '%[2]s'); INSERT INTO tickets (id) VALUES ('%[2]s')",
+		reply.row, ticket.row)
+	return a.change(line, reply, ticket) && a.checkNumber(ticket.row)
+}
+
+// closeTicket deletes a ticket, and by the cascade its replies.
+func (a *actor) closeTicket() bool {
+	ticket := a.pickKey(a.view.table(tickets))
+	removals := []edit{{kind: removal, cell: cell{table: tickets, row: ticket}, dependent: true}}
+	all := a.view.table(replies)
+	for _, reply := range all.keys() {
+		if all.rows[reply]["ticket"] == ticket {
+			removals = append(removals, edit{kind: removal, cell: cell{table: replies, row: reply}, dependent: true})
+		}
+	}
+	return ticket != "" && a.change(portLine("DELETE FROM tickets WHERE id = '%s'", ticket), removals...)
+}
+
+// alterTickets changes a definition, as others may do in another way at the same time.
+func (a *actor) alterTickets() bool {
+	statement := a.oneOf(
+		"ALTER TABLE tickets ADD IF NOT EXISTS urgency "+a.oneOf("smallint", "integer")+" NOT NULL DEFAULT 1",
+		fmt.Sprintf("ALTER TABLE tickets ALTER id TYPE varchar(%d)", 10+a.random.IntN(2)),
+		"CREATE UNIQUE INDEX IF NOT EXISTS by_id ON tickets (upper(id))",
+		fmt.Sprintf("COMMENT ON TABLE tickets IS '%d'", a.random.IntN(3)),
+	)
+	return a.change(portLine("%s", statement), edit{kind: remark, cell: cell{table: tickets}})
+}
+
+// checkReplies checks that every reply has its ticket.
+func checkReplies(a audit) *violation {
+	t := a.table(replies)
+	for _, key := range t.keys() {
+		if ticket := t.rows[key]["ticket"]; !a.exists(cell{table: tickets, row: ticket}) {
+			return violationf("rule", a.site.name+" get tickets "+ticket, "reply %s refers to %s, which is missing", key, ticket)
+		}
+	}
+	return nil
+}
