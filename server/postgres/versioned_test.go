@@ -140,6 +140,10 @@ func TestAergoSQLReadsViewsOfPostgres(t *testing.T) {
 		"CREATE VIEW above AS SELECT median(id) AS m FROM v", "")
 	c.check("SELECT * FROM above", "1")
 
+	c.do("CREATE TYPE mood AS ENUM ('sad', 'glad'); CREATE TABLE m (m mood, is_glad bool GENERATED ALWAYS AS (m > 'sad') STORED)",
+		"CREATE VIEW best AS SELECT max(m) AS m FROM m WHERE m >= 'sad'::public.mood")
+	w.checkNative("INSERT INTO m (m) VALUES ('sad'), ('glad') RETURNING is_glad", "false; true", "SELECT * FROM best", `"glad"`)
+
 	w.checkNative("DROP TABLE accounts", "", "SELECT * FROM above", "error: view v")
 	c.check("SELECT * FROM above", "42P01")
 }

@@ -9,6 +9,7 @@ import (
 	"aergo/sql/lexer"
 	"aergo/sql/pgparse"
 	"aergo/sql/pgquery"
+	"aergo/sql/pgschema"
 	"aergo/sql/pgtype"
 	"aergo/sql/sqledit"
 	"aergo/sql/sqlquery"
@@ -46,7 +47,7 @@ func (db *Database) findView(name, revision string) (*pgquery.Relation, error) {
 // SQL in turn, since an invalid view would go back and forth between the two for ever.
 func ReadView(ctx context.Context, req sqlquery.ViewRequest) (*sqlquery.Builtin, error) {
 	now := time.UnixMilli(int64(req.Source.Reader().Repository().Now()))
-	env := &pgtype.Env{Transaction: now, Statement: now}
+	env := &pgtype.Env{Transaction: now, Statement: now, Catalog: pgschema.Open(ctx, req.Source).Types()}
 	withPlan := func(fn func(plan *Plan) error) error {
 		db := Open(ctx, &sqledit.Workspace{Source: req.Source, MemoryBytes: req.MemoryBytes}, Options{Env: env})
 		defer db.Close()

@@ -37,7 +37,10 @@ func (x *executor) computedColumnsOf(st *dialect.Statement, t target, given []st
 	}
 
 	now := time.UnixMilli(int64(x.source.Reader().Repository().Now()))
-	env := &pgtype.Env{Transaction: now, Statement: now}
+	env := &pgtype.Env{Transaction: now, Statement: now, Catalog: pgschema.Open(x.ctx, x.source).Types()}
+	if err := all.table.LinkEnums(env.Catalog.Enum); err != nil {
+		return nil, err
+	}
 	var generated []computedColumn
 	for at, c := range all.table.Columns {
 		isConstant := slices.ContainsFunc(t.defaults, func(f value.Field) bool { return f.Name == c.Name })
@@ -99,8 +102,14 @@ func (c *computedColumns) has(name string) bool {
 func (c *computedColumns) compute(st *dialect.Statement, fields []value.Field) (computed []value.Field, err error) {
 	row := make([]pgtype.Value, len(c.table.Columns))
 	for _, f := range fields {
-		if at := c.table.Column(f.Name); at >= 0 {
-			row[at], _ = pgtype.Decode(c.table.Columns[at].Type, f.Enc)
+		at := c.table.Column(f.Name)
+		if at < 0 {
+			continue
+		}
+		if column := &c.table.Columns[at]; column.Enum != nil {
+			row[at], _ = column.Enum.Decode(f.Enc, !column.Type.IsEnum())
+		} else {
+			row[at], _ = pgtype.Decode(column.Type, f.Enc)
 		}
 	}
 	for _, each := range c.columns {
