@@ -213,7 +213,7 @@ func (e *tableEdit) referenceRule(c *pgschema.Constraint) *edit.Rule {
 	return r
 }
 
-// areStoredAlike reports whether a rule finds the parent of each value in a column, by the parent's stored key.
+// areStoredAlike reports whether a rule finds the parent of each value in a column by its stored key.
 // It does not for padded texts of different lengths. Nor does it for decimals, whose keys keep their digits,
 // but an edition without notes has nothing better.
 func (r *runner) areStoredAlike(child, parent pgschema.Column) bool {

@@ -188,7 +188,7 @@ func arrayElements(x *pgparse.Expr) []*pgparse.Expr {
 	return list.Args
 }
 
-// literalOf returns the text of a quoted literal, perhaps cast to the named type, and reports whether x is one.
+// literalOf returns the text of a quoted literal, perhaps cast to a type, and reports whether x is one.
 func literalOf(x *pgparse.Expr, typeName string) (string, bool) {
 	if x.Op == pgparse.Cast && x.Type.Name == typeName && !x.Type.IsArray {
 		x = x.Args[0]
@@ -220,7 +220,7 @@ func translateCall(name string, args []string, of string) (text, class string) {
 	return "", ""
 }
 
-// isCaseless reports whether a pattern of LIKE means the same in rules, which ignore case and have no escapes.
+// isCaseless reports whether a pattern of LIKE means the same in rules, which ignore case and lack escapes.
 func isCaseless(pattern *pgparse.Expr) bool {
 	text, ok := literalOf(pattern, "text")
 	return ok && !strings.ContainsFunc(text, func(r rune) bool { return r == '\\' || unicode.IsLetter(r) || r > unicode.MaxASCII })

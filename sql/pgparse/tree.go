@@ -251,7 +251,8 @@ func (q *Query) isLike(other *Query) bool {
 	if q == nil || other == nil || q.tokens == nil {
 		return q == other
 	}
-	return slices.EqualFunc(q.tokens, other.tokens, func(a, b lexer.Token) bool { return a.Text == b.Text || a.Word != "" && a.Word == b.Word })
+	isSame := func(a, b lexer.Token) bool { return a.Text == b.Text || a.Word != "" && a.Word == b.Word }
+	return slices.EqualFunc(q.tokens, other.tokens, isSame)
 }
 
 func (w *Window) isLike(other *Window, same func(a, b *Expr) bool) bool {

@@ -64,6 +64,9 @@ func (c *compiler) groupBy(s *selection, q *pgparse.Select) {
 					k.column = c.findColumn(e, sc).column
 				}
 				checkEquality(k.value.typ)
+				if len(q.Group) > 1 && hasSubquery(e) { // Postgres 15 computes it again for the sets that lack it
+					panic(unsupported("a subquery in the keys of grouping sets"))
+				}
 				at, g.keys = g.frame.addSlot(), append(g.keys, k)
 			}
 			members = append(members, at)
@@ -71,6 +74,10 @@ func (c *compiler) groupBy(s *selection, q *pgparse.Select) {
 		g.sets = append(g.sets, members)
 	}
 	g.frame.addSlot() // for the number of the set
+}
+
+func hasSubquery(e *pgparse.Expr) bool {
+	return e != nil && (e.Query != nil || slices.ContainsFunc(e.Args, hasSubquery))
 }
 
 func (g *grouping) keyValue(i int) *expr { return slot(g.frame, i, g.keys[i].value.column("")) }

@@ -82,7 +82,7 @@ type account struct {
 // maxSlabValues bounds a block of rows.
 const maxSlabValues = 1024
 
-// newRow returns an empty row with room for n values. Rows that are made in turn lie side by side, which makes
+// newRow returns an empty row with room for n values. Successive rows lie side by side, which makes
 // them cheaper to allocate and to read again. One of them holds on to its neighbours, so all have to be
 // dropped together.
 func (a *account) newRow(n int) []value {

@@ -27,7 +27,7 @@ type Source interface {
 	OpenCells(ctx context.Context, req explain.OpenCellsRequest, fn func(exchange.OpenCell) error) error
 	Branches(ctx context.Context) (all []ref.Branch, current ref.Name, err error)
 	Tags(ctx context.Context) ([]ref.Tag, error)
-	// PostgresView returns the rows that a view has by the rules of Postgres, or nil if it is not valid there.
+	// PostgresView returns the rows that a view has by the rules of Postgres, or nil if it is invalid there.
 	PostgresView(ctx context.Context, req ViewRequest) (*Builtin, error)
 }
 

@@ -33,7 +33,7 @@ func (a *actor) createTickets() {
 	a.prepare(portLine("CREATE TABLE replies (id text PRIMARY KEY, ticket varchar(9) NOT NULL REFERENCES tickets%s)", options))
 }
 
-// newRowIn returns the insertion of a row whose key is a new word. A reference can hold back it or its revert.
+// newRowIn returns the insertion of a row whose key is a new word. A reference can hold it back.
 func (a *actor) newRowIn(table string) edit {
 	key := a.newWord(table[:1])
 	return edit{kind: insertion, cell: cell{table: table, row: key}, word: key, dependent: true}
