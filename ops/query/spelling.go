@@ -52,11 +52,11 @@ func (s KeySpelling) TellsApart(a, b []rowkey.Component) bool {
 
 // Canonical is normalize.CanonicalKey for the table.
 func (s KeySpelling) Canonical(key []rowkey.Component) string {
-	canonical := normalize.CanonicalKey(key)
+	canonical := []byte(normalize.CanonicalKey(key))
 	for i := range min(len(s.isExact), len(key)) {
 		if s.isExact[i] {
-			canonical += string(rowkey.Append(nil, rowkey.Text(key[i].String())))
+			canonical = rowkey.Append(canonical, rowkey.Text(key[i].String()))
 		}
 	}
-	return canonical
+	return string(canonical)
 }

@@ -74,7 +74,8 @@ func TestEqualNumbersAreOneKey(t *testing.T) {
 	c.do("CREATE TABLE n (id numeric PRIMARY KEY, v int); INSERT INTO n VALUES (1.50, 1), (2, 2)",
 		"CREATE TABLE c (n numeric REFERENCES n ON DELETE CASCADE); INSERT INTO c VALUES (1.5), (2), (2.000)",
 		"CREATE TABLE fixed (id numeric(5,2) PRIMARY KEY, up numeric(5,2) REFERENCES fixed); INSERT INTO fixed VALUES (3, 3)")
-	c.check("INSERT INTO n VALUES (1.5)", "23505", "INSERT INTO n VALUES (3.1), (3.10)", "23505", "UPDATE n SET id = 1.500 WHERE v = 2", "23505",
+	c.check("INSERT INTO n VALUES (1.5)", "23505", "INSERT INTO n VALUES (3.1), (3.10)", "23505",
+		"UPDATE n SET id = 1.500 WHERE v = 2", "23505",
 		"INSERT INTO n VALUES (1.5, 7) ON CONFLICT (id) DO UPDATE SET v = excluded.v RETURNING *", "1.50|7",
 		"UPDATE n SET id = 1.5 WHERE v = 7 RETURNING id", "1.5", "INSERT INTO c VALUES (4)", "23503",
 		"DELETE FROM n WHERE id = 2.0; SELECT * FROM c", "DELETE 1; 1.5",

@@ -53,11 +53,12 @@ type Catalogue interface {
 // resolver finds out what names mean, and which kinds values have.
 type resolver struct {
 	sourceText
-	catalogue Catalogue
-	wide      bool
-	repeated  int       // looks at common queries after the first
-	met       []*source // tables
-	viewUses  int
+	catalogue    Catalogue
+	wide         bool
+	repeated     int       // looks at common queries after the first
+	met          []*source // tables
+	viewUses     int
+	exceedsViews bool // a bound of views has refused the statement, so no view may fall back
 
 	spentBytes int // see spend
 	height     int // of the expressions that are being resolved

@@ -57,8 +57,11 @@ func (s *Statement) ViewQuery() *Statement {
 // sees nothing of the statement. Tables in it that name no revision are read at the view's.
 func (r *resolver) resolveView(s *source, revision string) {
 	name, text := s.table.Name, s.table.View
-	switch r.viewUses++; {
-	case slices.ContainsFunc(r.views, func(outer string) bool { return strings.EqualFold(outer, name) }):
+	r.viewUses++
+	isCycle := slices.ContainsFunc(r.views, func(outer string) bool { return strings.EqualFold(outer, name) })
+	r.exceedsViews = isCycle || len(r.views) == maxViewDepth || r.viewUses > maxViewUses
+	switch {
+	case isCycle:
 		r.refuse(s.name, "for a recursive query, use WITH RECURSIVE", "view %s would refer to itself", name)
 	case len(r.views) == maxViewDepth:
 		r.refuse(s.name, "make some of them read tables directly", "more than %d views are nested", maxViewDepth)
@@ -69,7 +72,7 @@ func (r *resolver) resolveView(s *source, revision string) {
 	}
 
 	err := r.resolveViewQuery(s, text, revision)
-	if errors.As(err, new(*Error)) && s.table.Fallback != nil {
+	if errors.As(err, new(*Error)) && s.table.Fallback != nil && !r.exceedsViews {
 		other, failure := s.table.Fallback()
 		check(failure)
 		if other != "" {
