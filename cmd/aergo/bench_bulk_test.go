@@ -98,8 +98,13 @@ func (t *tableBench) fileEdits(with tool, add, sync []string) {
 	folder := t.fresh()
 	file := filepath.Join(folder, "t.csv")
 	t.copyFile(file, t.csv)
-	// Both programs read a file again if it is as young as their record of it.
-	age := func() { must.Do(t.b, os.Chtimes(file, time.Time{}, time.Now().Add(-time.Minute))) }
+	// Both programs read a file again if it is as young as their record of it, and git tells only seconds
+	// apart. So the edits are dated an hour back, and a minute from each other.
+	edited := time.Now().Add(-time.Hour)
+	age := func() {
+		edited = edited.Add(time.Minute)
+		must.Do(t.b, os.Chtimes(file, time.Time{}, edited))
+	}
 	age()
 	for _, command := range [][]string{{"init"}, add, with.commit} {
 		t.run(with, folder, command...)
