@@ -33,6 +33,7 @@ require (
 
 require (
 	charm.land/bubbletea/v2 v2.0.10
+	filippo.io/age v1.4.0
 	github.com/cloudflare/circl v1.6.3
 	github.com/coreos/go-oidc/v3 v3.22.0
 	github.com/creack/pty v1.1.24
@@ -61,6 +62,8 @@ require (
 	golang.org/x/term v0.47.0
 	golang.org/x/text v0.43.0
 )
+
+require filippo.io/hpke v0.4.0 // indirect
 
 require (
 	github.com/0xPolygonHermez/zisk/ziskasm/lang/go v0.0.0-20261103142117-f557332704da // indirect

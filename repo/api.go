@@ -167,4 +167,5 @@ type Maintainer interface {
 	GC(ctx context.Context) (GCReport, error)
 	MoveValues(ctx context.Context, toVolumes bool) (GCReport, error)
 	Erase(ctx context.Context, req EraseRequest) (EraseResult, error)
+	DataKeys(ctx context.Context) ([]byte, error)
 }

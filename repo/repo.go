@@ -2,6 +2,7 @@ package repo
 
 import (
 	"context"
+	"errors"
 	"io"
 	"time"
 
@@ -95,6 +96,10 @@ type Options struct {
 	Dial func(ctx context.Context, address string) (Remote, error)
 	// Edition is the edition of a new repository, and caps automatic upgrades; nil is NewEdition.
 	Edition *uint64
+	// Encrypt makes Init, Clone and Replicate encrypt the new repository, for the encryption key in Keys and
+	// for the public keys in Recipients.
+	Encrypt    bool
+	Recipients []string
 	// Who and Args describe the command in the operation log.
 	Who  string
 	Args []string
@@ -118,7 +123,7 @@ func (o Options) plumbingOptions() plumbing.Options {
 		Workers: o.Workers, Lock: o.Lock, MempoolLock: o.Intake, Waiting: o.Waiting,
 		Note: o.Note, Progress: o.Progress, DerivedPath: o.DerivedPath, Dial: o.Dial, Edition: o.Edition, Who: o.Who, Args: o.Args,
 		Limits: o.Limits, Packs: o.Packs, Changed: o.Changed, CheckQuota: o.Room,
-		Objects: blobstore.OpenObjects, Command: o.Command, Daemon: o.Daemon,
+		Objects: blobstore.OpenObjects, Command: o.Command, Daemon: o.Daemon, Encrypt: o.Encrypt, Recipients: o.Recipients,
 	}
 	if o.OpenPath != nil {
 		in.OpenPath = func(ctx context.Context, path string) (*plumbing.Repository, error) {
@@ -135,12 +140,18 @@ func (o Options) plumbingOptions() plumbing.Options {
 // Open opens the repository whose folder is fs. Nothing is read but its configuration. If
 // an operation was stopped half way, it is taken back first.
 func Open(fs billy.Filesystem, opts Options) (*Repo, error) {
-	return wrap(plumbing.Open(fs, opts.plumbingOptions()))
+	r, err := plumbing.Open(fs, opts.plumbingOptions())
+	if errors.Is(err, plumbing.ErrHalfEncrypted) {
+		if fs, err = Unlock(fs, opts); err == nil {
+			r, err = plumbing.Open(fs, opts.plumbingOptions())
+		}
+	}
+	return wrap(r, err)
 }
 
 // OpenDamaged is Open for repairing or copying a repository: it leaves an interrupted operation as it is.
 func OpenDamaged(fs billy.Filesystem, opts Options) (*Repo, error) {
-	c, err := plumbing.ReadConfig(fs)
+	fs, c, err := unlock(fs, opts)
 	if err != nil {
 		return nil, err
 	}

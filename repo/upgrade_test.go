@@ -137,7 +137,7 @@ func TestMendedSettingsFitTheBlocks(t *testing.T) {
 	must.Do(t, r.Close())
 	repotest.WriteFile(t, fs, plumbing.OperationsFile, log)
 	must.Do(t, errors.Join(fs.Remove(plumbing.ConfigFile), fs.Remove(plumbing.OperationsNote)))
-	_, err := backup.RepairSettings(t.Context(), fs)
+	_, err := backup.RepairSettings(t.Context(), fs, nil)
 	must.Do(t, err)
 	if c, err := plumbing.ReadConfig(fs); err != nil || c.Edition != repo.NewEdition || c.Version != 4 {
 		t.Errorf("%+v, %v", c, err)

@@ -81,14 +81,14 @@ func (t *Tree) storeContent(data []byte) (string, error) {
 		return name, nil
 	}
 	if !isCut {
-		return name, replace(t.own, name, t.codec.pack(nil, data))
+		return name, t.writeOwn(name, t.codec.pack(nil, data))
 	}
 
 	all := t.scale.Cut(data)
 	if err := t.storePieces(data, all); err != nil {
 		return "", err
 	}
-	return name, replace(t.own, name, seal(name, pieces.Append([]byte(listMagic), all)))
+	return name, t.writeOwn(name, seal(name, pieces.Append([]byte(listMagic), all)))
 }
 
 // storePieces stores those pieces of data that are missing. Each appears whole or not at all, and all are
@@ -107,7 +107,7 @@ func (t *Tree) storePieces(data []byte, all []pieces.Piece) error {
 			continue
 		}
 		packed = t.codec.pack(packed[:0], data[p.From:p.To])
-		if err := replace(t.own, pathOfPiece(p), packed); err != nil {
+		if err := t.writeOwn(pathOfPiece(p), packed); err != nil {
 			return err
 		}
 	}
@@ -157,7 +157,7 @@ func (t *Tree) loadContent(name string) ([]byte, error) {
 }
 
 func (t *Tree) appendUnpacked(dst []byte, file string) ([]byte, error) {
-	packed, err := t.own.ReadFile(file)
+	packed, err := t.readOwn(file)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, err
 	}
@@ -172,7 +172,7 @@ func (t *Tree) appendUnpacked(dst []byte, file string) ([]byte, error) {
 
 // loadPieceList returns the pieces of a content, or nil if it is stored as a whole.
 func (t *Tree) loadPieceList(name string) ([]pieces.Piece, error) {
-	f, err := t.own.Open(name)
+	f, err := t.openOwn(name)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, damagedError(name)
 	}
@@ -218,12 +218,12 @@ func (t *Tree) storeIndex(name string, f importer.File) {
 		return
 	}
 	text, _ := json.Marshal(index) // of plain data
-	_ = replace(t.own, name+indexSuffix, seal(name, t.codec.pack(nil, text)))
+	_ = t.writeOwn(name+indexSuffix, seal(name, t.codec.pack(nil, text)))
 }
 
 // loadIndex returns the index of a content, or nil if it is missing or damaged.
 func (t *Tree) loadIndex(name string) (index *importer.Index) {
-	data, err := t.own.ReadFile(name + indexSuffix)
+	data, err := t.readOwn(name + indexSuffix)
 	if err == nil {
 		data, err = unseal(name, data)
 	}

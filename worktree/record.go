@@ -98,7 +98,7 @@ const maxExports = 1000
 
 // load reads the record as it is now.
 func (t *Tree) load() error {
-	data, err := t.own.ReadFile(recordFile)
+	data, err := t.readOwn(recordFile)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
@@ -144,7 +144,7 @@ func (t *Tree) writeRecord() error {
 		return err
 	}
 	data = append(data, '\n')
-	if err := replace(t.own, recordFile, data); err != nil {
+	if err := t.writeOwn(recordFile, data); err != nil {
 		return err
 	}
 	t.text = data

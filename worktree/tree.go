@@ -9,6 +9,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"sync"
 	"time"
 
 	"aergo/internal/pieces"
@@ -16,6 +17,7 @@ import (
 	"aergo/ops/importer"
 	"aergo/ops/importer/change"
 	"aergo/repo"
+	"aergo/repo/crypt"
 	"aergo/repo/lock"
 	"aergo/repo/state/key"
 	"aergo/table"
@@ -45,8 +47,9 @@ type ReadSettings = importer.ReadSettings
 // wait for each other.
 type Tree struct {
 	api    repo.API
-	root   *os.Root // the folder that holds the repository
-	own    *os.Root // what is remembered of the files
+	root   *os.Root                      // the folder that holds the repository
+	own    *os.Root                      // what is remembered of the files
+	cipher func() (*crypt.Cipher, error) // of the files in own
 	lock   lock.Lock
 	record record
 	text   []byte // of the record, as it was read or written last
@@ -76,6 +79,7 @@ func Open(api repo.API, repository, command string) (*Tree, error) {
 		found: map[string]*edits{}, elsewhere: map[string]*os.Root{},
 	}
 	t.seen = map[string]Stamp{}
+	t.cipher = sync.OnceValues(func() (*crypt.Cipher, error) { return repo.CipherOf(context.Background(), api) })
 	t.scale = pieces.ScaleIn(context.Background())
 	own := filepath.Join(repository, ownFolder)
 	t.lock = lock.NewFile(filepath.Join(own, lockFile), command)
@@ -210,7 +214,7 @@ func (t *Tree) isReplaced(ctx context.Context) bool {
 	if err == nil { // else the caller has no right to the lock, or whoever has it does more than write files
 		defer release()
 	}
-	now, err := t.own.ReadFile(recordFile)
+	now, err := t.readOwn(recordFile)
 	return (err == nil || errors.Is(err, fs.ErrNotExist)) && !bytes.Equal(now, t.text)
 }
 

@@ -18,6 +18,7 @@ import (
 	"aergo/server/agent"
 	"aergo/server/audit"
 	"aergo/server/hostbackup"
+	"aergo/server/hostcrypt"
 	"aergo/server/search"
 
 	"bytes"
@@ -28,6 +29,7 @@ import (
 	"testing"
 
 	"aergo/cmd/aergo/drafts"
+	"aergo/cmd/aergo/encryptioncmd"
 	"aergo/cmd/aergo/hooks"
 	"aergo/cmd/aergo/peoplecmd"
 	"aergo/cmd/aergo/ui"
@@ -45,6 +47,9 @@ func shapes() map[string]any {
 		"error": &struct {
 			Error ui.Problem `json:"error"`
 		}{},
+		"encryption status":     &hostcrypt.Status{},
+		"encryption key":        &encryptioncmd.KeyJSON{},
+		"encryption passphrase": &encryptioncmd.PassphraseJSON{},
 		"error about a block": &struct {
 			Error ui.Problem `json:"error"`
 		}{},

@@ -22,6 +22,7 @@ func main() {
 	env := systemEnvironment()
 	env.Memory = cli.WatchMemory()
 	ctx, stop := interruptContext(context.Background())
+	env.UseTerminal(ctx)
 	code := commands.Run(ctx, os.Args[1:], ui.System(os.Getenv), env)
 	stop()
 	os.Exit(code)

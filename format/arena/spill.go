@@ -1,5 +1,7 @@
 package arena
 
+import "aergo/repo/crypt"
+
 // regionBytes is by how much the temporary file grows.
 const regionBytes = 64 << 20
 
@@ -13,8 +15,10 @@ type spill struct {
 }
 
 func newSpill() *spill {
-	s := &spill{}
-	s.file = newFile(s)
+	s := &spill{file: &file{}}
+	if !crypt.InUse() { // a mapped file cannot be encrypted
+		s.file = newFile(s)
+	}
 	return s
 }
 

@@ -92,6 +92,7 @@ func usageKinds() []Kind {
 		{ID: "repo.bad-ticket", Exit: ExitUsage, Code: "bad-ticket", Hint: "copy the whole output of aergo network ticket"},
 		{ID: "ref.bad-name", Exit: ExitUsage, Code: "bad-name", Hint: "use only letters, digits and - _ . +; names of branches and tags may also contain /"},
 		{ID: "key.bad-name", Exit: ExitUsage, Code: "bad-name", Hint: "choose a name of letters, digits and . _ - @ +; AERGO_IDENTITY sets your own"},
+		{ID: "crypt.recipient", Exit: ExitUsage, Code: "usage", Hint: "give a public key that begins with age1, as aergo encryption key prints it"},
 		{ID: "rowkey.bad-name", Exit: ExitUsage, Code: "bad-name", Hint: "use only letters, digits and - _ . in table names"},
 		{ID: "rowkey.too-long", Exit: ExitUsage, Code: "too-large", Hint: "use a shorter key or name; nothing was changed"},
 		{ID: "repo.columns", Exit: ExitUsage, Code: "columns", Hint: "aergo schema TABLE shows the columns; aergo import --add-columns adds new ones"},
@@ -209,6 +210,8 @@ func missingKinds() []Kind {
 func permissionKinds() []Kind {
 	return []Kind{
 		{ID: "key.missing", Exit: ExitNotPermitted, Code: "no-key", Hint: "restore the key to the keys folder, or set AERGO_IDENTITY to an identity whose key you have; if the owner's key is lost, continue in a clone: aergo clone REPOSITORY"},
+		{ID: "crypt.no-key", Exit: ExitNotPermitted, Code: "no-key", Hint: "restore your key to AERGO_HOME/keys/encryption, or name it in AERGO_ENCRYPTION_KEY; or send the output of aergo encryption key to somebody who can run aergo encryption add"},
+		{ID: "crypt.passphrase", Exit: ExitNotPermitted, Code: "no-key", Hint: "run the command in a terminal, or name a file with the passphrase in AERGO_PASSPHRASE_FILE"},
 		{ID: "key.permissions", Exit: ExitNotPermitted, Code: "key-open", Hint: "run chmod 600 on the key file, and replace the key if others may have read it"},
 		{ID: "repo.not-yours", Exit: ExitNotPermitted, Code: "not-permitted", Hint: "ask an administrator of the original repository to run aergo erase there, then pull"},
 		{ID: "repo.not-permitted", Exit: ExitNotPermitted, Code: "not-permitted", Hint: "ask an administrator for access (aergo directory show lists them); to work on your own copy, run aergo clone REPOSITORY"},
@@ -296,6 +299,7 @@ func integrityKinds() []Kind {
 			Hint: "ask someone you trust for the hash of the founding delegates, which aergo verify-proof prints for their own proofs, and pass it as --delegates HASH"},
 		{ID: "witness.unproven", Exit: ExitIntegrity, Code: "unproven", Summary: "the proof is invalid, so do not rely on what it claims",
 			Hint: "ask its sender for a new proof, and confirm with the repository's owner that you trust the right key or repository ID (lineage)"},
+		{ID: "crypt.damaged", Exit: ExitIntegrity, Code: "damaged", Hint: "run aergo fsck --repair; if your own encryption key is damaged, restore it from your copy"},
 		{ID: "key.bad-key-file", Exit: ExitIntegrity, Code: "damaged", Hint: "restore the key file from a backup"},
 		{ID: "repo.unexecuted", Exit: ExitIntegrity, Code: "invalid", Hint: "clone again from a valid repository; aergo diff origin/master master shows your own changes, so that you can redo them there"},
 		{ID: "key.bad-signature", Exit: ExitIntegrity, Code: "invalid", Summary: "a signature is forged or damaged", Hint: verify},
@@ -336,6 +340,9 @@ func contractKinds() []Kind {
 func storageKinds() []Kind {
 	const full = "free some disk space and try again; nothing was changed"
 	return []Kind{
+		{ID: "crypt.changed", Exit: ExitBusy, Code: "busy", Hint: "run the command again, or restart the program that has the repository open"},
+		{ID: "repo.encrypted", Exit: ExitBusy, Code: "busy", Hint: "run the command again, or restart the program that has the repository open"},
+		{ID: "repo.half-encrypted", Exit: ExitBusy, Code: "busy", Hint: "finish it: aergo encryption on"},
 		{ID: "lock.busy", Exit: ExitBusy, Code: "busy", Hint: "wait for the other command to finish, or allow more time with --wait=1m"},
 		{ID: "repo.busy", Exit: ExitBusy, Code: "busy", Hint: "nothing was saved, so submit it again after that time; aergo network status on the node shows the network's health"},
 		{ID: "repo.full", Exit: ExitBusy, Code: "full", Hint: "submit it again after the next block"},

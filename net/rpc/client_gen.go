@@ -161,6 +161,12 @@ func (c *Client) Deepen(ctx context.Context, req repo.DeepenRequest) (out repo.F
 	return out, err
 }
 
+// DataKeys implements repo.API.
+func (c *Client) DataKeys(ctx context.Context) (out []byte, err error) {
+	err = c.do(ctx, request{verb: "DataKeys", out: []any{&out}})
+	return out, err
+}
+
 // DeleteBranch implements repo.API.
 func (c *Client) DeleteBranch(ctx context.Context, name ref.Name, force bool) (out ref.Branch, err error) {
 	err = c.do(ctx, request{verb: "DeleteBranch", args: []any{name, force}, out: []any{&out}})

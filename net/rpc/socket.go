@@ -26,6 +26,15 @@ var ErrServed = hint.With(errors.New("another process already serves the reposit
 // ErrNoServer says that no process serves the repository that would answer this user.
 var ErrNoServer = hint.With(errors.New("no daemon serves the repository"), "start one with aergo daemon")
 
+// IsServed reports whether a process listens on the socket of the repository whose folder is at a path.
+func IsServed(repository string) bool {
+	conn, err := connect(context.Background(), filepath.Join(repository, SocketFile))
+	if err == nil {
+		_ = conn.Close() // nothing was sent
+	}
+	return err == nil
+}
+
 // Listen makes the socket of a repository, whose folder is at an absolute path, so that only
 // this user can connect. A socket that nobody listens on is replaced; if somebody does, the
 // error wraps ErrServed. Closing the listener removes the socket.

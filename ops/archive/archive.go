@@ -56,6 +56,7 @@ type Manifest struct {
 	Kind    string    `json:"kind"` // what it is for: a backup or a bundle
 	Made    time.Time `json:"made"`
 	Files   []Entry   `json:"files"`
+	IsNode  bool      `json:"node,omitempty"` // it holds a node of a network; earlier releases do not say so
 }
 
 // Entry is a file of the repository.
@@ -147,6 +148,9 @@ func WriteSharedFile(fs billy.Filesystem, name string, from io.Reader, sizeBytes
 	}
 	return Entry{Beside: name, Bytes: sizeBytes, SHA256: hexSum(sum)}, nil
 }
+
+// MarkAsNode sets Manifest.IsNode.
+func (w *Writer) MarkAsNode() { w.manifest.IsNode = true }
 
 // AddReference names a file that lies beside the archive.
 func (w *Writer) AddReference(e Entry) { w.manifest.Files = append(w.manifest.Files, e) }

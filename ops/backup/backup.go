@@ -5,6 +5,9 @@
 // Backing up a damaged repository fails, and a restore never overwrites an existing one. Private keys are not
 // copied. Neither is a delegate's record of its votes: a restored copy would lack votes that other nodes have
 // already received.
+//
+// Files are copied as they are stored. So the backup of an encrypted repository is encrypted with its keys,
+// and none is needed to check its sums, to prune it or to restore it.
 package backup
 
 import (
@@ -27,6 +30,7 @@ import (
 	"aergo/ops/blobstore"
 	"aergo/ops/plumbing"
 	"aergo/ops/walk"
+	"aergo/repo/crypt"
 	"aergo/repo/durable"
 	"aergo/repo/store"
 )
@@ -114,6 +118,9 @@ func (j *backupJob) run(ctx context.Context) error {
 	if j.to, err = archive.Create(j.fs, j.out.Archive, Kind, j.repo.Opts.Clock()); err != nil {
 		return err
 	}
+	if j.repo.Config().Network {
+		j.to.MarkAsNode()
+	}
 	packs, err := j.snapshot(ctx)
 	for _, p := range packs {
 		if err == nil {
@@ -158,7 +165,7 @@ func (j *backupJob) snapshot(ctx context.Context) (packs []openPack, err error) 
 	if err := r.Recover(ctx); err != nil {
 		return nil, err
 	}
-	if err := truncateTornTail(ctx, r); err != nil {
+	if err := blobstore.TruncateAllTornTails(ctx, r); err != nil {
 		return nil, err
 	}
 	all, err := j.listSources(ctx)
@@ -216,12 +223,13 @@ type sourceFile struct {
 // restored into the repository's own folder, since the volumes belong to the original.
 func (j *backupJob) listSources(ctx context.Context) ([]sourceFile, error) {
 	r := j.repo
-	names, err := listFiles(r.FS, "")
+	stored := crypt.Stored(r.FS)
+	names, err := listFiles(stored, "")
 	if err != nil {
 		return nil, err
 	}
 	volumes := len(r.Config().Volumes) > 0
-	settings := r.FS
+	settings := stored
 	var all []sourceFile
 	if volumes {
 		held, err := blobstore.Open(r)
@@ -239,6 +247,7 @@ func (j *backupJob) listSources(ctx context.Context) ([]sourceFile, error) {
 		if err := checkLargeValues(ctx, r, held, place); err != nil {
 			return nil, err
 		}
+		from = crypt.Stored(from)
 		packs, err := listFiles(from, "")
 		if err := plumbing.Ignore(err, os.ErrNotExist); err != nil {
 			return nil, err
@@ -251,16 +260,16 @@ func (j *backupJob) listSources(ctx context.Context) ([]sourceFile, error) {
 		settings = memfs.New()
 		alone := r.Config()
 		alone.Volumes = nil
-		if err := plumbing.WriteConfig(settings, alone); err != nil {
+		if err := plumbing.WriteConfig(r.Cipher().WrapFolder(settings), alone); err != nil {
 			return nil, err
 		}
 	}
 	for _, name := range names {
 		switch {
-		case name == plumbing.ConfigFile:
+		case name == plumbing.ConfigFile && r.Cipher() == nil, name == crypt.SealedConfig && r.Cipher() != nil:
 			all = append(all, sourceFile{settings, name, name})
 		case !volumes || !blobstore.IsStored(name):
-			all = append(all, sourceFile{r.FS, name, name})
+			all = append(all, sourceFile{stored, name, name})
 		}
 	}
 	return all, nil
@@ -279,26 +288,6 @@ func checkLargeValues(ctx context.Context, r *plumbing.Repository, held *blobsto
 		return err
 	}
 	return held.CheckValues(r, place, values)
-}
-
-// truncateTornTail removes what an interrupted command has left in the packs, and fails if they are damaged.
-func truncateTornTail(ctx context.Context, r *plumbing.Repository) error {
-	disk, err := r.OpenStore()
-	if err != nil {
-		return err
-	}
-	held, err := blobstore.Open(r)
-	if err != nil {
-		return err
-	}
-	if err := held.TruncateTornTails(ctx); err != nil {
-		return err
-	}
-	w, err := disk.Begin(ctx)
-	if err != nil {
-		return err
-	}
-	return w.Rollback()
 }
 
 func (j *backupJob) addFile(name string, from io.Reader, sizeBytes int64) error {
@@ -322,8 +311,16 @@ func (c copyCounter) Write(b []byte) (int, error) {
 	return len(b), nil
 }
 
-// packHeaderBytes is how much of a pack says which one it is.
-const packHeaderBytes = 24
+// saltOf returns the random bytes at the start of a pack. Those of an encrypted pack are in its first nonce,
+// which changes when a new key rewrites the pack.
+func (j *backupJob) saltOf(p openPack) ([]byte, error) {
+	salt, offset := make([]byte, 8), int64(12)
+	if j.repo.Cipher() != nil {
+		offset = crypt.NonceOffset
+	}
+	_, err := p.file.ReadAt(salt, offset)
+	return salt, err
+}
 
 // copyPack copies a pack, unless an earlier backup has an intact copy. Replacing a damaged copy repairs the
 // earlier backups, too.
@@ -332,16 +329,15 @@ func (j *backupJob) copyPack(p openPack) error {
 		j.fresh = append(j.fresh, p.name)
 		return j.addFile(p.name, io.TeeReader(p.file, copyCounter{j}), p.bytes)
 	}
-	head := make([]byte, packHeaderBytes)
-	if _, err := p.file.ReadAt(head, 0); err != nil {
+	salt, err := j.saltOf(p)
+	if err != nil {
 		return fmt.Errorf("%s: %w", p.name, err)
 	}
 	// A pack only grows, so its number, its salt and its length say what is in it.
-	beside := fmt.Sprintf("%s-%s-%d", strings.TrimSuffix(p.name, path.Ext(p.name)), hex.EncodeToString(head[12:20]), p.bytes)
+	beside := fmt.Sprintf("%s-%s-%d", strings.TrimSuffix(p.name, path.Ext(p.name)), hex.EncodeToString(salt), p.bytes)
 	earlier, isShared := j.earlier[beside]
 	e := earlier.entry
 	if !isShared || j.verifier.VerifyFile(earlier.backup, e) != nil {
-		var err error
 		if e, err = archive.WriteSharedFile(j.fs, beside, io.TeeReader(p.file, copyCounter{j}), p.bytes); err != nil {
 			return err
 		}
@@ -376,7 +372,7 @@ func (j *backupJob) verify(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		tornBytes, err := checkObjects(j.repo.WithStoreProgress(ctx, "checking"), packs)
+		tornBytes, err := checkObjects(j.repo.WithStoreProgress(ctx, "checking"), j.repo.Cipher().Wrap(packs))
 		if err != nil {
 			return err
 		}
@@ -386,7 +382,7 @@ func (j *backupJob) verify(ctx context.Context) error {
 		}
 	}
 
-	if err := checkComplete(ctx, all); err != nil {
+	if err := checkComplete(ctx, j.repo.Cipher().WrapFolder(all), nil); err != nil {
 		return fmt.Errorf("no backup was made: %w", err)
 	}
 	return nil
@@ -432,7 +428,7 @@ func listFiles(fs billy.Filesystem, folder string) ([]string, error) {
 func isExcluded(name string) bool {
 	switch name {
 	case "lock", "intake", "incoming", "erasing", "spool", "derived", "files", plumbing.VolumesFolder,
-		plumbing.OperationsNote, plumbing.IntentFile, plumbing.NetworkFolder + "/journal", restoredFile:
+		plumbing.OperationsNote, plumbing.IntentFile, plumbing.NetworkFolder + "/journal", plumbing.RestoredFile:
 		return true
 	}
 	switch path.Ext(name) {

@@ -13,6 +13,7 @@ import (
 	"aergo/ops/archive"
 	"aergo/ops/plumbing"
 	"aergo/ops/walk"
+	"aergo/repo/crypt"
 	"aergo/repo/object"
 	"aergo/repo/ref"
 	"aergo/repo/store"
@@ -33,6 +34,14 @@ type BundleResult struct {
 // pull. If no branch is named, it takes all.
 func Bundle(
 	ctx context.Context, r *plumbing.Repository, fs billy.Filesystem, name string, branches ...ref.Name,
+) (BundleResult, error) {
+	return BundleFor(ctx, r, fs, name, nil, branches...)
+}
+
+// BundleFor is like Bundle, but encrypts the bundle for recipients. The bundle of an encrypted repository is
+// always encrypted, for its recipients too. It gets a data key of its own, which opens nothing else.
+func BundleFor(
+	ctx context.Context, r *plumbing.Repository, fs billy.Filesystem, name string, recipients []string, branches ...ref.Name,
 ) (out BundleResult, err error) {
 	const suffix = ".objects" // of the folder in which it is put together
 	defer func() { err = errors.Join(err, util.RemoveAll(fs, name+suffix)) }()
@@ -44,6 +53,13 @@ func Bundle(
 		return out, err
 	}
 	b := bundleJob{repo: r, to: folder}
+	if recipients = append(r.Cipher().Recipients(), recipients...); len(recipients) > 0 {
+		cipher := crypt.New(recipients...)
+		if err := cipher.Save(folder, crypt.Complete); err != nil {
+			return out, err
+		}
+		b.to = cipher.WrapFolder(folder)
+	}
 	if err := b.run(ctx, branches); err != nil {
 		return out, err
 	}
@@ -72,7 +88,7 @@ type bundleJob struct {
 }
 
 func (b *bundleJob) addFile(w *archive.Writer, name string) error {
-	f, err := b.to.Open(name)
+	f, err := crypt.Stored(b.to).Open(name)
 	if err != nil {
 		return err
 	}

@@ -16,15 +16,12 @@ import (
 
 	"aergo/ops/archive"
 	"aergo/ops/plumbing"
+	"aergo/repo/crypt"
 	"aergo/repo/durable"
 )
 
 // stageSuffix ends the name of a repository's folder until all of it is restored.
 const stageSuffix = ".restoring"
-
-// restoredFile is in the folder of a network's node from its restore until a daemon starts the node. It has
-// the time of the backup.
-const restoredFile = plumbing.NetworkFolder + "/restored"
 
 // Restore writes the repository that a backup holds into an empty folder, and checks every file. The
 // configuration comes last: a folder without it is no repository.
@@ -98,7 +95,7 @@ func restoreFiles(ctx context.Context, from *archive.Folder, to billy.Filesystem
 	}
 
 	if IsOfNode(from) {
-		if err := durable.Replace(to, restoredFile, []byte(from.Manifest.Made.Format(time.RFC3339)), 0o644); err != nil {
+		if err := durable.Replace(to, plumbing.RestoredFile, []byte(from.Manifest.Made.Format(time.RFC3339)), 0o644); err != nil {
 			return err
 		}
 	}
@@ -133,7 +130,7 @@ func restoreFile(from *archive.Folder, to billy.Filesystem, e archive.Entry) err
 // IsOfNode reports whether a backup holds a node of a network.
 func IsOfNode(from *archive.Folder) bool {
 	c, err := plumbing.ReadConfig(from)
-	return err == nil && c.Network
+	return from.Manifest.IsNode || err == nil && c.Network
 }
 
 // DelegateWarning says why a restored node must not simply be started.
@@ -143,10 +140,10 @@ const DelegateWarning = "a backup lacks a delegate's votes, so a restored delega
 // TakeRestoreMark returns the time of the backup from which a network's node was restored. It does so once:
 // for later calls, and for other repositories, it returns "".
 func TakeRestoreMark(r *plumbing.Repository) (made string) {
-	text, err := plumbing.ReadFile(r.FS, restoredFile, 64)
+	text, err := plumbing.ReadFile(crypt.Stored(r.FS), plumbing.RestoredFile, 64)
 	if err != nil {
 		return ""
 	}
-	_ = r.FS.Remove(restoredFile) // if it stays, the caller warns once more
+	_ = r.FS.Remove(plumbing.RestoredFile) // if it stays, the caller warns once more
 	return string(text)
 }

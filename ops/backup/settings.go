@@ -12,8 +12,11 @@ import (
 	"aergo/branch"
 	"aergo/internal/hint"
 	"aergo/ops/archive"
+	"aergo/ops/encrypt"
 	"aergo/ops/plumbing"
+	"aergo/repo/crypt"
 	"aergo/repo/durable"
+	"aergo/repo/key"
 	"aergo/repo/object"
 	"aergo/repo/oplog"
 )
@@ -24,7 +27,27 @@ const damagedSuffix = ".damaged"
 // RepairSettings replaces a lost or damaged configuration by the newest one in the operation log, or else by
 // that of a backup. It returns the source, empty if there was nothing to do. Until then such a repository
 // cannot be opened.
-func RepairSettings(ctx context.Context, fs billy.Filesystem, from ...*archive.Folder) (source string, err error) {
+func RepairSettings(ctx context.Context, fs billy.Filesystem, keys *key.Keyring, from ...*archive.Folder) (source string, err error) {
+	isKeyFileRestored, err := encrypt.RepairKeyFile(fs, keys)
+	if err != nil {
+		return "", err
+	}
+	if _, err := plumbing.ReadConfig(fs); errors.Is(err, plumbing.ErrEncrypted) {
+		cipher, _, err := plumbing.LoadCipher(fs, keys)
+		if err != nil {
+			return "", err
+		}
+		fs = cipher.WrapFolder(fs)
+	}
+
+	source, err = repairConfig(ctx, fs, keys, from)
+	if err == nil && source == "" && isKeyFileRestored {
+		source = crypt.KeyFileCopy
+	}
+	return source, err
+}
+
+func repairConfig(ctx context.Context, fs billy.Filesystem, keys *key.Keyring, from []*archive.Folder) (source string, err error) {
 	_, fault := plumbing.ReadConfig(fs)
 	if _, err := fs.Stat(plumbing.OperationsFile); fault == nil || errors.Is(fault, object.ErrLater) || err != nil {
 		return "", nil //nolint:nilerr // opening the repository reports it
@@ -44,7 +67,7 @@ func RepairSettings(ctx context.Context, fs billy.Filesystem, from ...*archive.F
 		if source != "" {
 			break
 		}
-		if found, err = plumbing.ReadConfig(a); err != nil {
+		if _, found, err = plumbing.Unlock(a, keys); err != nil {
 			return "", err
 		}
 		source = "the backup of " + a.Manifest.Made.Format("2006-01-02 15:04")

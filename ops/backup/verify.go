@@ -9,11 +9,15 @@ import (
 	"path/filepath"
 	"slices"
 
+	"github.com/go-git/go-billy/v5"
+
 	"aergo/ops/archive"
 	"aergo/ops/blobstore"
 	"aergo/ops/plumbing"
 	"aergo/ops/walk"
+	"aergo/repo/crypt"
 	"aergo/repo/durable"
+	"aergo/repo/key"
 	"aergo/repo/object"
 )
 
@@ -21,6 +25,8 @@ import (
 type Verdict struct {
 	Path     string   `json:"path"`
 	Problems []string `json:"problems"` // empty if it can
+	// Locked says that only the checksums were compared, because the caller cannot decrypt the backup.
+	Locked bool `json:"locked,omitempty"`
 }
 
 // List returns the folder and the names of the backups at a path, oldest first. The path is one backup, or a
@@ -45,17 +51,17 @@ func List(path string) (folder string, names []string, err error) {
 }
 
 // Verify reads every byte of a repository's backup, and returns the damage. If followRefs is set, it also
-// checks that the backup has every object that its refs lead to. The error is a failure that says nothing
-// about the backup.
-func Verify(ctx context.Context, folder, name string, verifier *archive.Verifier, followRefs bool) (damage, err error) {
+// checks that the backup has every object that its refs lead to, for which an encrypted backup needs keys.
+// The error is a failure that says nothing about the backup.
+func Verify(ctx context.Context, folder, name string, verifier *archive.Verifier, followRefs bool, keys *key.Keyring) (damage, err error) {
 	held, err := archive.Open(durable.Disk(folder), name)
 	if err == nil {
 		err = verifier.Verify(held)
 	}
 	isDamage := archive.IsBroken(err) || errors.Is(err, fs.ErrNotExist)
 	if err == nil && followRefs {
-		err = checkComplete(ctx, held)
-		isDamage = !errors.Is(err, object.ErrLater)
+		err = checkComplete(ctx, held, keys)
+		isDamage = !errors.Is(err, object.ErrLater) && !errors.Is(err, crypt.ErrNoKey) && !errors.Is(err, crypt.ErrPassphrase)
 	}
 	switch {
 	case ctx.Err() != nil:
@@ -68,8 +74,8 @@ func Verify(ctx context.Context, folder, name string, verifier *archive.Verifier
 
 // checkComplete fails if a backup lacks an object that its refs or pools lead to.
 // Checksums cannot show that: the repository may have lost a whole pack before it was copied.
-func checkComplete(ctx context.Context, held *archive.Folder) error {
-	r, err := plumbing.Open(held, plumbing.Options{Objects: blobstore.OpenObjects})
+func checkComplete(ctx context.Context, held billy.Filesystem, keys *key.Keyring) error {
+	r, err := plumbing.Open(held, plumbing.Options{Keys: keys, Objects: blobstore.OpenObjects})
 	if err != nil {
 		return err
 	}
@@ -81,7 +87,7 @@ func FindIntact(ctx context.Context, folder string) string {
 	_, names, _ := List(folder)
 	var verifier archive.Verifier
 	for _, name := range slices.Backward(names) {
-		if damage, err := Verify(ctx, folder, name, &verifier, false); damage == nil && err == nil {
+		if damage, err := Verify(ctx, folder, name, &verifier, false, nil); damage == nil && err == nil {
 			return name
 		}
 	}

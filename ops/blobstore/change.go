@@ -13,6 +13,7 @@ import (
 
 	"aergo/internal/hint"
 	"aergo/ops/plumbing"
+	"aergo/repo/crypt"
 	"aergo/repo/durable"
 	"aergo/repo/object"
 	"aergo/repo/store"
@@ -79,6 +80,9 @@ func Add(ctx context.Context, r *plumbing.Repository, location string) error {
 	if err := claimFolder(ctx, r, location); err != nil {
 		return err
 	}
+	if err := encryptLeftovers(ctx, r, location); err != nil {
+		return err
+	}
 	if err := setVolumeLocations(ctx, r, func(all []string) []string { return append(all, location) }); err != nil {
 		return err
 	}
@@ -95,7 +99,7 @@ func (v *volume) create(ctx context.Context, owner *fileIdentity) error {
 		if err != nil {
 			return err
 		}
-		return durable.Replace(v.fs, volumeFile, append(text, append(line, '\n')...), 0o644)
+		return durable.Replace(crypt.Stored(v.fs), volumeFile, append(text, append(line, '\n')...), 0o644)
 	}
 	if backend.IsStore(v.location) {
 		if err := backend.CheckAddress(ctx, v.location); err != nil {
@@ -108,7 +112,7 @@ func (v *volume) create(ctx context.Context, owner *fileIdentity) error {
 		return hint.With(fmt.Errorf("%w: %s is not a folder", ErrVolume, v.location),
 			"mount the volume's disk, or create the folder: mkdir DIR")
 	}
-	return durable.Replace(v.fs, volumeFile, text, 0o644)
+	return durable.Replace(crypt.Stored(v.fs), volumeFile, text, 0o644)
 }
 
 // Remove stops keeping a copy of the contents at a location. The files there are left for somebody to delete.

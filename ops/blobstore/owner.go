@@ -15,6 +15,7 @@ import (
 
 	"aergo/internal/hint"
 	"aergo/ops/plumbing"
+	"aergo/repo/crypt"
 	"aergo/repo/durable"
 	"aergo/repo/object"
 )
@@ -42,7 +43,7 @@ func claimFile(location string) string {
 
 // claimedSuffix returns the end of the name of a repository's folder at a location, which is empty for most.
 func claimedSuffix(r *plumbing.Repository, location string) (end string, err error) {
-	text, err := plumbing.ReadFile(r.FS, claimFile(location), 64)
+	text, err := plumbing.ReadFile(crypt.Stored(r.FS), claimFile(location), 64)
 	if errors.Is(err, os.ErrNotExist) {
 		return "", nil
 	}
@@ -63,7 +64,7 @@ type fileIdentity struct {
 }
 
 func identityOf(r *plumbing.Repository, file string) (fileIdentity, error) {
-	info, err := r.FS.Stat(file)
+	info, err := crypt.Stored(r.FS).Stat(file)
 	if err != nil {
 		return fileIdentity{}, err
 	}
@@ -102,7 +103,7 @@ func accessTo(r *plumbing.Repository, v *volume) (volumeAccess, error) {
 	if v.location == OwnLocation {
 		return mayFree, nil
 	}
-	text, err := plumbing.ReadFile(v.fs, volumeFile, 1<<16)
+	text, err := plumbing.ReadFile(crypt.Stored(v.fs), volumeFile, 1<<16)
 	if err != nil {
 		v.recordResponse(err)
 		return mayRead, err
@@ -183,7 +184,7 @@ func claimFolder(ctx context.Context, r *plumbing.Repository, location string) e
 			return err
 		}
 	}
-	err = r.Atomically(ctx, func() error { return durable.Replace(r.FS, claimFile(location), []byte(end+"\n"), 0o644) })
+	err = r.Atomically(ctx, func() error { return durable.Replace(crypt.Stored(r.FS), claimFile(location), []byte(end+"\n"), 0o644) })
 	if err != nil {
 		return err
 	}

@@ -18,6 +18,7 @@ import (
 	"aergo/internal/hint"
 	"aergo/internal/problem"
 	"aergo/ops/plumbing"
+	"aergo/repo/crypt"
 	"aergo/repo/durable"
 	"aergo/repo/object"
 	"aergo/repo/store"
@@ -119,7 +120,7 @@ type bucketFolder interface {
 
 // bucketFolder returns the folder of a volume in an object store, nil for one on this machine.
 func (v *volume) bucketFolder() bucketFolder {
-	s, _ := v.fs.(bucketFolder)
+	s, _ := crypt.Stored(v.fs).(bucketFolder)
 	return s
 }
 
@@ -179,7 +180,7 @@ func folderOf(r *plumbing.Repository, location, end string) (billy.Filesystem, e
 	if s, ok := fs.(bucketFolder); ok {
 		s.Passing(".")
 	}
-	return fs, err
+	return r.Cipher().Wrap(fs), err
 }
 
 // reopenVolume opens a volume again, so that its files are read afresh.
@@ -198,7 +199,7 @@ func (v *volume) isPresent() bool {
 	if v.location == OwnLocation {
 		return true
 	}
-	_, err := v.fs.Stat(volumeFile)
+	_, err := crypt.Stored(v.fs).Stat(volumeFile)
 	v.recordResponse(err)
 	return err == nil
 }
@@ -408,4 +409,25 @@ func namedIn(fs billy.Filesystem) func(context.Context, *store.Tail) (string, er
 		}
 		return "", nil
 	}
+}
+
+// TruncateAllTornTails removes what an interrupted command has left in the packs of objects and of contents,
+// and fails if they are damaged.
+func TruncateAllTornTails(ctx context.Context, r *plumbing.Repository) error {
+	disk, err := r.OpenStore()
+	if err != nil {
+		return err
+	}
+	held, err := Open(r)
+	if err != nil {
+		return err
+	}
+	if err := held.TruncateTornTails(ctx); err != nil {
+		return err
+	}
+	w, err := disk.Begin(ctx)
+	if err != nil {
+		return err
+	}
+	return w.Rollback()
 }

@@ -16,6 +16,7 @@ import (
 	"github.com/go-git/go-billy/v5/util"
 
 	"aergo/ops/plumbing"
+	"aergo/repo/crypt"
 	"aergo/repo/durable"
 	"aergo/repo/lock"
 	"aergo/repo/object"
@@ -29,12 +30,13 @@ type Folder struct {
 
 // Of returns the drafts of a repository.
 func Of(r *plumbing.Repository) Folder {
-	f := Folder{r.FS, r.Opts.DerivedPath}
+	f := Folder{crypt.Stored(r.FS), r.Opts.DerivedPath}
 	if !r.IsDurableWhenSynced() && f.locks != "" {
 		// An object store takes changes only under its lock, and too slowly for each cell. Drafts stay on
 		// this machine.
 		f.fs = durable.Disk(filepath.Dir(f.locks))
 	}
+	f.fs = r.Cipher().WrapMixed(f.fs) // another machine may have encrypted the object store
 	return f
 }
 

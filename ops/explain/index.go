@@ -32,7 +32,7 @@ func blocksWith(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, b
 	if r.Opts.DerivedPath == "" || r.Boundary() != nil {
 		return nil, nil // the index of a shallow clone would lack blocks after the clone is deepened
 	}
-	x, err := derived.Open(r.Opts.DerivedPath)
+	x, err := derived.OpenEncrypted(r.Opts.DerivedPath, r.Cipher())
 	if errors.Is(err, derived.ErrInUse) {
 		return nil, nil
 	}

@@ -10,6 +10,10 @@ import (
 	"os"
 	"sort"
 
+	"github.com/go-git/go-billy/v5"
+
+	"aergo/repo/crypt"
+	"aergo/repo/durable"
 	"aergo/repo/object"
 )
 
@@ -94,7 +98,7 @@ func appendPrefixCompressed(block, last []byte, e entry) []byte {
 
 // file is an open file.
 type file struct {
-	disk   *os.File
+	disk   billy.File
 	count  uint64 // of entries
 	blocks []block
 }
@@ -107,12 +111,12 @@ type block struct {
 }
 
 // openFile reads the directory of a file.
-func openFile(path string, seal object.Hash) (*file, error) {
+func openFile(path string, seal object.Hash, cipher *crypt.Cipher) (*file, error) {
 	disk, err := os.Open(path)
 	if err != nil {
 		return nil, err
 	}
-	f := &file{disk: disk}
+	f := &file{disk: cipher.WrapFile(durable.FileOf(disk))}
 	if !f.readDirectory(seal) {
 		f.close()
 		return nil, errDamaged
@@ -128,11 +132,11 @@ func (f *file) close() {
 
 // readDirectory reports whether the directory and the trailer are sound.
 func (f *file) readDirectory(seal object.Hash) bool {
-	info, err := f.disk.Stat()
-	if err != nil || info.Size() < trailerBytes {
+	size, err := f.disk.Seek(0, io.SeekEnd)
+	if err != nil || size < trailerBytes {
 		return false
 	}
-	before := uint64(info.Size() - trailerBytes)
+	before := uint64(size - trailerBytes)
 	var trailer [trailerBytes]byte
 	if _, err := f.disk.ReadAt(trailer[:], int64(before)); err != nil || !bytes.HasPrefix(trailer[:], seal[:]) {
 		return false

@@ -48,11 +48,11 @@ func TestEntriesAreSortedThroughFiles(t *testing.T) {
 	}
 	path := filepath.Join(s.folder.path, "file")
 	must.Do(t, os.WriteFile(path, data.Bytes(), 0o644))
-	if _, err := openFile(path, object.Hash{2}); err == nil {
+	if _, err := openFile(path, object.Hash{2}, nil); err == nil {
 		t.Error("a file is taken for another one")
 	}
 
-	f, err := openFile(path, object.Hash{1})
+	f, err := openFile(path, object.Hash{1}, nil)
 	must.Do(t, err)
 	defer f.close()
 	if len(f.blocks) < 3 || f.count != uint64(len(want)) {
@@ -75,7 +75,7 @@ func FuzzFile(f *testing.F) {
 		path := filepath.Join(t.TempDir(), "file")
 		must.Do(t, os.WriteFile(path, binary.BigEndian.AppendUint32(slices.Concat(block, end), crc32.ChecksumIEEE(end)), 0o644))
 
-		if opened, err := openFile(path, object.Hash{}); err == nil {
+		if opened, err := openFile(path, object.Hash{}, nil); err == nil {
 			x := &index{whole: opened}
 			defer x.close()
 			_, _, _ = x.find(Search{From: []byte{0}}, 100)

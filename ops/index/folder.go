@@ -9,8 +9,12 @@ import (
 	"strings"
 	"time"
 
+	"github.com/go-git/go-billy/v5"
+
 	"aergo/branch/erasure"
 	"aergo/ops/plumbing"
+	"aergo/repo/crypt"
+	"aergo/repo/durable"
 	"aergo/repo/object"
 )
 
@@ -23,7 +27,8 @@ const keptStates = 8
 // folder has the files of one definition.
 type folder struct {
 	repo   *plumbing.Repository
-	erased object.Hash // the sum of its erasures
+	erased object.Hash   // the sum of its erasures
+	cipher *crypt.Cipher // nil unless the repository is encrypted
 	id     object.Hash
 	path   string
 }
@@ -32,7 +37,7 @@ func folderOf(r *plumbing.Repository, d *Definition, under *erasure.Set) folder 
 	erased := under.Sum()
 	id := d.id(erased)
 	path := filepath.Join(r.Opts.DerivedPath, indexesFolder, prefixOf(erased)+id.String()[:32])
-	return folder{repo: r, erased: erased, id: id, path: path}
+	return folder{repo: r, erased: erased, cipher: r.Cipher(), id: id, path: path}
 }
 
 // prefixOf returns what the names of folders begin with under the sum of some erasures.
@@ -103,7 +108,7 @@ func (f folder) list() []fileName {
 }
 
 func (f folder) open(n fileName) (*file, error) {
-	return openFile(f.pathOf(n), f.seal(n))
+	return openFile(f.pathOf(n), f.seal(n), f.cipher)
 }
 
 // remove removes a file if it can. One that stays, as it does on Windows while it is open, goes at another
@@ -111,7 +116,7 @@ func (f folder) open(n fileName) (*file, error) {
 func (f folder) remove(n fileName) { _ = os.Remove(f.pathOf(n)) }
 
 // createTemp makes a file that nobody else looks at. It fails with ErrUnavailable.
-func (f folder) createTemp() (*os.File, error) {
+func (f folder) createTemp() (billy.File, error) {
 	if err := os.MkdirAll(f.path, 0o755); err != nil {
 		return nil, unavailableError(err)
 	}
@@ -119,17 +124,17 @@ func (f folder) createTemp() (*os.File, error) {
 	if err != nil {
 		return nil, unavailableError(err)
 	}
-	return draft, nil
+	return f.cipher.WrapFile(durable.FileOf(draft)), nil
 }
 
-func discard(draft *os.File) {
+func discard(draft billy.File) {
 	_ = draft.Close()
 	_ = os.Remove(draft.Name()) // or Sweep does
 }
 
 // write fills a temporary file and gives it a name. Then it removes the oldest files. It fails with
 // ErrUnavailable.
-func (f folder) write(ctx context.Context, draft *os.File, n fileName, all entryIterator) error {
+func (f folder) write(ctx context.Context, draft billy.File, n fileName, all entryIterator) error {
 	err := errors.Join(writeFile(draft, f.seal(n), all), f.inheritPermissions(draft), draft.Close())
 	if err == nil {
 		err = os.Rename(draft.Name(), f.pathOf(n))
@@ -151,10 +156,10 @@ func (f folder) write(ctx context.Context, draft *os.File, n fileName, all entry
 }
 
 // inheritPermissions makes a temporary file readable for everyone who may read its folder.
-func (f folder) inheritPermissions(draft *os.File) error {
+func (f folder) inheritPermissions(draft billy.File) error {
 	info, err := os.Stat(f.path)
 	if err == nil {
-		_ = draft.Chmod(info.Mode().Perm() &^ 0o111) // some file systems have no such rights
+		_ = os.Chmod(draft.Name(), info.Mode().Perm()&^0o111) // some file systems have no such rights
 	}
 	return err
 }

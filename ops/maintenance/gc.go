@@ -6,10 +6,13 @@ import (
 	"io/fs"
 	"time"
 
+	"github.com/go-git/go-billy/v5"
+
 	"aergo/ops/blobstore"
 	"aergo/ops/index"
 	"aergo/ops/plumbing"
 	"aergo/ops/walk"
+	"aergo/repo/crypt"
 )
 
 // GC removes unreachable objects: those to which neither branches, tags, the branches of remotes and pools
@@ -46,8 +49,8 @@ func GC(ctx context.Context, r *plumbing.Repository) (walk.GCReport, error) {
 
 // sweep deletes the objects that no file of a folder in an object store needs any more. Without the right to
 // delete, it leaves that to somebody who has it.
-func sweep(ctx context.Context, r *plumbing.Repository, at any) error {
-	store, ok := at.(interface {
+func sweep(ctx context.Context, r *plumbing.Repository, at billy.Filesystem) error {
+	store, ok := crypt.Stored(at).(interface {
 		Sweep(ctx context.Context, now time.Time) (int, error)
 	})
 	if !ok {

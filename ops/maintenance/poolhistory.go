@@ -8,10 +8,13 @@ import (
 	"path/filepath"
 	"strings"
 
+	"github.com/go-git/go-billy/v5"
+
 	"aergo/branch/journal"
 	"aergo/branch/wal"
 	"aergo/ops/archive"
 	"aergo/ops/plumbing"
+	"aergo/repo/key"
 	"aergo/repo/oplog"
 	"aergo/repo/ref"
 )
@@ -94,19 +97,24 @@ func (h *poolHistory) addOlder(e oplog.Entry, ch oplog.Change, moved bool) {
 // poolBackup is a backup from which pool files can be restored.
 type poolBackup struct {
 	*archive.Folder
+	files      billy.Filesystem // decrypted
 	path       string
 	operations map[string]bool // by operationKey; nil until they are needed
 }
 
 // backupsAt returns the backups among the places that objects may come from.
-func backupsAt(from []string) []*poolBackup {
+func backupsAt(from []string, keys *key.Keyring) []*poolBackup {
 	var all []*poolBackup
 	for _, place := range from {
 		if !filepath.IsAbs(place) { // the name of a remote, or an address
 			continue
 		}
-		if a, err := archive.OpenPath(place); err == nil && a != nil && a.Manifest.Kind == archive.Backup {
-			all = append(all, &poolBackup{Folder: a, path: place})
+		a, err := archive.OpenPath(place)
+		if err != nil || a == nil || a.Manifest.Kind != archive.Backup {
+			continue
+		}
+		if cipher, _, err := plumbing.LoadCipher(a, keys); err == nil {
+			all = append(all, &poolBackup{Folder: a, files: cipher.WrapFolder(a), path: place})
 		}
 	}
 	return all
@@ -117,14 +125,14 @@ func (b *poolBackup) String() string {
 }
 
 func (b *poolBackup) journal(t *poolHistory) *journal.Journal {
-	return journal.New(b.Folder, t.folder())
+	return journal.New(b.files, t.folder())
 }
 
 // includes reports whether the backup was made after an operation.
 func (b *poolBackup) includes(ctx context.Context, s poolWrite) bool {
 	if b.operations == nil {
 		b.operations = map[string]bool{}
-		for e, err := range oplog.New(b.Folder, plumbing.OperationsFile).List(ctx) {
+		for e, err := range oplog.New(b.files, plumbing.OperationsFile).List(ctx) {
 			if err != nil {
 				break // what cannot be read vouches for nothing
 			}

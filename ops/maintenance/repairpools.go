@@ -34,7 +34,7 @@ type patchedFile struct {
 // restorePoolFiles puts the files of pools back that are damaged or gone, where a backup makes them whole.
 // That comes before any of them is given up, and leaves everything as it was, undo included.
 func (rj *repairJob) restorePoolFiles(ctx context.Context) (err error) {
-	if rj.backups = backupsAt(rj.from); len(rj.backups) == 0 {
+	if rj.backups = backupsAt(rj.from, rj.repo.Opts.Keys); len(rj.backups) == 0 {
 		return nil
 	}
 	if rj.trails, err = poolHistories(ctx, rj.repo.Log); err != nil {

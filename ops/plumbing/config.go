@@ -156,7 +156,7 @@ func (r *Repository) RefreshConfig() error {
 const lostConfigHint = "run aergo fsck --repair to restore it from the operation log, or add --from BACKUP to use a backup"
 
 // ReadConfig reads and validates the configuration in a repository folder. It fails with ErrNoRepository if
-// there is none.
+// there is none, and with ErrEncrypted if the folder needs Unlock.
 func ReadConfig(fs billy.Filesystem) (Config, error) {
 	stamp := durable.StampOf(fs, ConfigFile)
 	data, err := ReadFile(fs, ConfigFile, 1<<20)
@@ -172,6 +172,9 @@ func ReadConfig(fs billy.Filesystem) (Config, error) {
 	c := Config{stamp: stamp}
 	if err := json.Unmarshal(data, &c); err != nil {
 		return Config{}, fmt.Errorf("%s: %w: %w", ConfigFile, ErrFormat, err)
+	}
+	if _, isKeyFile := c.unknownFields["encryption"]; isKeyFile {
+		return Config{}, ErrEncrypted
 	}
 	if c.Version > FormatVersion {
 		return Config{}, fmt.Errorf("%s: %w: %w: it has version %d, but this aergo reads up to version %d",

@@ -39,7 +39,11 @@ func Create(ctx context.Context, fs billy.Filesystem, opts Options, initializer 
 	if err := CheckUnused(fs); err != nil {
 		return nil, err
 	}
-	r, err := OpenConfigured(fs, opts, Config{Version: firstVersion, Owner: opts.Identity})
+	files, err := encryptNew(fs, opts)
+	if err != nil {
+		return nil, err
+	}
+	r, err := OpenConfigured(files, opts, Config{Version: firstVersion, Owner: opts.Identity})
 	if err != nil {
 		return nil, err
 	}
@@ -65,6 +69,9 @@ func (r *Repository) create(ctx context.Context, initializer Initializer) error 
 	}
 	owner, err := r.Signer(ctx, r.Opts.Identity)
 	if err != nil {
+		return err
+	}
+	if err := r.saveKeys(ctx); err != nil {
 		return err
 	}
 	disk, err := r.OpenStore()

@@ -33,6 +33,9 @@ const (
 	PublishedFolder = "published"
 	// NetworkFolder holds the state of this node of a network.
 	NetworkFolder = "network"
+	// RestoredFile marks a node from its restore until a daemon starts it. It is never encrypted, since a
+	// restore needs no key.
+	RestoredFile = NetworkFolder + "/restored"
 	// OperationsFile is the operation log.
 	OperationsFile = "oplog"
 	// OperationsNote records the newest operation in the log.

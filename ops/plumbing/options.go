@@ -59,6 +59,9 @@ type Options struct {
 	Dial func(ctx context.Context, address string) (exchange.Remote, error)
 	// Edition is the edition that Init uses, and the limit for automatic upgrades. The default is NewEdition.
 	Edition *uint64
+	// Encrypt makes Create encrypt the new repository, for the caller's encryption key and for Recipients.
+	Encrypt    bool
+	Recipients []string
 	// Who and Args describe the command in the operation log.
 	Who  string
 	Args []string

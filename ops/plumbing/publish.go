@@ -137,7 +137,7 @@ type publicationEdit struct{ add, remove []publication }
 // effort and its errors are ignored, so that a repository on a full or read-only disk can still be cloned.
 // Likewise a reader waits for a writer only as long as Limits.Patience allows.
 func (r *Repository) editPublications(ctx context.Context, plan func(known []publication) (publicationEdit, error)) error {
-	_, isObjectStore := r.FS.(transactionalFS)
+	isObjectStore := !r.IsDurableWhenSynced()
 	needsLock := false
 	run := func(store bool) error {
 		known, _ := r.publications()

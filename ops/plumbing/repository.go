@@ -17,6 +17,7 @@ import (
 	"aergo/consensus/directory"
 	"aergo/dtt"
 	"aergo/internal/hint"
+	"aergo/repo/crypt"
 	"aergo/repo/key"
 	"aergo/repo/oplog"
 	"aergo/repo/ref"
@@ -70,7 +71,7 @@ type sharedState struct {
 // Open opens the repository in fs, and rolls back an interrupted operation if there is one. It reads only the
 // configuration; objects are opened on first use.
 func Open(fs billy.Filesystem, opts Options) (*Repository, error) {
-	c, err := ReadConfig(fs)
+	fs, c, err := Unlock(fs, opts.Keys)
 	if err != nil {
 		return nil, err
 	}
@@ -84,7 +85,8 @@ func Open(fs billy.Filesystem, opts Options) (*Repository, error) {
 	return r, nil
 }
 
-// OpenConfigured is like Open, but uses c instead of the configuration file and does no recovery.
+// OpenConfigured is like Open, but uses c instead of the configuration file and does no recovery. An
+// encrypted fs must have been unlocked.
 func OpenConfigured(fs billy.Filesystem, opts Options, c Config) (*Repository, error) {
 	refsFS, err := fs.Chroot(RefsFolder)
 	if err != nil {
@@ -109,6 +111,9 @@ func OpenConfigured(fs billy.Filesystem, opts Options, c Config) (*Repository, e
 // Options.Lock, or locks on the same file. Closing the new handle does nothing, and r must outlive it.
 func (r *Repository) As(ctx context.Context, opts Options) (*Repository, error) {
 	c, err := ReadConfig(r.FS)
+	if hasEncryptionChanged(err) {
+		return nil, fmt.Errorf("%w: %w", ErrReplaced, crypt.ErrChanged)
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -131,6 +136,15 @@ func (r *Repository) WithOptions(opts Options, c Config) *Repository {
 
 // Close releases the repository. For a result of As or Overlay it does nothing.
 func (r *Repository) Close() error {
+	err := r.Release()
+	if c, ok := crypt.Stored(r.FS).(io.Closer); ok && !r.borrowed {
+		return errors.Join(err, c.Close())
+	}
+	return err
+}
+
+// Release is like Close, but leaves the folder open.
+func (r *Repository) Release() error {
 	if r.borrowed {
 		return nil
 	}
@@ -152,9 +166,6 @@ func (r *Repository) Close() error {
 		errs = append(errs, r.Store.Close())
 		r.Store = nil
 		r.ledger.Store(nil)
-	}
-	if c, ok := r.FS.(io.Closer); ok {
-		errs = append(errs, c.Close())
 	}
 	return errors.Join(errs...)
 }
@@ -191,10 +202,15 @@ func (s *sharedState) sharedValue(key any, create func() any) any {
 // Acquire waits for the repository lock, and returns the function that releases it.
 func (r *Repository) Acquire(ctx context.Context) (func(), error) {
 	unlock, err := r.Opts.Lock.Acquire(ctx, r.Opts.Waiting)
-	if err == nil {
-		r.RefreshErasures(ctx)
+	if err != nil {
+		return unlock, err
 	}
-	return unlock, err
+	if err := r.checkEncryptionUnchanged(); err != nil {
+		unlock()
+		return nil, err
+	}
+	r.RefreshErasures(ctx)
+	return unlock, nil
 }
 
 // Nonce returns random bytes for the genesis of a Directory.
@@ -209,7 +225,13 @@ func (r *Repository) Now() uint64 { return uint64(r.Opts.Clock().UnixMilli()) }
 // CheckUnused fails with ErrExists if fs holds a repository, and with ErrFormat if it holds a repository that
 // has lost its configuration. It ignores the leftovers of an interrupted Init.
 func CheckUnused(fs billy.Filesystem) error {
+	fs = crypt.Stored(fs)
 	_, err := ReadConfig(fs)
+	if errors.Is(err, ErrEncrypted) { // the key file is written first, and the configuration last
+		if _, err = fs.Stat(crypt.SealedConfig); errors.Is(err, os.ErrNotExist) {
+			err = ErrNoRepository
+		}
+	}
 	switch {
 	case err == nil:
 		return ErrExists

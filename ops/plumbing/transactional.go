@@ -5,6 +5,7 @@ import (
 
 	"github.com/go-git/go-billy/v5"
 
+	"aergo/repo/crypt"
 	"aergo/repo/lock"
 )
 
@@ -30,7 +31,7 @@ const (
 
 // withSharedLocks extends the locks in o to all machines that share fs.
 func (o Options) withSharedLocks(fs billy.Filesystem) Options {
-	if t, ok := fs.(transactionalFS); ok {
+	if t, ok := crypt.Stored(fs).(transactionalFS); ok {
 		t.Apart(InboxesFolder, submissionLock) // submissions must not wait for a block
 		t.Passing(ContentsFolder)
 		o.Lock = t.Lock(changeLock, o.Lock)
@@ -42,7 +43,7 @@ func (o Options) withSharedLocks(fs billy.Filesystem) Options {
 // IsDurableWhenSynced reports whether syncing a file makes it durable at once. In an object store it becomes
 // durable only when the change is published.
 func (r *Repository) IsDurableWhenSynced() bool {
-	_, transactional := r.FS.(transactionalFS)
+	_, transactional := crypt.Stored(r.FS).(transactionalFS)
 	return !transactional
 }
 
@@ -55,7 +56,7 @@ func (r *Repository) Atomically(ctx context.Context, fn func() error) error {
 // atomically implements Atomically. releases names a lock in the object store, which the request that
 // publishes the writes also releases. It may be empty.
 func (r *Repository) atomically(ctx context.Context, releases string, fn func() error) error {
-	if t, ok := r.FS.(transactionalFS); ok {
+	if t, ok := crypt.Stored(r.FS).(transactionalFS); ok {
 		return t.Whole(ctx, releases, fn)
 	}
 	return fn()

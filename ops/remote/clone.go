@@ -8,6 +8,7 @@ import (
 	"os"
 	"path"
 	"slices"
+	"strings"
 
 	"github.com/go-git/go-billy/v5"
 	"github.com/go-git/go-billy/v5/util"
@@ -20,6 +21,7 @@ import (
 	"aergo/ops/plumbing"
 	"aergo/ops/query"
 	"aergo/ops/walk"
+	"aergo/repo/crypt"
 	"aergo/repo/durable"
 	"aergo/repo/lock"
 	"aergo/repo/object"
@@ -52,6 +54,9 @@ type CloneRequest struct {
 	// CopyFromBytes, if not 0, is the history size from which a full clone copies the remote's packs and
 	// defers execution; see plumbing.UnexecutedBlocks. Hashes, signatures and permissions are still checked.
 	CopyFromBytes int64
+	// Decrypt makes a plain clone of an encrypted folder, backup or bundle. Otherwise the clone is encrypted,
+	// too, for the caller alone.
+	Decrypt bool
 }
 
 // CloneResult is the result of a clone.
@@ -77,6 +82,12 @@ const (
 
 // mayPrecede reports whether a file may exist in a folder that does not hold a repository yet.
 func mayPrecede(name string) bool { return name == lockFile || name == SpoolFolder }
+
+// isKeyFile reports whether an encrypted clone writes a file before it marks its folder as unfinished.
+func isKeyFile(name string) bool {
+	name = strings.TrimSuffix(name, ".new")
+	return name == crypt.KeyFile || name == crypt.KeyFileCopy
+}
 
 // Clone creates a copy of another repository in fs, which must be empty. The clone gets the remote's branches
 // as remote-tracking branches, its tags, and one local branch. Its Directory is a fork of the remote's, owned
@@ -136,6 +147,9 @@ func findTableIDs(ctx context.Context, r *plumbing.Repository, names []string) (
 func (cl *cloneJob) create(
 	ctx context.Context, fs billy.Filesystem, opts plumbing.Options, initializer plumbing.Initializer,
 ) (*plumbing.Repository, CloneResult, error) {
+	if source, ok := cl.remote.(localRemote); ok && source.repo.Cipher() != nil && !cl.req.Decrypt {
+		opts.Encrypt = true
+	}
 	r, err := plumbing.Create(ctx, fs, opts, initializer)
 	if err != nil {
 		return nil, CloneResult{}, err
@@ -194,8 +208,8 @@ func prepareFolder(ctx context.Context, fs billy.Filesystem, opts plumbing.Optio
 		return plumbing.Ignore(err, os.ErrNotExist)
 	}
 	for _, info := range infos {
-		if !mayPrecede(info.Name()) {
-			return fmt.Errorf("%w: the folder contains %q", plumbing.ErrExists, info.Name())
+		if name := info.Name(); !mayPrecede(name) && !isKeyFile(name) {
+			return fmt.Errorf("%w: the folder contains %q", plumbing.ErrExists, name)
 		}
 	}
 	return nil

@@ -22,6 +22,7 @@ func Duplicate(
 	}
 
 	opts.Identity = of.Config().Owner // the copy keeps the name of the owner's key
+	opts.Recipients = of.Cipher().Recipients()
 	rp := replicaJob{cloneJob: cloneJob{peer: &peer{remote: from, refs: refs}}, isShared: true}
 	r, cloned, err := rp.run(ctx, fs, opts)
 	if err == nil {

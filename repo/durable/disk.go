@@ -28,6 +28,9 @@ type disk struct {
 // file is an *os.File as billy has it.
 type file struct{ *os.File }
 
+// FileOf returns an open file of the operating system as a billy.File.
+func FileOf(f *os.File) billy.File { return file{f} }
+
 // Lock implements billy.File: locks are those of package lock.
 func (file) Lock() error { return errors.ErrUnsupported }
 

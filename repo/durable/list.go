@@ -40,6 +40,11 @@ func Names(from billy.Filesystem, folder string) ([]string, error) {
 	if d, ok := from.(*disk); ok {
 		return readSorted(d.path(folder), (*os.File).Readdirnames, strings.Compare)
 	}
+	if layer, ok := from.(interface {
+		Names(folder string) ([]string, error)
+	}); ok {
+		return layer.Names(folder)
+	}
 	infos, err := List(from, folder)
 	names := make([]string, len(infos))
 	for i, info := range infos {

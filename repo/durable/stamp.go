@@ -18,7 +18,7 @@ type Stamp struct{ info os.FileInfo }
 // StampOf looks at a file that is about to be read. It returns the zero Stamp for one that has
 // changed just now, and for one that no disk holds.
 func StampOf(fs billy.Filesystem, name string) Stamp {
-	info, err := fs.Stat(name)
+	info, err := statStored(fs, name)
 	if err != nil || time.Since(info.ModTime()) < stampAge {
 		return Stamp{}
 	}
@@ -30,6 +30,15 @@ func (s Stamp) Holds(fs billy.Filesystem, name string) bool {
 	if s.info == nil {
 		return false
 	}
-	info, err := fs.Stat(name)
+	info, err := statStored(fs, name)
 	return err == nil && os.SameFile(s.info, info) && s.info.Size() == info.Size() && s.info.ModTime().Equal(info.ModTime())
+}
+
+// statStored describes a file as the disk does, even if fs is a layer above the disk.
+func statStored(fs billy.Filesystem, name string) (os.FileInfo, error) {
+	info, err := fs.Stat(name)
+	if layer, ok := info.(interface{ Stored() os.FileInfo }); ok {
+		return layer.Stored(), err
+	}
+	return info, err
 }

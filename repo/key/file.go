@@ -16,6 +16,7 @@ import (
 	"aergo/internal/atomicfile"
 	"aergo/internal/hint"
 	"aergo/internal/problem"
+	"aergo/repo/crypt"
 	"aergo/repo/durable"
 )
 
@@ -60,12 +61,26 @@ const (
 // that file has the right to path, so that two processes cannot both think it free. A
 // process that dies in between leaves it behind, and later calls name it in an ErrExists.
 func WriteFile(fs billy.Filesystem, path, name string, priv Private) error {
+	return writeFileFor(fs, path, name, priv, nil)
+}
+
+// writeFileFor is like WriteFile, but seals the key if there are recipients.
+func writeFileFor(fs billy.Filesystem, path, name string, priv Private, recipients []string) error {
 	if err := CheckName(name); err != nil {
 		return err
 	}
 	if priv.IsZero() {
 		return fmt.Errorf("%s: %w: no private key given", path, ErrBadKeyFile)
 	}
+	text, err := encodeFor(name, priv, recipients)
+	if err != nil {
+		return err
+	}
+	return createPrivate(fs, path, text)
+}
+
+// createPrivate creates a file as WriteFile describes it.
+func createPrivate(fs billy.Filesystem, path string, text []byte) error {
 	temp := path + ".new"
 	f, err := fs.OpenFile(temp, os.O_WRONLY|os.O_CREATE|os.O_EXCL, fileMode)
 	if errors.Is(err, os.ErrExist) {
@@ -75,7 +90,7 @@ func WriteFile(fs billy.Filesystem, path, name string, priv Private) error {
 	if err != nil {
 		return fmt.Errorf("create key file: %w", err)
 	}
-	_, err = f.Write(encodeFile(name, priv))
+	_, err = f.Write(text)
 	err = durable.Close(f, err)
 	if err := atomicfile.CommitNew(fs, temp, path, ErrExists, err); err != nil {
 		return fmt.Errorf("write key file %s: %w", path, err)
@@ -89,28 +104,50 @@ func WriteFile(fs billy.Filesystem, path, name string, priv Private) error {
 
 // ReadFile reads the key file at path and returns the name in it and the key. The error
 // wraps ErrNoKey, ErrPermissions or ErrBadKeyFile. Permissions are checked where the
-// filesystem reports them, which is everywhere but on Windows.
+// filesystem reports them, which is everywhere but on Windows. A sealed key needs a Keyring.
 func ReadFile(fs billy.Filesystem, path string) (name string, priv Private, err error) {
-	f, err := fs.Open(path)
-	if errors.Is(err, os.ErrNotExist) {
-		return "", Private{}, fmt.Errorf("%s: %w", path, ErrNoKey)
-	}
+	return readFileWith(fs, path, (*Keyring)(nil).Identities)
+}
+
+func readFileWith(fs billy.Filesystem, path string, identities func() (*crypt.Identities, error)) (name string, priv Private, err error) {
+	text, err := readPrivate(fs, path, sealedMaxBytes)
 	if err != nil {
-		return "", Private{}, fmt.Errorf("open key file: %w", err)
-	}
-	defer f.Close()
-	if err := checkMode(fs, f, path); err != nil {
 		return "", Private{}, err
 	}
-	text, err := io.ReadAll(io.LimitReader(f, fileMaxBytes+1))
-	if err != nil {
-		return "", Private{}, fmt.Errorf("read key file %s: %w", path, err)
+
+	if isSealed(text) {
+		var sealed sealedKey
+		if sealed, err = decodeSealed(text); err == nil {
+			name = sealed.name
+			priv, err = sealed.unseal(identities)
+		}
+	} else {
+		name, priv, err = decodeFile(text)
 	}
-	name, priv, err = decodeFile(text)
 	if err != nil {
 		return "", Private{}, fmt.Errorf("%s:%w", path, err)
 	}
 	return name, priv, nil
+}
+
+// readPrivate reads a file that only its owner may access. It stops one byte after maxBytes.
+func readPrivate(fs billy.Filesystem, path string, maxBytes int64) ([]byte, error) {
+	f, err := fs.Open(path)
+	if errors.Is(err, os.ErrNotExist) {
+		return nil, fmt.Errorf("%s: %w", path, ErrNoKey)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("open key file: %w", err)
+	}
+	defer f.Close()
+	if err := checkMode(fs, f, path); err != nil {
+		return nil, err
+	}
+	text, err := io.ReadAll(io.LimitReader(f, maxBytes+1))
+	if err != nil {
+		return nil, fmt.Errorf("read key file %s: %w", path, err)
+	}
+	return text, nil
 }
 
 // checkMode refuses a file that is not a regular file of its owner alone. It asks the
@@ -148,8 +185,8 @@ func decodeFile(text []byte) (name string, priv Private, err error) {
 	}
 	lines := strings.SplitAfter(string(text), "\n")
 	if version, ok := strings.CutPrefix(lines[0], fileKind); ok {
-		if n, err := strconv.ParseUint(strings.TrimSuffix(version, "\n"), 10, 32); err == nil && n > 1 {
-			return "", Private{}, fmt.Errorf("1: %w: version %d, this program reads version 1", ErrLater, n)
+		if n, err := strconv.ParseUint(strings.TrimSuffix(version, "\n"), 10, 32); err == nil && n > 2 {
+			return "", Private{}, fmt.Errorf("1: %w: version %d, this program reads up to version 2", ErrLater, n)
 		}
 	}
 	var values [4]string

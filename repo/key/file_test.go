@@ -90,7 +90,7 @@ func TestKeyFilesThatAreRefused(t *testing.T) {
 		{"others read", good, 0o604, "mode is 0604", ErrPermissions},
 		{"others write", good, 0o602, "mode is 0602", ErrPermissions},
 		{"empty", "", 0o600, ":1:", ErrBadKeyFile},
-		{"other version", strings.Replace(good, "key 1", "key 2", 1), 0o600, ":1:", ErrLater},
+		{"other version", strings.Replace(good, "key 1", "key 3", 1), 0o600, ":1:", ErrLater},
 		{"longer version", strings.Replace(good, "key 1", "key 10", 1), 0o600, ":1:", ErrLater},
 		{"no name", strings.Replace(good, "name alice\n", "", 1), 0o600, ":2:", ErrBadKeyFile},
 		{"bad name", strings.Replace(good, "alice", "../alice", 1), 0o600, ":2:", ErrBadKeyFile},

@@ -13,6 +13,7 @@ import (
 
 	"aergo/internal/hint"
 	"aergo/internal/problem"
+	"aergo/repo/crypt"
 	"aergo/repo/durable"
 )
 
@@ -57,7 +58,8 @@ const keySuffix = ".key"
 // Keyring is a folder of key files, NAME.key for the identity NAME. It holds no state of
 // its own: several of them, in several processes, may use one folder.
 type Keyring struct {
-	fs billy.Filesystem
+	fs      billy.Filesystem
+	secrets *Secrets // see WithSecrets; may be nil
 
 	guest    string   // see With
 	guestKey *Private // a pointer keeps Keyring comparable
@@ -70,7 +72,7 @@ func NewKeyring(fs billy.Filesystem) *Keyring { return &Keyring{fs: fs} }
 
 // With returns a keyring whose Load gives a key for a name, whatever the folder has. Nothing is written.
 func (k *Keyring) With(name string, priv Private) *Keyring {
-	return &Keyring{fs: k.fs, guest: name, guestKey: &priv}
+	return &Keyring{fs: k.fs, secrets: k.secrets, guest: name, guestKey: &priv}
 }
 
 // Create makes a key for a new identity and returns it when its file is durable. random
@@ -86,8 +88,8 @@ func (k *Keyring) Create(ctx context.Context, name string, random io.Reader) (Pr
 	return priv, k.Add(ctx, name, priv)
 }
 
-// Add stores a key that exists already under a new name. The error wraps ErrBadName or
-// ErrExists.
+// Add stores a key that exists already under a new name, protected if the encryption key is. The error wraps
+// ErrBadName or ErrExists.
 func (k *Keyring) Add(ctx context.Context, name string, priv Private) error {
 	if err := CheckName(name); err != nil {
 		return err
@@ -99,7 +101,16 @@ func (k *Keyring) Add(ctx context.Context, name string, priv Private) error {
 	if err := k.fs.MkdirAll(".", 0o700); err != nil {
 		return fmt.Errorf("create keyring: %w", err)
 	}
-	return WriteFile(k.fs, name+keySuffix, name, priv)
+
+	var recipients []string
+	if k.IsProtected() {
+		ids, err := k.Identities()
+		if err != nil {
+			return err
+		}
+		recipients = []string{ids.Recipient()}
+	}
+	return writeFileFor(k.fs, name+keySuffix, name, priv, recipients)
 }
 
 // Load returns the key of an identity. The error wraps ErrBadName, ErrNoKey,
@@ -114,8 +125,27 @@ func (k *Keyring) Load(ctx context.Context, name string) (Private, error) {
 	if name == k.guest {
 		return *k.guestKey, nil
 	}
+	return k.load(name, k.Identities)
+}
+
+// Public is like Load for the public key, which needs no passphrase.
+func (k *Keyring) Public(ctx context.Context, name string) (Public, error) {
+	if CheckName(name) == nil && name != k.guest {
+		text, _ := readPrivate(k.fs, name+keySuffix, sealedMaxBytes) // Load reports a failure
+		if sealed, err := decodeSealed(text); err == nil && sealed.name == name {
+			return sealed.public, nil
+		}
+	}
+	priv, err := k.Load(ctx, name)
+	if err != nil {
+		return Public{}, err
+	}
+	return priv.Public(), nil
+}
+
+func (k *Keyring) load(name string, identities func() (*crypt.Identities, error)) (Private, error) {
 	path := name + keySuffix
-	inside, priv, err := ReadFile(k.fs, path)
+	inside, priv, err := readFileWith(k.fs, path, identities)
 	if err != nil {
 		return Private{}, err
 	}

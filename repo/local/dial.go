@@ -10,7 +10,6 @@ import (
 
 	"aergo/net/transfer"
 	"aergo/repo"
-	"aergo/repo/durable"
 	"aergo/repo/key"
 	"aergo/repo/store/backend"
 	"aergo/repo/store/bucket"
@@ -68,6 +67,10 @@ func (c *connector) open(ctx context.Context, to transport) (*transfer.Client, e
 	if err := os.MkdirAll(c.spoolFolder(), 0o777); err != nil {
 		return nil, err
 	}
+	spool, err := SpoolFiles(c.spoolFolder(), c.keys)
+	if err != nil {
+		return nil, err
+	}
 	first, name, err := to.open(ctx, transfer.Protocol)
 	if err != nil {
 		return nil, err
@@ -80,7 +83,7 @@ func (c *connector) open(ctx context.Context, to transport) (*transfer.Client, e
 		return s, err
 	}
 	client, err := transfer.Open(ctx, dial, name, transfer.ClientOptions{
-		Spool:    durable.Disk(c.spoolFolder()),
+		Spool:    spool,
 		Progress: func(objects, _ uint64) { c.reportProgress("receiving", objects) },
 		Sent:     func(objects uint64) { c.reportProgress("sending", objects) },
 	})

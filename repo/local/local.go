@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 
 	"aergo/net/rpc"
+	"aergo/ops/plumbing"
 	"aergo/repo"
 	"aergo/repo/durable"
 	"aergo/repo/store/backend"
@@ -154,7 +155,13 @@ func Make(ctx context.Context, folder string, by User, fn func(path string, opts
 		if _, err := by.Key(ctx); err != nil {
 			return err
 		}
-		return fn(path, by.Options(path))
+		opts := by.Options(path)
+		if by.Encrypt { // now, so that a clone encrypts its spool
+			if _, err := plumbing.EnsureIdentities(opts.Keys, by.Note); err != nil {
+				return err
+			}
+		}
+		return fn(path, opts)
 	})
 }
 

@@ -15,7 +15,6 @@ import (
 	"aergo/internal/hint"
 	"aergo/net/rpc"
 	"aergo/repo"
-	"aergo/repo/durable"
 	"aergo/repo/key"
 )
 
@@ -61,9 +60,14 @@ type User struct {
 	Note     func(line string)
 	Detail   func(line string)
 
-	// Getenv gives AERGO_TOKENS and AERGO_AUTHORITIES, for addresses with https://, and AERGO_MDNS, as
-	// os.Getenv does; nil gives none.
+	// Getenv gives AERGO_TOKENS and AERGO_AUTHORITIES, for addresses with https://, AERGO_MDNS,
+	// AERGO_ENCRYPTION_KEY and AERGO_PASSPHRASE_FILE, as os.Getenv does; nil gives none.
 	Getenv func(name string) string
+	// Passphrase is called for the passphrase of protected keys, unless a file has it. It may be nil, and may
+	// be called several times.
+	Passphrase func() (string, error)
+	// Encrypt makes Init and Clone encrypt the new repository.
+	Encrypt bool
 
 	// Clock, Random and Edition are those of repo.Options. A daemon has its own.
 	Clock   func() time.Time
@@ -169,6 +173,8 @@ func (u User) Options(path string) repo.Options {
 func (u User) options(path string) repo.Options {
 	opts := u.caller().Options(path, u.notes())
 	opts.Clock, opts.Random, opts.Edition = u.Clock, u.Random, u.Edition
+	opts.Keys = u.Keys()
+	opts.Encrypt = u.Encrypt
 	return opts
 }
 
@@ -208,7 +214,7 @@ func (u User) Key(ctx context.Context) (key.Private, error) {
 		return key.Private{}, err
 	}
 	folder := filepath.Join(u.Home, rpc.KeysFolder)
-	keys := key.NewKeyring(durable.Disk(folder))
+	keys := u.Keys()
 	found, err := keys.Load(ctx, u.Identity)
 	if !errors.Is(err, key.ErrNoKey) {
 		return found, err

@@ -21,6 +21,7 @@ import (
 	"aergo/net/transfer"
 	"aergo/net/tunnel"
 	"aergo/repo"
+	"aergo/repo/crypt"
 	"aergo/repo/durable"
 	"aergo/repo/gather"
 	"aergo/repo/lock"
@@ -83,6 +84,7 @@ type Daemon struct {
 	quotas       *quota.Service
 	present      connTracker
 	loggedReads  readLog
+	cipher       *crypt.Cipher // of the daemon's own files; nil unless the host is encrypted
 	unlock       func()
 
 	ready               atomic.Bool
@@ -120,7 +122,7 @@ func Start(ctx context.Context, opts Options) (*Daemon, error) {
 	d.hosting.Go(d.cutDenied)
 	var names []string
 	if err = ctx.Err(); err == nil {
-		err = d.start()
+		err = d.start(ctx)
 	}
 	if err == nil {
 		names, err = d.repositories.Names()
@@ -145,9 +147,12 @@ func newLogger(opts Options, level slog.Level) *slog.Logger {
 }
 
 // start starts the parts, those that others rely on first.
-func (d *Daemon) start() error {
+func (d *Daemon) start(ctx context.Context) error {
 	own, err := d.lockRoot()
 	if err != nil {
+		return err
+	}
+	if err := d.startEncryption(ctx); err != nil {
 		return err
 	}
 	folder := durable.Disk(own)
@@ -222,6 +227,7 @@ func (d *Daemon) repositoryOptions(folder string) (repo.Options, error) {
 	opts.Command = ""
 	opts.Daemon = true
 	opts.Dial = d.topology.confine(opts.Dial)
+	opts.Encrypt, opts.Recipients = d.cipher != nil, d.cipher.Recipients()
 	opts.Room = d.quotas.SpaceCheck(d.hosting.nameAt(folder))
 	return opts, err
 }

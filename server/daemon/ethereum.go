@@ -27,7 +27,7 @@ func (d *Daemon) startEthereum() (err error) {
 	}
 	opts := ethereum.Options{
 		Repositories: gatewayRepos{d}, Access: gatewayRepos{d}, Hosts: s.hosts(), Development: s.EthereumDev,
-		Index: FolderOf(s.Root, ethereumFolder), Program: d.opts.Program, Log: d.log, UseAs: d.hosting.UseAs,
+		Index: FolderOf(s.Root, ethereumFolder), Cipher: d.cipher, Program: d.opts.Program, Log: d.log, UseAs: d.hosting.UseAs,
 	}
 	if opts.Proxies, err = s.proxies(); err != nil {
 		return err

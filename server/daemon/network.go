@@ -20,7 +20,6 @@ import (
 	"aergo/net/transfer"
 	"aergo/ops/backup"
 	"aergo/repo"
-	"aergo/repo/durable"
 	"aergo/repo/key"
 	"aergo/repo/object"
 	"aergo/server/jobs"
@@ -105,7 +104,7 @@ func (n *networkSet) joinNew() error {
 		if err != nil {
 			continue // it has just gone
 		}
-		if delegated, err := repo.IsDelegatedAt(durable.Disk(folder)); err == nil && delegated {
+		if n.d.isDelegatedAt(folder) {
 			n.join(name)
 		}
 	}
@@ -405,10 +404,14 @@ func (m *membership) openRemote(ctx context.Context, at peer.ID) (repo.Remote, e
 	if err := os.MkdirAll(spool, 0o777); err != nil {
 		return nil, err
 	}
+	files, err := m.d.spoolFiles(spool)
+	if err != nil {
+		return nil, err
+	}
 	// One more attempt, since the other node may have been started again since it was asked last.
 	return transfer.Open(ctx, func(ctx context.Context) (transfer.Stream, error) {
 		return m.net.Open(ctx, at, transfer.Protocol)
-	}, there.repository, transfer.ClientOptions{Spool: durable.Disk(spool), Attempts: 1})
+	}, there.repository, transfer.ClientOptions{Spool: files, Attempts: 1})
 }
 
 // Spread implements replica.Peers.

@@ -12,7 +12,6 @@ import (
 	"time"
 
 	"github.com/go-git/go-billy/v5"
-	"github.com/go-git/go-billy/v5/osfs"
 
 	"aergo/branch/erasure"
 	"aergo/consensus/directory"
@@ -378,5 +377,5 @@ func (h transferHost) spoolDir(name string) (billy.Filesystem, error) {
 	if err := os.MkdirAll(at, 0o777); err != nil {
 		return nil, err
 	}
-	return osfs.New(at, osfs.WithBoundOS()), nil
+	return h.d.spoolFiles(at)
 }

@@ -19,6 +19,7 @@ import (
 	"aergo/contract/evm/ipc"
 	"aergo/internal/problem"
 	"aergo/repo"
+	"aergo/repo/crypt"
 	"aergo/repo/object"
 	"aergo/server/ethereum/jsonrpc"
 	"aergo/server/ethereum/receipts"
@@ -43,6 +44,8 @@ type Options struct {
 	Development string
 	// Index is the folder of the index of receipts.
 	Index string
+	// Cipher, if not nil, encrypts the index.
+	Cipher *crypt.Cipher
 	// Program is what runs, with its version.
 	Program string
 	Log     *slog.Logger
@@ -80,7 +83,7 @@ func New(ctx context.Context, opts Options) (*Server, error) {
 	if _, err := ipc.Find(); err != nil { // else the first client would find out
 		return nil, err
 	}
-	index, err := receipts.Open(opts.Index)
+	index, err := receipts.Open(opts.Index, opts.Cipher)
 	if err != nil {
 		return nil, err
 	}

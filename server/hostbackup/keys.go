@@ -7,6 +7,7 @@ import (
 	"maps"
 	"path"
 	"slices"
+	"strings"
 
 	"github.com/go-git/go-billy/v5"
 	"github.com/go-git/go-billy/v5/memfs"
@@ -17,6 +18,7 @@ import (
 	"aergo/ops/admin"
 	"aergo/ops/archive"
 	"aergo/repo"
+	"aergo/repo/crypt"
 	"aergo/repo/key"
 	"aergo/server/people"
 )
@@ -98,9 +100,9 @@ func readKeys(ctx context.Context, held *archive.Folder) (keySet, error) {
 	ring := key.NewKeyring(homeKeys)
 	names, err := ring.List(ctx)
 	for _, name := range names {
-		private, err := ring.Load(ctx, name)
+		public, err := ring.Public(ctx, name)
 		if err == nil {
-			set.home[name] = private.Public()
+			set.home[name] = public
 		}
 	}
 	return set, errors.Join(err, ctx.Err())
@@ -175,4 +177,14 @@ func (c *backupJob) refuseMissingKey(keys keySet, required requiredKey) error {
 		return problem.WithHint("restore an earlier backup into empty folders with aergo daemon restore, and copy the key from there", err)
 	}
 	return problem.WithHint("use the daemon's home: AERGO_HOME="+c.daemon.Home+" aergo daemon backup "+c.into, err)
+}
+
+// protectKey returns a file of the home's keys as a backup may hold it, or nil if it must not. An encrypted
+// backup would be pointless beside the key that decrypts it, or beside a key that may read the running host.
+func (c *backupJob) protectKey(name string, data []byte) ([]byte, error) {
+	if strings.HasPrefix(name, key.EncryptionFile) && path.Ext(name) != ".key" && !crypt.IsProtected(data) {
+		c.note("the backup does not hold your encryption key, since that has no passphrase; keep a copy of it elsewhere")
+		return nil, nil
+	}
+	return key.SealFile(data, c.cipher.Recipients())
 }

@@ -19,18 +19,22 @@ import (
 	"aergo/ops/archive"
 	"aergo/ops/backup"
 	"aergo/repo"
+	"aergo/repo/crypt"
 	"aergo/repo/durable"
+	"aergo/repo/key"
 	"aergo/repo/lock"
 	"aergo/repo/store/backend"
 	"aergo/server/daemon/service"
+	"aergo/server/hostcrypt"
 	"aergo/server/people"
 )
 
 // Host is what is copied. Its paths are absolute.
 type Host struct {
 	Root, Home   string
-	Identity     string   // the daemon's own
-	Settings     []string // the file of settings, and those that it names
+	Identity     string       // the daemon's own
+	Keys         *key.Keyring // of Home; needed if the host is encrypted
+	Settings     []string     // the file of settings, and those that it names
 	Repositories service.Repositories
 	Note         func(string) // gets warnings; may be nil
 }
@@ -65,6 +69,9 @@ func Make(ctx context.Context, h Host, into string, keep int, now time.Time) (Ba
 	}
 	c := backupJob{Host: h, into: into}
 	if c.daemon, err = readRecord(h.Root); err != nil {
+		return Backup{}, err
+	}
+	if c.cipher, err = hostcrypt.Load(h.Root, h.Keys); err != nil {
 		return Backup{}, err
 	}
 	c.index = index{Identity: cmp.Or(c.daemon.Identity, h.Identity), Settings: map[string]string{}, KeysChecked: true}
@@ -158,6 +165,7 @@ type backupJob struct {
 	out    Backup
 	failed error // of repositories
 
+	cipher   *crypt.Cipher // nil unless the host is encrypted
 	daemon   daemonRecord
 	required []requiredKey
 	keys     keySet // of the new archive
@@ -173,7 +181,7 @@ func (c *backupJob) note(format string, args ...any) {
 // repositories comes before those, so work is repeated rather than missed. People and keys come after them,
 // so each key that a repository knows is there, and anyone revoked meanwhile stays revoked.
 func (c *backupJob) run(ctx context.Context) error {
-	own, registry := filepath.Join(c.Root, daemonFolder), people.Open(c.Root, people.Options{})
+	own, registry := filepath.Join(c.Root, daemonFolder), people.Open(c.Root, people.Options{Own: c.Keys})
 	skipped := []string{registry.Folder(), filepath.Join(own, "unfinished"), filepath.Join(own, "ethereum")} // the last one is derived
 	err := c.copyTree(daemonPart, own, func(at string) bool { return slices.Contains(skipped, at) })
 	if err != nil {
@@ -239,7 +247,10 @@ func (c *backupJob) copyFile(name, at string) error {
 		return err
 	}
 	data, err := os.ReadFile(at)
-	if err != nil {
+	if err == nil && path.Dir(name) == path.Join(homePart, keysFolder) {
+		data, err = c.protectKey(path.Base(name), data)
+	}
+	if err != nil || data == nil {
 		return err
 	}
 	return c.add(name, data)

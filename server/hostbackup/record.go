@@ -37,9 +37,9 @@ func RecordDaemon(ctx context.Context, h Host) error {
 		return err
 	}
 	for _, name := range names {
-		private, err := ring.Load(ctx, name)
+		public, err := ring.Public(ctx, name)
 		if err == nil { // the daemon cannot use the other keys either
-			record.Keys[name] = private.Public()
+			record.Keys[name] = public
 		}
 	}
 

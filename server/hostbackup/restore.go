@@ -18,6 +18,7 @@ import (
 	"aergo/net/transfer"
 	"aergo/ops/archive"
 	"aergo/ops/backup"
+	"aergo/ops/plumbing"
 	"aergo/repo"
 	"aergo/repo/durable"
 	"aergo/repo/object"
@@ -325,6 +326,10 @@ func restoreRepository(ctx context.Context, backups, root string, r Repository) 
 		}
 	}
 	isNode, err = repo.IsDelegatedAt(durable.Disk(at))
+	if errors.Is(err, plumbing.ErrEncrypted) { // a restore needs no key
+		_, missing := durable.Disk(at).Stat(plumbing.RestoredFile)
+		isNode, err = missing == nil, nil
+	}
 	return isNode, errors.Join(err, syncUpTo(root, at))
 }
 

@@ -2,31 +2,35 @@ package hostbackup
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"path/filepath"
 
 	"aergo/ops/archive"
 	"aergo/ops/backup"
+	"aergo/repo/crypt"
 	"aergo/repo/durable"
+	"aergo/repo/key"
 )
 
 // Verify reads the backups at a path, which is one backup or a folder of them, of a host or of a single
 // repository. It returns a verdict for each, oldest first. All are compared with their checksums. The newest,
-// which a restore takes, is also searched for missing objects.
-func Verify(ctx context.Context, path string) ([]backup.Verdict, error) {
+// which a restore takes, is also searched for missing objects, unless it is encrypted and keys cannot
+// decrypt it.
+func Verify(ctx context.Context, path string, keys *key.Keyring) ([]backup.Verdict, error) {
 	folder, names, err := backup.List(path)
 	if err != nil {
 		return nil, err
 	}
 
 	var verdicts []backup.Verdict
-	v := verification{folder: folder}
+	v := verification{folder: folder, keys: keys}
 	for i, name := range names {
 		v.isNewest, v.problems = i == len(names)-1, []string{}
 		if err := v.check(ctx, name); err != nil {
 			return nil, err
 		}
-		verdicts = append(verdicts, backup.Verdict{Path: filepath.Join(folder, name), Problems: v.problems})
+		verdicts = append(verdicts, backup.Verdict{Path: filepath.Join(folder, name), Problems: v.problems, Locked: v.isLocked})
 	}
 	return verdicts, nil
 }
@@ -34,10 +38,12 @@ func Verify(ctx context.Context, path string) ([]backup.Verdict, error) {
 // verification is a running Verify.
 type verification struct {
 	folder   string
+	keys     *key.Keyring
 	verifier archive.Verifier
 
 	// Of the backup that is being checked:
 	isNewest bool
+	isLocked bool
 	problems []string
 }
 
@@ -73,7 +79,10 @@ func (v *verification) check(ctx context.Context, name string) error {
 }
 
 func (v *verification) checkRepository(ctx context.Context, prefix, folder, name string) error {
-	damage, err := backup.Verify(ctx, folder, name, &v.verifier, v.isNewest)
+	damage, err := backup.Verify(ctx, folder, name, &v.verifier, v.isNewest, v.keys)
+	if errors.Is(err, crypt.ErrNoKey) {
+		v.isLocked, err = true, nil
+	}
 	if damage != nil {
 		v.problems = append(v.problems, prefix+damage.Error())
 	}

@@ -202,7 +202,11 @@ func (r *Registry) assignKey(ctx context.Context, e *Entry, byOperator bool) err
 		return err
 	}
 	e.Key = private.Public()
-	return r.kept.Add(ctx, e.Key.String(), private)
+	kept, err := r.keptKeys()
+	if err != nil {
+		return err
+	}
+	return kept.Add(ctx, e.Key.String(), private)
 }
 
 func errForeignToken() error {

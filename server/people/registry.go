@@ -18,11 +18,13 @@ import (
 	"aergo/repo/key"
 	"aergo/repo/lock"
 	"aergo/repo/object"
+	"aergo/server/hostcrypt"
 )
 
 // Options configure a book.
 type Options struct {
-	// Own are the keys of the daemon's user. Nobody can sign in under their names. It may be nil.
+	// Own are the keys of the daemon's user. Nobody can sign in under their names. It may be nil, unless
+	// the host is encrypted and people's keys are needed.
 	Own *key.Keyring
 	// Clock returns the time; nil is the system's.
 	Clock func() time.Time
@@ -33,7 +35,7 @@ type Options struct {
 type Registry struct {
 	opts            Options
 	folder, journal string
-	kept            *key.Keyring // by the public keys, in hex
+	root            string
 	lock            *lock.File
 	allocate        func(f *os.File, offset, sizeBytes int64) error
 	limit           atomic.Pointer[tokenLimit] // nil until it is read or set
@@ -55,7 +57,7 @@ func Open(root string, opts Options) *Registry {
 	folder := filepath.Join(root, ".daemon", "people")
 	return &Registry{
 		opts: opts, folder: folder, journal: filepath.Join(folder, "journal"), state: newState(), allocate: allocate,
-		kept: key.NewKeyring(durable.Disk(filepath.Join(folder, "keys"))),
+		root: root,
 		lock: lock.NewFile(filepath.Join(folder, "lock"), "aergo people"),
 	}
 }
@@ -138,7 +140,17 @@ func (r *Registry) IsTeam(name string) bool {
 
 // PrivateKey returns the key that is kept for a person. The error wraps key.ErrNoKey if there is none.
 func (r *Registry) PrivateKey(ctx context.Context, p *Person) (key.Private, error) {
-	return r.kept.Load(ctx, p.Key.String())
+	kept, err := r.keptKeys()
+	if err != nil {
+		return key.Private{}, err
+	}
+	return kept.Load(ctx, p.Key.String())
+}
+
+// keptKeys returns the keys that the host keeps for people. Their names are the public keys, in hex.
+func (r *Registry) keptKeys() (*key.Keyring, error) {
+	cipher, err := hostcrypt.Load(r.root, r.opts.Own)
+	return key.NewKeyring(cipher.WrapMixed(durable.Disk(filepath.Join(r.folder, "keys")))), err
 }
 
 // ByAccount returns the person who holds an account, or nil.

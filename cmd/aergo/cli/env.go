@@ -38,6 +38,7 @@ type App struct {
 	Wait   time.Duration // --wait
 
 	DirectoryOf string // --of, for commands about a Directory
+	Encrypt     bool   // --encrypt, for commands that make a repository
 
 	After func(ctx context.Context, r repo.API) // follows each command that has done its work in a repository
 }
@@ -174,7 +175,7 @@ func (a *App) User() (u local.User, done func(), err error) {
 	bars := a.UI.Bars()
 	u = a.Env.User(local.User{
 		Home: home, Identity: identity, Folder: folder, Program: "aergo " + Version(), Verb: a.CommandName, Args: a.Args,
-		Whole: !a.Interactive && !a.Daemon, Daemon: a.Daemon,
+		Whole: !a.Interactive && !a.Daemon, Daemon: a.Daemon, Encrypt: a.Encrypt,
 		Waiting:  func(holder string) { a.UI.Note("waiting for %s", holder) },
 		Progress: func(p repo.Progress) { bars.Show(p.Phase, p.Done, p.Total) },
 		Note:     func(line string) { a.UI.Note("%s", line) },
@@ -202,6 +203,7 @@ func (a *App) SilentUser() (local.User, error) {
 // User gives a user the variables, the clock, the randomness and the edition of the process.
 func (e Environment) User(u local.User) local.User {
 	u.Getenv, u.Clock, u.Random, u.Edition = e.Getenv, e.Clock, e.Random, e.Edition
+	u.Passphrase = e.Passphrase
 	return u
 }
 
@@ -248,6 +250,10 @@ type Environment struct {
 	Random     io.Reader        // nil is the system's
 	Memory     *Memory          // nil leaves the memory as it is
 	Edition    *uint64          // that new repositories begin with; nil is repo.NewEdition
+	// Passphrase returns the passphrase of the user's keys, and AskSecret asks for any other. Both are nil
+	// without a terminal.
+	Passphrase func() (string, error)
+	AskSecret  func(prompt string) (string, error)
 	// Open opens a repository in place of local.Open. It is nil in the program.
 	Open func(ctx context.Context, path string, by local.User) (repo.API, error)
 }

@@ -10,6 +10,7 @@ import (
 	"aergo/cmd/aergo/cli"
 	"aergo/cmd/aergo/contracts"
 	"aergo/cmd/aergo/drafts"
+	"aergo/cmd/aergo/encryptioncmd"
 	"aergo/cmd/aergo/files"
 	"aergo/cmd/aergo/history"
 	"aergo/cmd/aergo/hooks"
@@ -226,6 +227,7 @@ func operatingFactories(a *cli.App) []commandFactory {
 		{"bundle", groupMaintenance, k.Bundle},
 		{"gc", groupMaintenance, k.GC},
 		{"store", groupMaintenance, k.Store},
+		{"encryption", groupMaintenance, func() *cobra.Command { return encryptioncmd.Command(a) }},
 		{"erase", groupMaintenance, k.Erase},
 		{"upgrade", groupMaintenance, k.Upgrade},
 		{"demo", groupHelp, func() *cobra.Command { return newDemo(a) }},

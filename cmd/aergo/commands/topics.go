@@ -82,6 +82,11 @@ PATH or beside aergo. To build it, run go install ./cmd/aergo-evm.`
   AERGO_IDENTITY      the name under which you sign (default: the content of
                       the file AERGO_HOME/identity, else your user name)
   AERGO_HOME          the folder of your keys (default: ~/.config/aergo)
+  AERGO_ENCRYPTION_KEY
+                      a file with your encryption key, in place of the one in
+                      AERGO_HOME; see aergo help encryption
+  AERGO_PASSPHRASE_FILE
+                      a file with the passphrase of your keys
   AERGO_EDITOR        the editor for messages (default: VISUAL, EDITOR or vi)
   AERGO_PAGER         the pager for long output (default: PAGER or less)
   AERGO_TOKENS        TOKEN@HOST, to sign in over HTTPS instead of with your key

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"path/filepath"
 
 	"github.com/spf13/cobra"
@@ -43,6 +44,7 @@ it, so that several machines can work in it. See aergo help object-stores.`,
 	}
 	c.Flags().StringVar(&store, "store", "", "store the repository at `ADDRESS`, such as s3://BUCKET/PATH")
 	c.Flags().BoolVar(&bare, "bare", false, "create a repository to clone from and push to, without working files")
+	c.Flags().BoolVar(&a.Encrypt, "encrypt", false, "encrypt the stored data; see aergo help encryption")
 	return c
 }
 
@@ -70,7 +72,10 @@ func (a Commands) init(ctx context.Context, dir, store string, bare bool) error 
 		return err
 	}
 
-	if bare {
+	if a.Encrypt && !made {
+		err = checkEncrypted(ctx, r)
+	}
+	if err == nil && bare {
 		err = a.makeBare(r, dir)
 	}
 	if err == nil {
@@ -80,6 +85,16 @@ func (a Commands) init(ctx context.Context, dir, store string, bare bool) error 
 		a.UI.Note("it is bare; to work in it, run aergo clone %s DIR", cli.ShellWord(dir))
 	}
 	return errors.Join(err, r.Close())
+}
+
+// checkEncrypted fails for an existing repository that is plain, so that --encrypt never goes unheeded.
+func checkEncrypted(ctx context.Context, r repo.API) error {
+	cipher, err := repo.CipherOf(ctx, r)
+	if err == nil && cipher == nil {
+		err = cli.WithHint("the folder is now connected to it; to encrypt it, run aergo encryption on there",
+			fmt.Errorf("%w, and is not encrypted", repo.ErrExists))
+	}
+	return err
 }
 
 // makeBare turns off working files for the repository of a folder.

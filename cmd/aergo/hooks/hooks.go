@@ -139,8 +139,12 @@ func (a *commands) find(ctx context.Context, name string) (*hostedRepo, error) {
 	if err != nil {
 		return nil, err
 	}
+	box, err := outbox.OpenOn(root, daemon.FolderOf(root, outbox.Folder), user.Keys())
+	if err != nil {
+		return nil, err
+	}
 	heads, err := notify.HeadsOf(ctx, r)
-	return &hostedRepo{root, name, outbox.Open(daemon.FolderOf(root, outbox.Folder)), func(s *outbox.State) {
+	return &hostedRepo{root, name, box, func(s *outbox.State) {
 		s.Follow(d.Genesis, heads)
 	}}, err
 }

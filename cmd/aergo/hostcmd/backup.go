@@ -59,7 +59,9 @@ func (a *commands) copyHost(ctx context.Context, typed string, keep int) error {
 			"backup: %s is inside the folder that the daemon serves, and would be lost with it", typed)
 	}
 
-	what := hostbackup.Host{Root: h.Root, Home: h.user.Home, Identity: h.user.Identity, Settings: h.Settings, Repositories: h}
+	what := hostbackup.Host{
+		Root: h.Root, Home: h.user.Home, Identity: h.user.Identity, Keys: h.user.Keys(), Settings: h.Settings, Repositories: h,
+	}
 	what.Note = func(text string) { a.UI.Note("%s", ui.Clean(text)) }
 	made, err := hostbackup.Make(ctx, what, filepath.Clean(into), keep, a.Now())
 	count := cli.Count(made.Repositories, "repository", "repositories")

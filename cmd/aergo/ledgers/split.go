@@ -97,6 +97,12 @@ func (a Commands) split(ctx context.Context, old *links.Client, req split.Reques
 	}
 	defer done()
 
+	cipher, err := repo.CipherOf(ctx, old.API)
+	if err != nil {
+		return err
+	}
+	user.Encrypt = cipher != nil // the new ledgers get its rows
+
 	var opened []*links.Client
 	defer func() {
 		for _, c := range opened {

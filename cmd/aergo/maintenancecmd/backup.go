@@ -164,7 +164,11 @@ func (a Commands) verifyBackups(ctx context.Context, typed string) error {
 	if err != nil {
 		return err
 	}
-	verdicts, err := hostbackup.Verify(ctx, path)
+	user, err := a.SilentUser()
+	if err != nil {
+		return err
+	}
+	verdicts, err := hostbackup.Verify(ctx, path, user.Keys())
 	if err != nil {
 		return err
 	}
@@ -172,6 +176,9 @@ func (a Commands) verifyBackups(ctx context.Context, typed string) error {
 	problems := 0
 	for _, v := range verdicts {
 		problems += len(v.Problems)
+		if v.Locked {
+			a.UI.Note("only the checksums of %s were compared, since you have no key that decrypts it", v.Path)
+		}
 		if err := a.UI.Result(v, "%s: %s\n", v.Path, ui.Clean(cmp.Or(strings.Join(v.Problems, "; "), "intact"))); err != nil {
 			return err
 		}
@@ -209,16 +216,24 @@ type BundleJSON struct {
 
 // Bundle returns the command aergo bundle.
 func (a Commands) Bundle() *cobra.Command {
+	var recipients []string
 	create := &cobra.Command{
 		Use:   "create FILE [BRANCH...]",
 		Short: "Write branches and their history to a file",
 		Long: `Write all branches, or the named ones, to a file with their history and tags.
-Others can clone, fetch and pull from the file as from a repository.`,
+Others can clone, fetch and pull from the file as from a repository.
+
+With --to, the bundle is encrypted for a key that aergo encryption key has
+printed. The bundle of an encrypted repository is always encrypted, and its
+recipients can read it, too.`,
 		Example:           "  aergo bundle create ledger.bundle\n  aergo bundle create ledger.bundle master\n  aergo clone ledger.bundle",
 		Args:              cli.ExpectArgs(1, -1),
 		ValidArgsFunction: a.Complete(cli.RevisionNames),
-		RunE:              func(c *cobra.Command, args []string) error { return a.bundle(c.Context(), args[0], args[1:]) },
+		RunE: func(c *cobra.Command, args []string) error {
+			return a.bundle(c.Context(), args[0], args[1:], recipients)
+		},
 	}
+	create.Flags().StringArrayVar(&recipients, "to", nil, "encrypt the bundle for `RECIPIENT`; may be repeated")
 	verify := &cobra.Command{
 		Use:   "verify FILE",
 		Short: "Check a bundle or a backup",
@@ -232,7 +247,7 @@ verify --all does.`,
 		"Transfer history as a file", "Transfer history without a network. A bundle is a file with branches, their\nhistory and their tags.", create, verify)
 }
 
-func (a Commands) bundle(ctx context.Context, typed string, names []string) error {
+func (a Commands) bundle(ctx context.Context, typed string, names, recipients []string) error {
 	path, err := a.Path(typed)
 	if err != nil {
 		return err
@@ -244,7 +259,7 @@ func (a Commands) bundle(ctx context.Context, typed string, names []string) erro
 		}
 	}
 	return a.WithFolder(ctx, func(r *repo.Repo) error {
-		b, err := backup.Bundle(ctx, r.Inside(), cli.OpenFolder(filepath.Dir(path)), filepath.Base(path), branches...)
+		b, err := backup.BundleFor(ctx, r.Inside(), cli.OpenFolder(filepath.Dir(path)), filepath.Base(path), recipients, branches...)
 		if err != nil {
 			return err
 		}

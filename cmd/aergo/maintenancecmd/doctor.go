@@ -1,6 +1,7 @@
 package maintenancecmd
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -13,6 +14,7 @@ import (
 	"aergo/cmd/aergo/cli"
 	"aergo/ops/blobstore"
 	"aergo/ops/health"
+	"aergo/ops/plumbing"
 	"aergo/repo"
 	"aergo/repo/durable"
 )
@@ -100,8 +102,11 @@ func (a Commands) checkNetwork(ctx context.Context) (f FindingJSON, isNode bool)
 	const name = "the network"
 
 	path, err := a.Find()
-	if err == nil {
-		isNode, err = repo.IsDelegatedAt(durable.Disk(path))
+	user, userErr := a.SilentUser()
+	if err = cmp.Or(err, userErr); err == nil {
+		var c plumbing.Config
+		_, c, err = plumbing.Unlock(durable.Disk(path), user.Keys())
+		isNode = c.Network
 	}
 	if err != nil || !isNode {
 		return f, false // the other checks have reported the error

@@ -69,6 +69,10 @@ func (a Commands) repairSettings(ctx context.Context, from []string) ([]string, 
 	if err != nil {
 		return nil, err
 	}
+	user, err := a.SilentUser()
+	if err != nil {
+		return nil, err
+	}
 	files, err := a.RepositoryFiles(path)
 	if err != nil {
 		return nil, err
@@ -79,7 +83,7 @@ func (a Commands) repairSettings(ctx context.Context, from []string) ([]string, 
 			backups = append(backups, b)
 		}
 	}
-	source, err := backup.RepairSettings(ctx, files, backups...)
+	source, err := backup.RepairSettings(ctx, files, user.Keys(), backups...)
 	if c, ok := files.(io.Closer); ok {
 		err = errors.Join(err, c.Close())
 	}

@@ -232,6 +232,9 @@ func (a Commands) serve(ctx context.Context, settings daemon.Settings, config st
 	if err := hostbackup.CheckRestored(settings.Root); err != nil {
 		return err
 	}
+	if err := a.unlockKeys(); err != nil {
+		return err
+	}
 	for _, typed := range settings.Stores {
 		if err := a.joinStore(ctx, typed, settings.Root); err != nil {
 			return err
@@ -255,6 +258,15 @@ func (a Commands) serve(ctx context.Context, settings daemon.Settings, config st
 		_ = os.Remove(settings.ReadyFile)
 	}
 	return errors.Join(err, d.Stop(context.WithoutCancel(ctx)))
+}
+
+// unlockKeys asks for the passphrase now, if the user's keys have one. Later nobody may be watching.
+func (a Commands) unlockKeys() error {
+	user, err := a.SilentUser()
+	if keys := user.Keys(); err == nil && keys.IsProtected() {
+		_, err = keys.Identities()
+	}
+	return err
 }
 
 // joinStore connects a folder below the root to a repository in an object store, unless it is connected

@@ -46,6 +46,7 @@ older blocks are fetched.`,
 			return a.joinNetwork(c.Context(), args[0], dir, depth)
 		},
 	}
+	c.Flags().BoolVar(&a.Encrypt, "encrypt", false, "encrypt the stored data; see aergo help encryption")
 	c.Flags().BoolVar(&snapshot, "snapshot", false, "start from the newest certified state instead of replaying the history")
 	return c
 }

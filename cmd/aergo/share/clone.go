@@ -80,6 +80,7 @@ func (a Commands) Clone() *cobra.Command {
 				req.Files = ""
 			}
 			req.Branch, req.Remote = ref.Name(branch), ref.Name(origin)
+			req.Decrypt = c.Flags().Changed("encrypt") && !a.Encrypt
 			if !verify {
 				req.CopyFromBytes = copyFromBytes
 			}
@@ -93,6 +94,7 @@ func (a Commands) Clone() *cobra.Command {
 	c.Flags().StringVar(&req.Files, "files", "all", "fetch the contents of `all` stored files, of none, or of those that match a pattern")
 	c.Flags().BoolVar(&noFiles, "no-files", false, "never write working files in this clone")
 	c.Flags().BoolVar(&verify, "verify", false, "replay every commit now, however large the history is")
+	c.Flags().BoolVar(&a.Encrypt, "encrypt", false, "encrypt the stored data (default: if REPOSITORY is an encrypted folder or file)")
 	c.Flags().StringVar(&filter, "filter", "", "fetch only some tables: `table=NAME[,NAME...]`")
 	return c
 }

@@ -25,9 +25,18 @@ func runShell(ctx context.Context, a *cli.App, r repo.API) error {
 		return err
 	}
 	a.UI.Note("type .help for help, Ctrl-D to leave")
+	cipher, err := repo.CipherOf(ctx, r)
+	if err != nil {
+		return err
+	}
+	history := ""
+	if cipher == nil { // statements quote cells
+		history = historyFile(a.Env)
+	}
+
 	at := *a.UI
 	o := sqlshell.Options{
-		In: at.In, Out: flushWriter{&at}, HistoryFile: historyFile(a.Env),
+		In: at.In, Out: flushWriter{&at}, HistoryFile: history,
 		Run: func(ctx context.Context, out io.Writer, s sqlshell.Statement) error {
 			to := streamsTo(&at, out)
 			req := repo.ExecuteRequest{SQL: s.SQL, Before: s.Before, DryRun: s.Open}

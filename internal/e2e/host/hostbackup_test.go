@@ -213,7 +213,7 @@ func TestDamageCostsOnlyItsRepository(t *testing.T) {
 	backUp(t, host, backups, 0)
 	rot(t, backups, "shop")
 
-	verdicts, err := hostbackup.Verify(t.Context(), backups)
+	verdicts, err := hostbackup.Verify(t.Context(), backups, nil)
 	if err != nil || len(verdicts) != 2 || len(verdicts[0].Problems) != 0 || len(verdicts[1].Problems) != 1 {
 		t.Errorf("the verdicts are %v: %v", verdicts, err)
 	}

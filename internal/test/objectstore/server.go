@@ -82,6 +82,13 @@ func (s *Server) Names() []string {
 	return slices.Sorted(maps.Keys(s.objects))
 }
 
+// Content returns the bytes of an object.
+func (s *Server) Content(name string) []byte {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.objects[name].data
+}
+
 // ServeHTTP implements http.Handler.
 func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	body, err := io.ReadAll(r.Body)

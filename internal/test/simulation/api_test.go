@@ -19,7 +19,7 @@ var readOnlyMethods = []string{
 	"Distances", "DoubledKeys", "Events", "Evidence", "Excluded", "Fsck", "Get", "InTheWay", "ListFiles", "Log", "MergeLogic",
 	"Network", "OpenCells", "Operations", "ParseKey", "Prove", "ProveCall", "Query", "ReadFile", "ReadValue", "Remotes", "Resolve", "Rows",
 	"Schedule", "Schema", "SearchLog", "Show", "StaleResults", "Stashes", "Status", "Submission", "Tables", "Tags", "Transaction", "Verify",
-	"PreviewPush", "Volumes", "Why",
+	"DataKeys", "PreviewPush", "Volumes", "Why",
 }
 
 func TestEveryChangingMethodIsCalled(t *testing.T) {

@@ -51,7 +51,7 @@ func (w *world) openFolder(s *site, opts repo.Options) (*repo.Repo, error) {
 		return repo.Open(folder, opts)
 	}
 	if s.shared == nil {
-		r, err := repo.Open(folder, repo.Options{Workers: 1})
+		r, err := repo.Open(folder, repo.Options{Workers: 1, Keys: w.keys()})
 		if err != nil {
 			return nil, err
 		}
@@ -72,7 +72,7 @@ func (w *world) closeFolders() {
 
 // inspect opens a site's repository for reading, without advancing the clock.
 func (w *world) inspect(s *site, read func(r *repo.Repo) error) error {
-	r, err := w.openFolder(s, repo.Options{Clock: w.now})
+	r, err := w.openFolder(s, repo.Options{Clock: w.now, Keys: w.keys()})
 	if err != nil {
 		return err
 	}

@@ -12,7 +12,8 @@ import (
 // comparePaths validates a site's head with and without the executor's short path for plain rows, which
 // commands take whenever they can. A head that a partial clone cannot execute must fail alike on both.
 func (w *world) comparePaths(s *site) (err error) {
-	r, err := plumbing.Open(rpc.Folder(w.repositoryPath(s)), plumbing.Options{Clock: w.now, Workers: 1, Objects: blobstore.OpenObjects})
+	opts := plumbing.Options{Keys: w.keys(), Clock: w.now, Workers: 1, Objects: blobstore.OpenObjects}
+	r, err := plumbing.Open(rpc.Folder(w.repositoryPath(s)), opts)
 	if err != nil {
 		return err
 	}

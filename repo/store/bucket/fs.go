@@ -137,7 +137,11 @@ func (s *FS) Stat(name string) (os.FileInfo, error) {
 // info describes a file or a folder, nil if there is none. The caller holds mu.
 func (f *Folder) info(at string) *info {
 	if n := f.files[at]; n != nil {
-		return &info{name: path.Base(at), size: n.now.size()}
+		i := &info{name: path.Base(at), size: n.now.size()}
+		if parts := n.now.Parts; len(parts) > 0 && len(n.now.Tail) == 0 {
+			i.lastPart = parts[len(parts)-1].Object
+		}
+		return i
 	}
 	if f.folders[at] != nil {
 		return &info{name: path.Base("/" + at), folder: true}
@@ -285,6 +289,8 @@ type info struct {
 	name   string
 	size   int64
 	folder bool
+
+	lastPart string // the object in which the file ends; empty if it ends in the root
 }
 
 func (i *info) Name() string { return i.name }
@@ -299,4 +305,11 @@ func (i *info) Mode() fs.FileMode {
 // ModTime is the present: nobody may take a file for unchanged because of its time.
 func (i *info) ModTime() time.Time { return time.Now() }
 func (i *info) IsDir() bool        { return i.folder }
-func (i *info) Sys() any           { return nil }
+
+// Sys returns a text that, with the size, identifies the end of the file, or else nil.
+func (i *info) Sys() any {
+	if i.lastPart == "" {
+		return nil
+	}
+	return i.lastPart
+}

@@ -24,6 +24,7 @@ import (
 	"github.com/syndtr/goleveldb/leveldb/util"
 
 	"aergo/internal/hint"
+	"aergo/repo/crypt"
 )
 
 // Errors that callers branch on.
@@ -44,10 +45,12 @@ const (
 
 // Index is an open index. It is safe for concurrent use.
 type Index struct {
-	path string
+	path   string
+	cipher *crypt.Cipher // may be nil
 
-	mu sync.RWMutex
-	db *leveldb.DB // replaced when damaged
+	mu    sync.RWMutex
+	db    *leveldb.DB     // replaced when damaged
+	files storage.Storage // of db
 }
 
 func options() *opt.Options {
@@ -62,32 +65,52 @@ func options() *opt.Options {
 
 // Open opens the index in the folder at path, and makes it if need be. A damaged one is
 // replaced by an empty one.
-func Open(path string) (*Index, error) {
-	x := &Index{path: path}
-	db, err := openDB(path)
+func Open(path string) (*Index, error) { return OpenEncrypted(path, nil) }
+
+// OpenEncrypted is like Open, but encrypts the files if cipher is not nil. An index that was written without
+// its keys counts as damaged.
+func OpenEncrypted(path string, cipher *crypt.Cipher) (*Index, error) {
+	x := &Index{path: path, cipher: cipher}
+	err := x.open()
 	if isDamage(err) {
-		db, err = remake(path)
+		err = x.remake()
 	}
 	if err != nil {
 		return nil, fmt.Errorf("open derived index: %w", err)
 	}
-	x.db = db
 	return x, nil
 }
 
-func openDB(path string) (*leveldb.DB, error) {
-	db, err := leveldb.OpenFile(path, options())
+func (x *Index) open() error {
+	files, err := storage.OpenFile(x.path, false)
 	if errors.Is(err, syscall.EAGAIN) || errors.Is(err, syscall.EWOULDBLOCK) {
-		return nil, fmt.Errorf("%w: %s", ErrInUse, path)
+		return fmt.Errorf("%w: %s", ErrInUse, x.path)
 	}
-	return db, err
+	if err != nil {
+		return err
+	}
+	if x.cipher != nil {
+		files = encryptedStorage{files, x.cipher}
+	}
+
+	db, err := leveldb.Open(files, options())
+	if err != nil {
+		_ = files.Close() // it only releases the lock
+		return err
+	}
+	x.db, x.files = db, files
+	return nil
 }
 
-func remake(path string) (*leveldb.DB, error) {
-	if err := os.RemoveAll(path); err != nil {
-		return nil, err
+func (x *Index) close() error {
+	if x.db == nil {
+		return nil
 	}
-	return openDB(path)
+	err := x.db.Close()
+	if errors.Is(err, leveldb.ErrClosed) {
+		return nil
+	}
+	return errors.Join(err, x.files.Close())
 }
 
 // isDamage reports whether err means that the files are not what they should be. Files that
@@ -97,7 +120,7 @@ func isDamage(err error) bool {
 	var badStorage *storage.ErrCorrupted
 	return err != nil && (errors.As(err, &corrupted) || errors.As(err, &badStorage) ||
 		errors.Is(err, os.ErrNotExist) || errors.Is(err, io.EOF) ||
-		errors.Is(err, io.ErrUnexpectedEOF) || errors.Is(err, leveldb.ErrReadOnly))
+		errors.Is(err, io.ErrUnexpectedEOF) || errors.Is(err, leveldb.ErrReadOnly) || errors.Is(err, crypt.ErrChanged))
 }
 
 // with runs fn on the database, and replaces it by an empty one if fn meets damage. The
@@ -128,12 +151,11 @@ func (x *Index) with(fn func(*leveldb.DB) error) error {
 
 // remake replaces the database by an empty one. The caller holds the lock.
 func (x *Index) remake() error {
-	_ = x.db.Close()
-	db, err := remake(x.path)
-	if err == nil {
-		x.db = db
+	_ = x.close()
+	if err := os.RemoveAll(x.path); err != nil {
+		return err
 	}
-	return err
+	return x.open()
 }
 
 // errOwner marks errors of the owner's functions, which say nothing about the database.
@@ -253,7 +275,7 @@ func (x *Index) Use(ctx context.Context, build, read func(context.Context, *Inde
 func (x *Index) Close() error {
 	x.mu.Lock()
 	defer x.mu.Unlock()
-	if err := x.db.Close(); err != nil && !errors.Is(err, leveldb.ErrClosed) {
+	if err := x.close(); err != nil {
 		return fmt.Errorf("close derived index: %w", err)
 	}
 	return nil

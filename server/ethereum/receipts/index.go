@@ -16,6 +16,7 @@ import (
 	"sync"
 
 	"aergo/branch"
+	"aergo/repo/crypt"
 	"aergo/repo/object"
 	"aergo/repo/store/derived"
 	"aergo/server/ethereum/wire"
@@ -78,9 +79,9 @@ type Index struct {
 	addLocks sync.Map // a semaphore for each lineage, held while adding blocks
 }
 
-// Open opens the index in a folder, and makes it if need be.
-func Open(path string) (*Index, error) {
-	db, err := derived.Open(path)
+// Open opens the index in a folder, and makes it if need be. cipher may be nil.
+func Open(path string, cipher *crypt.Cipher) (*Index, error) {
+	db, err := derived.OpenEncrypted(path, cipher)
 	if err != nil {
 		return nil, err
 	}

@@ -79,7 +79,7 @@ func some[T any](rng *rand.Rand, most int, one func() T) (all []T) {
 }
 
 func open(t *testing.T) *Index {
-	x, err := Open(t.TempDir())
+	x, err := Open(t.TempDir(), nil)
 	must.Do(t, err)
 	t.Cleanup(func() { must.Do(t, x.Close()) })
 	return x

@@ -106,9 +106,16 @@ func (s *Service) Start(host service.Host) error {
 	if err := s.readMailSettings(); err != nil {
 		return err
 	}
+	keys, err := host.Keys()
+	if err != nil {
+		return err
+	}
+	if s.box, err = outbox.OpenOn(host.Root(), folder, keys); err != nil {
+		return err
+	}
 
 	s.people = service.Find[*signin.Service](host.Services())
-	s.host, s.box, s.url = host, outbox.Open(folder), strings.TrimSuffix(s.people.URL, "/")
+	s.host, s.url = host, strings.TrimSuffix(s.people.URL, "/")
 	s.poster = webhook.NewPoster(allowed, s.Redirects)
 	s.sessions, s.troubles = make(chan struct{}, maxSessions), make(chan service.Trouble, maxTroubles)
 	s.couriers = &jobs.Drainer[route]{Go: host.Go, Step: s.deliver, ErrorPause: afterError}

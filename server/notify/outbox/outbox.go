@@ -19,9 +19,12 @@ import (
 	"path/filepath"
 	"strconv"
 
+	"aergo/repo/crypt"
 	"aergo/repo/durable"
+	"aergo/repo/key"
 	"aergo/repo/lock"
 	"aergo/repo/object"
+	"aergo/server/hostcrypt"
 	"aergo/server/notify"
 )
 
@@ -35,10 +38,19 @@ const (
 )
 
 // Box is the states of all repositories. It is safe for concurrent use.
-type Box struct{ folder string }
+type Box struct {
+	folder string
+	cipher *crypt.Cipher // may be nil
+}
 
 // Open returns the box in a folder, which need not be there.
-func Open(folder string) *Box { return &Box{folder} }
+func Open(folder string) *Box { return &Box{folder: folder} }
+
+// OpenOn is like Open for a host that may be encrypted, in which case it needs keys.
+func OpenOn(root, folder string, keys *key.Keyring) (*Box, error) {
+	cipher, err := hostcrypt.Load(root, keys)
+	return &Box{folder, cipher}, err
+}
 
 // folderName returns the name of a repository's folder. Its own name may be too long for that.
 func folderName(repository string) string { return object.Sum([]byte(repository)).String()[:32] }
@@ -56,7 +68,7 @@ func (b *Box) Read(repository string) (*State, error) {
 
 func (b *Box) read(place string) (*State, error) {
 	s, path := new(State), filepath.Join(b.folder, place, stateFile)
-	if err := readJSON(path, s); err != nil {
+	if err := b.readJSON(path, s); err != nil {
 		return nil, err
 	}
 	if s.Version != version {
@@ -67,12 +79,15 @@ func (b *Box) read(place string) (*State, error) {
 
 // Event returns the event with a number, as long as a queue names it.
 func (b *Box) Event(repository string, number uint64) (e notify.Event, err error) {
-	err = readJSON(filepath.Join(b.folder, folderName(repository), eventFile(number)), &e)
+	err = b.readJSON(filepath.Join(b.folder, folderName(repository), eventFile(number)), &e)
 	return e, err
 }
 
-func readJSON(path string, into any) error {
+func (b *Box) readJSON(path string, into any) error {
 	text, err := os.ReadFile(path)
+	if err == nil {
+		text, err = b.cipher.Decrypt(text)
+	}
 	if err != nil {
 		return err
 	}
@@ -108,14 +123,14 @@ func (b *Box) Change(ctx context.Context, repository string, fn func(*State) err
 	after := s.referencedEvents()
 	for number, e := range s.fresh {
 		if after[number] {
-			err = errors.Join(err, writeJSON(folder, eventFile(number), e))
+			err = errors.Join(err, b.writeJSON(folder, eventFile(number), e))
 		}
 	}
 	if err == nil && isNew {
 		err = durable.Folder(durable.Disk(b.folder), ".")
 	}
 	if err == nil {
-		err = writeJSON(folder, stateFile, s)
+		err = b.writeJSON(folder, stateFile, s)
 	}
 	if err != nil {
 		return nil, err
@@ -129,12 +144,12 @@ func (b *Box) Change(ctx context.Context, repository string, fn func(*State) err
 	return s, nil
 }
 
-func writeJSON(folder, name string, what any) error {
+func (b *Box) writeJSON(folder, name string, what any) error {
 	text, err := json.Marshal(what)
 	if err != nil {
 		return err
 	}
-	return durable.Replace(durable.Disk(folder), name, text, 0o600)
+	return durable.Replace(durable.Disk(folder), name, b.cipher.Encrypt(text), 0o600)
 }
 
 // Signal notes for the daemon that another process has changed the state of a repository.

@@ -1,0 +1,115 @@
+package main
+
+import (
+	"bytes"
+	"crypto/rand"
+	"errors"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/rogpeppe/go-internal/testscript"
+
+	"aergo/internal/test/must"
+	"aergo/internal/test/objectstore"
+	"aergo/internal/test/repotest"
+	"aergo/repo/durable"
+	"aergo/repo/store/backend"
+	"aergo/repo/store/bucket"
+)
+
+// cmdSecret fails if a file below a folder contains a text, or is not encrypted: secret FOLDER TEXT
+func cmdSecret(ts *testscript.TestScript, neg bool, args []string) {
+	if len(args) != 2 {
+		ts.Fatalf("usage: secret FOLDER TEXT")
+	}
+	leaks, err := repotest.Leaks(durable.Disk(ts.MkAbs(args[0])), args[1])
+	ts.Check(err)
+	if neg != (len(leaks) > 0) {
+		ts.Fatalf("leaks: %q", leaks)
+	}
+}
+
+// cmdHolds fails unless a file below a folder contains a text: holds FOLDER TEXT
+func cmdHolds(ts *testscript.TestScript, neg bool, args []string) {
+	if len(args) != 2 {
+		ts.Fatalf("usage: holds FOLDER TEXT")
+	}
+	found, err := filesWith(ts.MkAbs(args[0]), args[1])
+	ts.Check(err)
+	if neg != (len(found) == 0) {
+		ts.Fatalf("it is in %q", found)
+	}
+}
+
+func filesWith(folder, text string) (found []string, err error) {
+	err = filepath.WalkDir(folder, func(path string, d fs.DirEntry, err error) error {
+		if err != nil || !d.Type().IsRegular() {
+			return err
+		}
+		data, err := os.ReadFile(path)
+		if strings.Contains(string(data), text) {
+			found = append(found, path)
+		}
+		return err
+	})
+	return found, err
+}
+
+// TestEncryptedStore encrypts a repository in an object store while another machine is connected to it.
+func TestEncryptedStore(t *testing.T) {
+	const cell = "Qx7secretZk9"
+	server, d := objectstore.New(t), newDesk(t)
+	store := "s3://" + objectstore.Bucket + "/prices?endpoint=" + server.URL
+	t.Setenv("AWS_ACCESS_KEY_ID", objectstore.KeyID)
+	t.Setenv("AWS_SECRET_ACCESS_KEY", objectstore.Secret)
+	holders := func() (names []string) {
+		for _, name := range server.Names() {
+			if bytes.Contains(server.Content(name), []byte(cell)) {
+				names = append(names, name)
+			}
+		}
+		return names
+	}
+
+	scan := make([]byte, 300_000) // which does not compress, so the cell shows
+	_, _ = rand.Read(scan)
+	copy(scan[1000:], cell)
+	must.Do(t, os.WriteFile(filepath.Join(d.folder, "scan.bin"), scan, 0o644))
+	d.must("init", "--store", store, "one")
+	d.must("init", "--store", store, "two")
+	d.must("-C", "one", "sql", "CREATE TABLE t (id INT PRIMARY KEY, word TEXT); CREATE INDEX ON t (word); INSERT INTO t VALUES (1, '"+cell+"')")
+	d.must("-C", "one", "file", "put", "../scan.bin", "--to", "scan.bin")
+	d.must("-C", "one", "commit", "-m", "First")
+	d.must("-C", "one", "sql", "SELECT id FROM t WHERE word > 'A'")
+	if len(holders()) == 0 {
+		t.Fatal("the search does not find the cell in a plain store")
+	}
+
+	for _, verb := range []string{"on", "rotate"} {
+		d.must("-C", "one", "encryption", verb)
+		d.must("-C", "two", "put", "t", "2", "word="+cell+verb)
+		d.must("-C", "two", "commit", "-m", cell)
+		if out := d.must("-C", "one", "sql", "SELECT count(*) AS n FROM t WHERE word > 'A'"); out != "n\n2\n" {
+			t.Errorf("after %s: %q", verb, out)
+		}
+	}
+	d.must("-C", "one", "gc")
+	d.must("-C", "one", "fsck")
+	d.must("clone", store, "three", "--no-files")
+
+	at, err := bucket.ParseAddress(store)
+	must.Do(t, err)
+	files := backend.OpenBucket(at, "", nil)
+	defer files.Close()
+	inStore, err := repotest.Leaks(files, cell)
+	inClone, cloneErr := repotest.Leaks(durable.Disk(filepath.Join(d.folder, "three", ".aergo")), cell)
+	local, localErr := filesWith(filepath.Join(d.folder, "one", ".aergo"), cell)
+	must.Do(t, errors.Join(err, cloneErr, localErr))
+	if leaks := slices.Concat(holders(), inStore, inClone, local); len(leaks) > 0 {
+		t.Errorf("the cell can be read: %q", leaks)
+	}
+}

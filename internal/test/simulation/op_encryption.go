@@ -1,0 +1,40 @@
+package simulation
+
+import (
+	"fmt"
+
+	"aergo/internal/test/repotest"
+	"aergo/net/rpc"
+	"aergo/repo/key"
+	"aergo/repo/local"
+)
+
+// encryptionFamily encrypts repositories, and rotates their keys. All other operations then run, and crash,
+// on encrypted files.
+func encryptionFamily() family {
+	return family{operations: []operation{
+		{"encrypt", 4, func(a *actor) bool { return a.changeEncryption("on") }},
+		{"encrypt-hub", 2, func(a *actor) bool { return a.daemon == nil && a.actor(a.hub, 0).changeEncryption("on") }},
+		{"rotate-key", 2, func(a *actor) bool { return a.changeEncryption("on") && a.changeEncryption("rotate") }},
+	}}
+}
+
+func (a *actor) changeEncryption(verb string) bool {
+	if a.daemon != nil && rpc.IsServed(a.repositoryPath(a.site)) {
+		return false
+	}
+	a.closeFolders()
+	if !a.must("encryption " + verb) {
+		return false
+	}
+
+	leaks, err := repotest.Leaks(rpc.Folder(a.repositoryPath(a.site)), stock)
+	if err == nil && len(leaks) > 0 {
+		err = fmt.Errorf("after aergo encryption %s: %q", verb, leaks)
+	}
+	a.check(err)
+	return true
+}
+
+// keys returns the keyring that all sites share.
+func (w *world) keys() *key.Keyring { return local.User{Home: w.path("home")}.Keys() }

@@ -1,0 +1,159 @@
+package encrypt
+
+import (
+	"context"
+	"errors"
+	"io/fs"
+	"os"
+	"path"
+	"path/filepath"
+	"slices"
+	"time"
+
+	"github.com/go-git/go-billy/v5"
+	"github.com/go-git/go-billy/v5/util"
+
+	"aergo/ops/blobstore"
+	"aergo/ops/plumbing"
+	"aergo/repo/crypt"
+	"aergo/repo/durable"
+	"aergo/repo/lock"
+	"aergo/repo/store/bucket"
+)
+
+// Names in a repository's folder that other packages write without its FS.
+const (
+	copiesFolder  = "files" // of working files
+	copiesLock    = copiesFolder + "/lock"
+	derivedFolder = "derived"
+	spoolFolder   = "spool"
+	cacheFolder   = "cache" // of an object store
+)
+
+// staysPlain reports whether a file or folder of a repository is read without decryption. Those hold no
+// data of tables or files.
+func staysPlain(name string) bool {
+	switch name {
+	case crypt.KeyFile, crypt.KeyFileCopy, "lock", "intake", copiesLock, "daemon.sock", "store", "maker",
+		plumbing.VolumesFolder, plumbing.RestoredFile, derivedFolder, spoolFolder, cacheFolder:
+		return true
+	}
+	return path.Dir(name) == "." && path.Ext(name) == ".shared"
+}
+
+// localFolder returns the path of the repository's folder on this machine, or "" if it is unknown.
+func localFolder(r *plumbing.Repository) string {
+	if filepath.Base(r.Opts.DerivedPath) != derivedFolder {
+		return ""
+	}
+	return filepath.Dir(r.Opts.DerivedPath)
+}
+
+// lockAll takes every lock under which files of the repository change, in the order that commands do.
+func lockAll(ctx context.Context, r *plumbing.Repository) (func(), error) {
+	locks := []lock.Lock{r.Opts.Lock, r.Opts.MempoolLock}
+	if local := localFolder(r); local != "" {
+		if _, err := os.Stat(filepath.Join(local, copiesFolder)); err == nil {
+			locks = slices.Insert(locks, 0, lock.Lock(lock.NewFile(filepath.Join(local, copiesLock), "aergo encryption")))
+		}
+	}
+
+	var held []func()
+	unlock := func() {
+		for _, release := range slices.Backward(held) {
+			release()
+		}
+	}
+	for _, l := range locks {
+		release, err := l.Acquire(ctx, r.Opts.Waiting)
+		if err != nil {
+			unlock()
+			return nil, err
+		}
+		held = append(held, release)
+	}
+	return unlock, nil
+}
+
+// rewriteAll encrypts all files with the newest key, and removes the caches and leftovers of the old ones.
+func rewriteAll(ctx context.Context, r *plumbing.Repository, cipher *crypt.Cipher, volumes []billy.Filesystem) error {
+	progress := plumbing.Progress{Phase: "encrypting"}
+	w := crypt.Rewriter{Cipher: cipher, Skip: staysPlain, Done: func(sizeBytes int64) {
+		progress.Done += uint64(sizeBytes)
+		r.Opts.Progress(progress)
+	}}
+
+	// The configuration comes first: other processes learn from its change that their key is old.
+	stored := crypt.Stored(r.FS)
+	for _, name := range [...]string{crypt.SealedConfig, "."} {
+		if err := w.Rewrite(ctx, stored, name); err != nil {
+			return err
+		}
+	}
+	for _, volume := range volumes {
+		if err := blobstore.RewriteVolume(ctx, w, volume); err != nil {
+			return err
+		}
+	}
+	for _, folder := range append(volumes, stored) {
+		if err := deleteOldParts(ctx, r, folder); err != nil {
+			return err
+		}
+	}
+
+	local := stored
+	if at := localFolder(r); at != "" && !r.IsDurableWhenSynced() { // the repository is in an object store
+		local = durable.Disk(at)
+		if err := errors.Join(w.Rewrite(ctx, local, copiesFolder), w.Rewrite(ctx, local, plumbing.DraftsFolder)); err != nil {
+			return err
+		}
+	}
+	return removeCaches(local)
+}
+
+// deleteOldParts deletes the replaced files of a folder in an object store. Garbage collection would keep
+// them for a day, for readers; but those have to open the repository again anyway.
+func deleteOldParts(ctx context.Context, r *plumbing.Repository, folder billy.Filesystem) error {
+	store, ok := folder.(*bucket.FS)
+	if !ok {
+		return nil
+	}
+	now := r.Opts.Clock()
+	for _, at := range [...]time.Time{now.Add(-bucket.Grace), now} { // the first sweep marks, the second deletes
+		_, err := store.Sweep(ctx, at)
+		if errors.Is(err, fs.ErrPermission) {
+			r.Opts.Note("the old objects remain in the object store, because you may not delete them; " +
+				"somebody who may has to run aergo gc twice, a day apart")
+			return nil
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// removeCaches removes what can be rebuilt or fetched again. The counters of sequences cannot, and the locks
+// of drafts may be held.
+func removeCaches(local billy.Filesystem) error {
+	doomed := []string{spoolFolder, cacheFolder}
+	names, err := durable.Names(local, derivedFolder)
+	if err := plumbing.Ignore(err, fs.ErrNotExist); err != nil {
+		return err
+	}
+	for _, name := range names {
+		if name != "sequences" && name != plumbing.DraftsFolder {
+			doomed = append(doomed, path.Join(derivedFolder, name))
+		}
+	}
+
+	for _, name := range doomed {
+		if err := util.RemoveAll(local, name); err != nil {
+			return err
+		}
+	}
+	if len(names) > 0 {
+		return durable.Folder(local, derivedFolder)
+	}
+	return nil
+}

@@ -1,0 +1,141 @@
+package crypt
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"path"
+
+	"github.com/go-git/go-billy/v5"
+
+	"aergo/internal/atomicfile"
+	"aergo/repo/durable"
+)
+
+// rewriteTemp is the file into which the other files of its folder are copied.
+const rewriteTemp = ".encrypting.tmp"
+
+// A Rewriter encrypts the files of a folder with the newest key of a cipher.
+//
+// Each file is copied and then replaced by a rename, so after a crash it is whole, in its old form or its
+// new one. Its first segment says which, and a second run goes on where the first has stopped. A plain file
+// that is hard-linked into another clone stays as it is there.
+type Rewriter struct {
+	Cipher *Cipher
+	// Skip, if not nil, reports whether a file or a folder is to stay as it is.
+	Skip func(name string) bool
+	// Done, if not nil, is called with the size of each file that was rewritten.
+	Done func(sizeBytes int64)
+}
+
+// Rewrite rewrites a file, or all files below a folder, durably. The name need not exist. Nobody else may
+// write to the files meanwhile.
+func (w Rewriter) Rewrite(ctx context.Context, stored billy.Filesystem, name string) error {
+	info, err := stored.Stat(name)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	if err := removeTemp(stored, path.Dir(name)); err != nil {
+		return err
+	}
+	if err := w.rewriteEntry(ctx, stored, name, info); err != nil {
+		return err
+	}
+	return durable.Folder(stored, path.Dir(name))
+}
+
+// removeTemp removes what an interrupted run has left in a folder.
+func removeTemp(stored billy.Filesystem, folder string) error {
+	temp := path.Join(folder, rewriteTemp)
+	if _, err := stored.Lstat(temp); err != nil {
+		return nil //nolint:nilerr // creating the file reports any other failure
+	}
+	return stored.Remove(temp)
+}
+
+func (w Rewriter) rewriteEntry(ctx context.Context, stored billy.Filesystem, name string, info fs.FileInfo) error {
+	if w.Skip != nil && w.Skip(name) {
+		return nil
+	}
+	if info.Mode()&fs.ModeSymlink != 0 { // such as to packs on another disk
+		return w.Rewrite(ctx, stored, name)
+	}
+	if !info.IsDir() {
+		if !info.Mode().IsRegular() || info.Size() == 0 {
+			return nil
+		}
+		if err := ctx.Err(); err != nil {
+			return err
+		}
+		return w.rewriteFile(stored, name, info.Mode().Perm())
+	}
+
+	if err := removeTemp(stored, name); err != nil {
+		return err
+	}
+	infos, err := durable.List(stored, name)
+	if err != nil {
+		return err
+	}
+	for _, info := range infos {
+		if err := w.rewriteEntry(ctx, stored, path.Join(name, info.Name()), info); err != nil {
+			return err
+		}
+	}
+	return durable.Folder(stored, name)
+}
+
+func (w Rewriter) rewriteFile(stored billy.Filesystem, name string, perm os.FileMode) error {
+	old, err := stored.Open(name)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	key, isEncrypted, err := w.Cipher.firstKey(old)
+	if err != nil || isEncrypted && key == w.Cipher.keys[0].id {
+		return errors.Join(err, old.Close())
+	}
+	if isEncrypted {
+		old = w.Cipher.newFile(old, name)
+	}
+
+	temp := path.Join(path.Dir(name), rewriteTemp)
+	to, err := stored.OpenFile(temp, os.O_RDWR|os.O_CREATE|os.O_EXCL, perm)
+	if err != nil {
+		return errors.Join(err, old.Close())
+	}
+	// Without the struct, a file of the operating system would copy itself in small pieces.
+	n, err := io.CopyBuffer(w.Cipher.WrapFile(to), struct{ io.Reader }{old}, make([]byte, (batchPages-1)*pageDataBytes))
+	err = errors.Join(durable.Close(to, err), old.Close())
+	if err := atomicfile.Commit(stored, temp, name, err); err != nil {
+		return fmt.Errorf("encrypt %s: %w", name, err)
+	}
+
+	if w.Done != nil {
+		w.Done(n)
+	}
+	return nil
+}
+
+// firstKey returns the key with which a stored file begins. It also looks at the second page, so that a
+// damaged first header does not make the whole file pass for a plain one.
+func (c *Cipher) firstKey(stored io.ReaderAt) (id uint32, isEncrypted bool, err error) {
+	var start [pageBytes + headerBytes]byte
+	n, err := stored.ReadAt(start[:], 0)
+	if err != nil && !errors.Is(err, io.EOF) {
+		return 0, false, err
+	}
+	if s, ok := parseHeader(start[:n]); ok {
+		return s.key, true, nil
+	}
+	s, ok := parseHeader(start[min(n, pageBytes):n])
+	return s.key, ok && c.find(s.key) != nil, nil
+}

@@ -1,0 +1,81 @@
+package key
+
+import (
+	"bytes"
+	"encoding/base64"
+	"fmt"
+	"strings"
+
+	"aergo/repo/crypt"
+)
+
+// A sealed key file has version 2, and in place of the seed an age file of its 32 bytes, in base64:
+//
+//	aergo-key 2
+//	name NAME
+//	public HEX
+//	sealed BASE64
+const (
+	sealedHeader   = fileKind + "2\n"
+	sealedFormat   = sealedHeader + "name %s\npublic %s\nsealed %s\n"
+	sealedMaxBytes = 1 << 20
+)
+
+// sealedKey is the content of a sealed key file.
+type sealedKey struct {
+	name   string
+	public Public
+	seed   []byte // encrypted
+}
+
+func isSealed(text []byte) bool { return bytes.HasPrefix(text, []byte(sealedHeader)) }
+
+// encodeFor returns a key file, which is sealed if there are recipients.
+func encodeFor(name string, priv Private, recipients []string) ([]byte, error) {
+	if len(recipients) == 0 {
+		return encodeFile(name, priv), nil
+	}
+	seed, err := crypt.Seal(priv.secret()[:SeedSize], recipients...)
+	return sealedKey{name, priv.Public(), seed}.encode(), err
+}
+
+func (s sealedKey) encode() []byte {
+	return fmt.Appendf(nil, sealedFormat, s.name, s.public, base64.StdEncoding.EncodeToString(s.seed))
+}
+
+// decodeSealed is the inverse of encode. Like those of decodeFile, its errors begin with a line's number.
+func decodeSealed(text []byte) (s sealedKey, err error) {
+	invalid := fmt.Errorf("2: %w: want a name, a public key and a sealed seed", ErrBadKeyFile)
+	words := strings.Fields(string(text))
+	if len(words) != 8 {
+		return s, invalid
+	}
+
+	s.name = words[3]
+	s.public, err = ParsePublic(words[5])
+	if err == nil {
+		s.seed, err = base64.StdEncoding.DecodeString(words[7])
+	}
+	if err != nil || CheckName(s.name) != nil || !bytes.Equal(s.encode(), text) {
+		return s, invalid
+	}
+	return s, nil
+}
+
+func (s sealedKey) unseal(identities func() (*crypt.Identities, error)) (Private, error) {
+	ids, err := identities()
+	var seed []byte
+	if err == nil {
+		seed, err = ids.Unseal(s.seed)
+	}
+	if err != nil {
+		return Private{}, fmt.Errorf("4: the key is encrypted: %w", err)
+	}
+
+	if len(seed) == SeedSize {
+		if priv := FromSeed([SeedSize]byte(seed)); priv.Public() == s.public {
+			return priv, nil
+		}
+	}
+	return Private{}, fmt.Errorf("4: %w: the seed does not match the public key", ErrBadKeyFile)
+}

@@ -1,0 +1,53 @@
+package derived
+
+import (
+	"errors"
+	"io"
+
+	"github.com/syndtr/goleveldb/leveldb/storage"
+
+	"aergo/repo/crypt"
+)
+
+// encryptedStorage encrypts the tables, journals and manifests of a database.
+type encryptedStorage struct {
+	storage.Storage
+	cipher *crypt.Cipher
+}
+
+// diskFile is what goleveldb's files on disk can do.
+type diskFile interface {
+	io.ReadWriteSeeker
+	io.ReaderAt
+	io.Closer
+	Name() string
+	Truncate(size int64) error
+}
+
+// billyFile completes a diskFile to a billy.File.
+type billyFile struct{ diskFile }
+
+func (billyFile) Lock() error   { return errors.ErrUnsupported }
+func (billyFile) Unlock() error { return errors.ErrUnsupported }
+
+func (s encryptedStorage) Open(fd storage.FileDesc) (storage.Reader, error) {
+	f, err := s.Storage.Open(fd)
+	if err != nil {
+		return nil, err
+	}
+	return s.cipher.WrapFile(billyFile{f.(diskFile)}), nil
+}
+
+func (s encryptedStorage) Create(fd storage.FileDesc) (storage.Writer, error) {
+	f, err := s.Storage.Create(fd)
+	if err != nil {
+		return nil, err
+	}
+	return struct {
+		io.WriteCloser
+		storage.Syncer
+	}{s.cipher.WrapFile(billyFile{f.(diskFile)}), f}, nil
+}
+
+// Log drops goleveldb's messages, which quote keys.
+func (encryptedStorage) Log(string) {}

@@ -1,0 +1,88 @@
+package daemon
+
+import (
+	"context"
+	"errors"
+
+	"github.com/go-git/go-billy/v5"
+
+	"aergo/ops/plumbing"
+	"aergo/repo"
+	"aergo/repo/durable"
+	"aergo/repo/local"
+	"aergo/server/hostcrypt"
+)
+
+// HostAt returns the host with a root, for reading its encryption.
+func HostAt(root string, options func(folder string) (repo.Options, error)) (hostcrypt.Host, error) {
+	names, err := NewRepositories(root, 1, options).Names()
+	return hostcrypt.Host{Root: root, Names: names, Options: options}, err
+}
+
+// Encrypt changes the encryption of the host with a root. The error wraps ErrServed if a daemon serves it.
+func Encrypt(ctx context.Context, root string, options func(folder string) (repo.Options, error), change repo.EncryptionChange) error {
+	d := &Daemon{opts: Options{Settings: Settings{Root: root}}}
+	if _, err := d.lockRoot(); err != nil {
+		return err
+	}
+	defer d.unlock()
+
+	h, err := HostAt(root, options)
+	if err != nil {
+		return err
+	}
+	return h.Apply(ctx, change)
+}
+
+// startEncryption loads the cipher of the host. If the host is encrypted, or is to be, it first encrypts all
+// that is still plain.
+func (d *Daemon) startEncryption(ctx context.Context) error {
+	root := d.opts.Settings.Root
+	keys, err := d.hosting.Keys()
+	if err != nil {
+		return err
+	}
+	if d.cipher, err = hostcrypt.Load(root, keys); err != nil || d.cipher == nil && !d.opts.Settings.Encrypt {
+		return err
+	}
+
+	h, err := HostAt(root, func(folder string) (repo.Options, error) {
+		opts, err := d.opts.Repository(folder)
+		opts.Note = func(line string) { d.log.Warn(line, "folder", folder) }
+		return opts, err
+	})
+	if err == nil {
+		err = h.Apply(ctx, repo.EncryptionChange{})
+	}
+	if err == nil {
+		d.cipher, err = hostcrypt.Load(root, keys)
+	}
+	return err
+}
+
+// spoolFiles returns the folder at a path, for the temporary files of transfers.
+func (d *Daemon) spoolFiles(path string) (billy.Filesystem, error) {
+	keys, err := d.hosting.Keys()
+	if err != nil {
+		return nil, err
+	}
+	return local.SpoolFiles(path, keys)
+}
+
+// isDelegatedAt reports whether the repository in a folder can be read, and is a node of a network.
+func (d *Daemon) isDelegatedAt(folder string) bool {
+	files := durable.Disk(folder)
+	delegated, err := repo.IsDelegatedAt(files)
+	if !errors.Is(err, plumbing.ErrEncrypted) {
+		return err == nil && delegated
+	}
+
+	opts, err := d.opts.Repository(folder)
+	if err == nil {
+		files, err = repo.Unlock(files, opts)
+	}
+	if err == nil {
+		delegated, err = repo.IsDelegatedAt(files)
+	}
+	return err == nil && delegated
+}

@@ -1,0 +1,188 @@
+// Package hostcrypt encrypts a whole host: its repositories, and those of the daemon's own files that hold
+// data of repositories or keys of people.
+//
+// The host has a data key of its own, in a key file among the daemon's files. That file marks the host as
+// encrypted, and new repositories get its recipients.
+package hostcrypt
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"path"
+	"path/filepath"
+	"slices"
+
+	"github.com/go-git/go-billy/v5"
+
+	"aergo/ops/encrypt"
+	"aergo/ops/plumbing"
+	"aergo/repo"
+	"aergo/repo/crypt"
+	"aergo/repo/durable"
+	"aergo/repo/key"
+	"aergo/repo/store/backend"
+)
+
+const (
+	daemonFolder = ".daemon"
+	keyFile      = "keys.json"
+)
+
+func ownFiles(root string) billy.Filesystem { return durable.Disk(filepath.Join(root, daemonFolder)) }
+
+// Load returns the cipher of the host with a root, or nil if it is not encrypted.
+func Load(root string, keys *key.Keyring) (*crypt.Cipher, error) {
+	c, _, err := load(root, keys)
+	return c, err
+}
+
+func load(root string, keys *key.Keyring) (*crypt.Cipher, crypt.State, error) {
+	c, state, err := crypt.Load(ownFiles(root), keyFile, keys.Identities)
+	if err != nil && !errors.Is(err, crypt.ErrPlain) {
+		return nil, "", fmt.Errorf("host %s: %w", root, err)
+	}
+	return c, state, nil
+}
+
+// Host is a root folder and its repositories. No daemon may serve it while it is changed.
+type Host struct {
+	Root  string
+	Names []string
+	// Options returns the options for the repository in a folder.
+	Options func(folder string) (repo.Options, error)
+}
+
+// Status is the encryption of a repository, or of the daemon's own files if Repository is empty.
+type Status struct {
+	Repository string `json:"repository,omitempty"`
+	encrypt.Status
+}
+
+func (h Host) withRepository(name string, fn func(billy.Filesystem, repo.Options) error) error {
+	folder := filepath.Join(h.Root, filepath.FromSlash(name), ".aergo")
+	opts, err := h.Options(folder)
+	if err != nil {
+		return err
+	}
+	files, err := backend.Open(folder, nil)
+	if err != nil {
+		return err
+	}
+
+	err = fn(files, opts)
+	if c, ok := files.(io.Closer); ok {
+		err = errors.Join(err, c.Close())
+	}
+	if err != nil {
+		return fmt.Errorf("%s: %w", name, err)
+	}
+	return nil
+}
+
+// Status returns the encryption of the daemon's files, and then of each repository.
+func (h Host) Status() ([]Status, error) {
+	opts, err := h.Options(filepath.Join(h.Root, daemonFolder))
+	if err != nil {
+		return nil, err
+	}
+	c, state, err := load(h.Root, opts.Keys)
+	if err != nil {
+		return nil, err
+	}
+
+	all := []Status{{"", encrypt.StatusOf(c, state)}}
+	for _, name := range h.Names {
+		err := h.withRepository(name, func(files billy.Filesystem, opts repo.Options) error {
+			c, state, err := plumbing.LoadCipher(files, opts.Keys)
+			all = append(all, Status{name, encrypt.StatusOf(c, state)})
+			return err
+		})
+		if err != nil {
+			return nil, err
+		}
+	}
+	return all, nil
+}
+
+// Apply makes a change in every repository, and then in the daemon's files. It encrypts whatever is still
+// plain. After an interruption, the same call can be repeated.
+func (h Host) Apply(ctx context.Context, change encrypt.Change) error {
+	opts, err := h.Options(filepath.Join(h.Root, daemonFolder))
+	if err != nil {
+		return err
+	}
+	now, state, err := load(h.Root, opts.Keys)
+	if err != nil {
+		return err
+	}
+	next, nextState, err := change.Plan(now, state, plumbing.Options{Keys: opts.Keys, Note: opts.Note})
+	if err == nil {
+		_, err = next.Encode(nextState) // refuses a bad recipient before anything has changed
+	}
+	if err != nil {
+		return err
+	}
+
+	for _, name := range h.Names {
+		err := h.withRepository(name, func(files billy.Filesystem, opts repo.Options) error {
+			return applyToRepository(ctx, files, opts, change, next.Recipients())
+		})
+		if err != nil {
+			return err
+		}
+	}
+	if nextState == crypt.Complete && slices.Equal(next.Recipients(), now.Recipients()) {
+		return nil
+	}
+	return h.rewriteOwn(ctx, next, nextState)
+}
+
+func applyToRepository(ctx context.Context, files billy.Filesystem, opts repo.Options, change encrypt.Change, recipients []string) error {
+	isEmpty := !change.Rotate && len(change.Add)+len(change.Remove) == 0
+	if _, err := plumbing.ReadConfig(files); err != nil && isEmpty {
+		// It is encrypted, or cannot be served. Neither must keep a daemon from serving the others.
+		return nil //nolint:nilerr // opening the repository reports it
+	}
+	now, _, err := plumbing.LoadCipher(files, opts.Keys)
+	if err != nil {
+		return err
+	}
+
+	if now == nil {
+		change = encrypt.Change{Add: recipients}
+	} else {
+		change.Remove = slices.DeleteFunc(slices.Clone(change.Remove), func(r string) bool { return !slices.Contains(now.Recipients(), r) })
+	}
+	_, err = repo.Encrypt(ctx, files, opts, change)
+	return err
+}
+
+func (h Host) rewriteOwn(ctx context.Context, c *crypt.Cipher, state crypt.State) error {
+	own := ownFiles(h.Root)
+	save := func(state crypt.State) error {
+		data, err := c.Encode(state)
+		if err != nil {
+			return err
+		}
+		return durable.Replace(own, keyFile, data, 0o600)
+	}
+	if err := save(state); err != nil || state == crypt.Complete {
+		return err
+	}
+
+	w := crypt.Rewriter{Cipher: c, Skip: func(name string) bool { return path.Base(name) == "lock" }}
+	for _, folder := range [...]string{"news", "people/keys"} {
+		if err := w.Rewrite(ctx, own, folder); err != nil {
+			return err
+		}
+	}
+	for _, disposable := range [...]string{"ethereum", "unfinished"} {
+		if err := os.RemoveAll(filepath.Join(h.Root, daemonFolder, disposable)); err != nil {
+			return err
+		}
+	}
+	return save(crypt.Complete)
+}

@@ -1,0 +1,52 @@
+package worktree
+
+import (
+	"io"
+
+	"aergo/repo/crypt"
+	"aergo/repo/durable"
+)
+
+// The files in ownFolder hold the rows of working files, so they are encrypted if the repository is. They may
+// still be plain if another machine has encrypted the object store.
+
+// ownHeadBytes is enough to tell an encrypted file from a plain one.
+const ownHeadBytes = 64
+
+func (t *Tree) writeOwn(name string, data []byte) error {
+	cipher, err := t.cipher()
+	if err != nil {
+		return err
+	}
+	return replace(t.own, name, cipher.Encrypt(data))
+}
+
+func (t *Tree) readOwn(name string) ([]byte, error) {
+	data, err := t.own.ReadFile(name)
+	if err != nil || !crypt.IsEncrypted(data) {
+		return data, err
+	}
+	cipher, err := t.cipher()
+	if err != nil {
+		return nil, err
+	}
+	return cipher.Decrypt(data)
+}
+
+func (t *Tree) openOwn(name string) (io.ReadCloser, error) {
+	f, err := t.own.Open(name)
+	if err != nil {
+		return nil, err
+	}
+	head := make([]byte, ownHeadBytes)
+	if n, _ := f.ReadAt(head, 0); !crypt.IsEncrypted(head[:n]) { // the next read reports a failure
+		return f, nil
+	}
+
+	cipher, err := t.cipher()
+	if err != nil {
+		f.Close()
+		return nil, err
+	}
+	return cipher.WrapFile(durable.FileOf(f)), nil
+}
