@@ -150,6 +150,7 @@ type Syncer interface {
 	Deepen(ctx context.Context, req DeepenRequest) (FetchResult, error)
 	Pull(ctx context.Context, req PullRequest) (PullResult, error)
 	Push(ctx context.Context, req PushRequest) (PushResult, error)
+	EditRemoteBranch(ctx context.Context, remote string, req BranchEdit) (ref.Branch, error)
 	PreviewPush(ctx context.Context, req PushRequest) (PushResult, error)
 }
 
@@ -165,6 +166,7 @@ type Maintainer interface {
 	Verify(ctx context.Context, req VerifyRequest) (VerifyResult, error)
 	Fsck(ctx context.Context) (FsckReport, error)
 	GC(ctx context.Context) (GCReport, error)
+	Prune(ctx context.Context, req PruneRequest) (PruneReport, error)
 	MoveValues(ctx context.Context, toVolumes bool) (GCReport, error)
 	Erase(ctx context.Context, req EraseRequest) (EraseResult, error)
 	DataKeys(ctx context.Context) ([]byte, error)

@@ -19,6 +19,14 @@ type (
 	VerifyResult = maintenance.VerifyResult
 	// GCReport compares a repository before and after a garbage collection.
 	GCReport = walk.GCReport
+	// Retention says how much history Prune keeps.
+	Retention = maintenance.Retention
+	// PruneRequest holds the options of Prune.
+	PruneRequest = maintenance.PruneRequest
+	// PruneReport is the result of Prune.
+	PruneReport = maintenance.PruneReport
+	// Hold is old history that Prune has kept for a merge.
+	Hold = maintenance.Hold
 	// StorageRepairReport says what RepairStorage has done and what is still wrong.
 	StorageRepairReport = maintenance.RepairReport
 	// EraseRequest says what to erase, and EraseResult what was erased.
@@ -40,6 +48,15 @@ func (r *Repo) RepairStorage(ctx context.Context, from ...string) (StorageRepair
 // GC removes unreachable objects, except those that an undo of the newest operations would need.
 func (r *Repo) GC(ctx context.Context) (GCReport, error) {
 	return maintenance.GC(ctx, r.in)
+}
+
+// ParseRetention reads an age such as 12h, 90d, 4w or 7y, or a number of commits.
+func ParseRetention(text string) (Retention, error) { return maintenance.ParseRetention(text) }
+
+// Prune removes the transactions and states of old blocks, and collects garbage while others go on writing.
+// The repository becomes shallow, and earlier operations can no longer be undone.
+func (r *Repo) Prune(ctx context.Context, req PruneRequest) (PruneReport, error) {
+	return maintenance.Prune(ctx, r.in, req)
 }
 
 // MoveValues moves the long values of tables to the volumes, or back beside the rows.

@@ -7,8 +7,10 @@ import (
 	"github.com/go-git/go-billy/v5"
 
 	"aergo/consensus/lightclient"
+	"aergo/ops/exchange"
 	"aergo/ops/maintenance"
 	"aergo/ops/remote"
+	"aergo/ops/remotebranch"
 	"aergo/repo/object"
 	"aergo/repo/ref"
 )
@@ -38,6 +40,8 @@ type (
 	RemoteInfo = remote.Info
 	// RemoteDirectory is the Directory of a repository elsewhere.
 	RemoteDirectory = remote.Directory
+	// BranchEdit asks a remote to delete or rename a branch.
+	BranchEdit = exchange.BranchEdit
 	// DeepenRequest says how much more of its history a shallow clone is to have.
 	DeepenRequest = remote.DeepenRequest
 )
@@ -128,6 +132,12 @@ func (r *Repo) Offer(ctx context.Context) (out RemoteRefs, err error) {
 // OpenRemoteDirectory gets the Directory of a repository, by its path or address, and verifies it.
 func OpenRemoteDirectory(ctx context.Context, scratch billy.Filesystem, opts Options, address string) (_ *RemoteDirectory, err error) {
 	return remote.OpenDirectory(ctx, scratch, opts.plumbingOptions(), address)
+}
+
+// EditRemoteBranch deletes or renames a branch of a remote. It returns the branch that was deleted, or the
+// branch under its new name.
+func (r *Repo) EditRemoteBranch(ctx context.Context, remoteName string, req BranchEdit) (ref.Branch, error) {
+	return remotebranch.Edit(ctx, r.in, remoteName, req)
 }
 
 // Deepen fetches more of the history of a shallow clone, and what is new on the remote.

@@ -539,13 +539,14 @@ func TestPushToAShallowClone(t *testing.T) {
 			t.Errorf("pushed %+v", p)
 		}
 		repotest.Sound(t, r)
-		// One of somebody else's, whose blocks are foreign there: it would begin beyond.
+		// One of somebody else's, whose blocks are foreign there: its first block joins the boundary.
 		_, err = mine.CheckoutNew(ctx, "theirs", "master~5")
 		must.Do(t, err)
 		repotest.Put(t, mine, "d", "n", 1)
-		if _, err := mine.Push(ctx, repo.PushRequest{Remote: "part", Branch: "theirs"}); !errors.Is(err, repo.ErrRemotePartial) {
-			t.Errorf("a branch that would begin beyond the boundary: %v", err)
+		if p, err := mine.Push(ctx, repo.PushRequest{Remote: "part", Branch: "theirs"}); err != nil || !p.Created || p.Applied != 1 {
+			t.Errorf("a branch that begins beyond the boundary: %+v, %v", p, err)
 		}
+		repotest.Sound(t, r)
 		if p, err = mine.Push(ctx, repo.PushRequest{Remote: "part", Branch: "master"}); err != nil || p.Applied != 1 {
 			t.Errorf("pushed %+v: %v", p, err)
 		}

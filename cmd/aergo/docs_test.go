@@ -169,6 +169,9 @@ func shapes() map[string]any {
 		"checkpoint key":           &network.VerifierKeyJSON{},
 		"version":                  &commands.VersionJSON{},
 
+		"host delete, host rename":     &share.MovedJSON{},
+		"push --delete, push --rename": &merges.EditedBranchJSON{},
+
 		"people, people list, people show": &people.PersonJSON{},
 		"people teams":                     &people.TeamJSON{},
 		"people log, and the commands of people that change something": &people.Result{},

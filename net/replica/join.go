@@ -93,7 +93,7 @@ func (n *Node) joinFrom(ctx context.Context, id peer.ID) (*startingPoint, error)
 		return nil, err
 	}
 
-	err = n.fetchTree(ctx, s.tree, id)
+	err = n.fetchTree(ctx, s.tree, id, true)
 	if errors.Is(err, object.ErrLater) && errors.Is(err, directory.ErrInvalid) {
 		err = fmt.Errorf("%w: %w", errLaterRules, err)
 	}
@@ -165,15 +165,21 @@ func (n *Node) fetchBlockIDs(ctx context.Context, id peer.ID, want directorytree
 	return ids, nil
 }
 
-// fetchTree fetches the blocks that a tree refers to from one peer.
-func (n *Node) fetchTree(ctx context.Context, tree *directorytree.Tree, from peer.ID) error {
+// fetchTree fetches the blocks that a tree refers to from one peer. If the tree is final, the
+// delegates vouch for its history, so a shallow node can skip the blocks that the peer has pruned.
+func (n *Node) fetchTree(ctx context.Context, tree *directorytree.Tree, from peer.ID, isFinal bool) error {
 	other, err := n.opts.Remote(ctx, from)
 	if err != nil {
 		return err
 	}
 	_, err = n.opts.Repo.FollowErasures(ctx, other) // no peer can serve erased values any more
+	var floor []object.Hash
+	if err == nil && isFinal && n.opts.Repo.Inside().Boundary() != nil {
+		refs, _ := other.Refs(ctx) // without them the peer is asked for all blocks
+		floor = refs.Boundary
+	}
 	if err == nil {
-		err = n.opts.Repo.FetchTree(ctx, tree, other.Objects())
+		err = n.opts.Repo.FetchTree(ctx, tree, other.Objects(), floor...)
 	}
 	return errors.Join(err, other.Close())
 }

@@ -117,8 +117,8 @@ func (n *Node) moveRefs(ctx context.Context, accepted, final *directorytree.Tree
 			return err
 		}
 		n.log.Warn("blocks are missing", "error", err)
-		if err = n.fetchMissing(ctx, final); err == nil {
-			err = n.fetchMissing(ctx, accepted)
+		if err = n.fetchMissing(ctx, final, true); err == nil {
+			err = n.fetchMissing(ctx, accepted, false)
 		}
 		if err == nil {
 			continue
@@ -131,10 +131,10 @@ func (n *Node) moveRefs(ctx context.Context, accepted, final *directorytree.Tree
 }
 
 // fetchMissing fetches the blocks that a tree refers to from the first peer that has them.
-func (n *Node) fetchMissing(ctx context.Context, tree *directorytree.Tree) error {
+func (n *Node) fetchMissing(ctx context.Context, tree *directorytree.Tree, isFinal bool) error {
 	err := errNoPeers
 	for _, id := range n.opts.Others() {
-		if err = n.fetchTree(ctx, tree, id); err == nil || ctx.Err() != nil {
+		if err = n.fetchTree(ctx, tree, id, isFinal); err == nil || ctx.Err() != nil {
 			return err
 		}
 	}

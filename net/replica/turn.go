@@ -154,7 +154,7 @@ func (n *Node) openSubmissions(ctx context.Context) ([]repo.Submission, error) {
 func (n *Node) sandboxAt(ctx context.Context, tree *directorytree.Tree) (*statemachine.Sandbox, error) {
 	err := n.moveSandbox(ctx, tree)
 	if errors.Is(err, statemachine.ErrAbsent) {
-		if err = n.fetchMissing(ctx, tree); err == nil {
+		if err = n.fetchMissing(ctx, tree, false); err == nil {
 			err = n.moveSandbox(ctx, tree)
 		}
 	}

@@ -214,6 +214,12 @@ func (c *Client) DropStash(ctx context.Context, n uint64) (out repo.Stash, err e
 	return out, err
 }
 
+// EditRemoteBranch implements repo.API.
+func (c *Client) EditRemoteBranch(ctx context.Context, remote string, req repo.BranchEdit) (out ref.Branch, err error) {
+	err = c.do(ctx, request{verb: "EditRemoteBranch", args: []any{remote, req}, out: []any{&out}})
+	return out, err
+}
+
 // Erase implements repo.API.
 func (c *Client) Erase(ctx context.Context, req repo.EraseRequest) (out repo.EraseResult, err error) {
 	err = c.do(ctx, request{verb: "Erase", args: []any{req}, out: []any{&out}})
@@ -368,6 +374,12 @@ func (c *Client) Prove(ctx context.Context, rev string, tableName string, key st
 // ProveCall implements repo.API.
 func (c *Client) ProveCall(ctx context.Context, rev string, tx string) (out []byte, err error) {
 	err = c.do(ctx, request{verb: "ProveCall", args: []any{rev, tx}, out: []any{&out}})
+	return out, err
+}
+
+// Prune implements repo.API.
+func (c *Client) Prune(ctx context.Context, req repo.PruneRequest) (out repo.PruneReport, err error) {
+	err = c.do(ctx, request{verb: "Prune", args: []any{req}, out: []any{&out}})
 	return out, err
 }
 

@@ -24,14 +24,20 @@ var ErrAbsent = hint.With(errors.New("this node does not have the blocks"),
 
 // FetchTree fetches the blocks that a tree names, with all their ancestors, and verifies them. The refs stay
 // as they are.
-func (m Machine) FetchTree(ctx context.Context, t *directorytree.Tree, from exchange.Source) error {
+//
+// floor is the boundary of a source that has pruned its history, and may only be given for a final tree. A
+// shallow node then skips the blocks before it. A node with the whole history keeps that, and fails.
+func (m Machine) FetchTree(ctx context.Context, t *directorytree.Tree, from exchange.Source, floor ...object.Hash) error {
 	r := m.Inside()
 	all := directorytree.Change{Service: t.Service, Branches: slices.Collect(t.Branches()), Tags: slices.Collect(t.Tags())}
 	if err := remote.Prefetch(ctx, r, from, headsOf(&all)...); err != nil {
 		return err
 	}
 	return remote.UpdateReceived(ctx, r, "network", func(c *plumbing.Change) error {
-		rc, err := receive(ctx, r, c, from, &all)
+		if r.Boundary() == nil {
+			floor = nil
+		}
+		rc, err := receive(ctx, r, c, from, &all, floor...)
 		if err == nil {
 			_, err = receiveTags(ctx, rc, &all)
 		}
@@ -44,13 +50,14 @@ func (m Machine) FetchTree(ctx context.Context, t *directorytree.Tree, from exch
 
 // receive fetches and verifies the blocks that a change of the tree names.
 func receive(
-	ctx context.Context, r *plumbing.Repository, c *plumbing.Change, from exchange.Source, change *directorytree.Change,
+	ctx context.Context, r *plumbing.Repository, c *plumbing.Change, from exchange.Source, change *directorytree.Change, floor ...object.Hash,
 ) (*remote.Receiver, error) {
 	l, w, err := c.Begin(ctx)
 	if err != nil {
 		return nil, err
 	}
 	rc := remote.NewReceiver(r, l, w, from)
+	rc.Floor = floor
 	return rc, remote.Admit(ctx, r, c, rc, headsOf(change)...)
 }
 

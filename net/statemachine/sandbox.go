@@ -145,6 +145,7 @@ func (s *Sandbox) commit(ctx context.Context) (*directorytree.Tree, error) {
 	if change := directorytree.Diff(s.at, next); !change.IsEmpty() {
 		s.at = next
 		walk.Retain(s.home, next)
+		s.home.ForgetOverlayRefs()
 	}
 	return s.at, nil
 }

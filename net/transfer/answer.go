@@ -127,6 +127,9 @@ func (a *objectServer) want(ctx context.Context, hashes []object.Hash) error {
 			continue
 		}
 		data, seal, err := lookup(ctx, a.source, h)
+		if errors.Is(err, repo.ErrBeyond) && a.w.version >= versionPruned {
+			seal, err = []byte(lackingSeal), nil
+		}
 		if err != nil {
 			return err
 		}

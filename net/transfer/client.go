@@ -264,7 +264,7 @@ func (c *Client) Home(context.Context) (repo.Home, error) {
 func (c *Client) Refs(ctx context.Context) (repo.RemoteRefs, error) {
 	var out repo.RemoteRefs
 	err := c.withStream(ctx, func(w *wire) error {
-		r, err := call[*refs](w, &list{})
+		r, err := listRefs(w)
 		if err != nil {
 			return err
 		}

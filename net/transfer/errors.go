@@ -65,6 +65,8 @@ const (
 	CodeAhead        Code = "ahead"      // what was sent lies in the future, by the receiver's clock
 	CodeProtected    Code = "protected"  // the branch moves by proposals alone
 	CodeProposal     Code = "proposal"   // does not allow the act as it stands
+	CodeUnmerged     Code = "unmerged"   // the deletion of a branch would lose work
+	CodeInUse        Code = "in-use"     // others rely on the branch or the repository that is to be deleted or renamed
 )
 
 var (
@@ -121,6 +123,8 @@ func codeMappings() []codeMapping {
 		{CodeQuota, plumbing.ErrQuota, HintQuota},
 		{CodeNoCreator, ErrNoCreator, ""},
 		{CodeTaken, ErrTaken, ""},
+		{CodeUnmerged, edit.ErrUnmerged, ""},
+		{CodeInUse, repo.ErrShared, "nothing was changed; end that use first, or ask the host's operator"},
 		{CodeProtected, plumbing.ErrProtected, "run aergo propose to have your commits reviewed and merged"},
 		{CodeProposal, proposal.ErrRefused, "run aergo proposals show NUMBER to see its status"},
 		{CodeNoRef, proposal.ErrNotFound, "run aergo proposals --all to list all proposals"},

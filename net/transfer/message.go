@@ -13,7 +13,7 @@ import (
 
 // Version is the newest version of the protocol that this package speaks. It speaks all from
 // version 1 on, in which nobody attests.
-const Version = 8
+const Version = 9
 
 const versionAttest = 2
 
@@ -69,6 +69,10 @@ const (
 
 	numberWatch    = 23
 	numberAncestor = 24
+
+	numberPrunedRefs = 25
+	numberManage     = 26
+	numberManaged    = 27
 )
 
 // message is one of the types below, in a pointer.
@@ -174,6 +178,12 @@ func kindOf(number uint64) message {
 		return &watch{}
 	case numberAncestor:
 		return &ancestor{}
+	case numberPrunedRefs:
+		return &prunedRefs{}
+	case numberManage:
+		return &manage{}
+	case numberManaged:
+		return &manageReply{}
 	}
 	return nil
 }

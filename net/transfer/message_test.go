@@ -97,6 +97,11 @@ func samples() []message {
 		&createReply{Failed: refusal{Code: CodeTaken, Text: "no"}},
 		&watch{Changes: 1 << 40},
 		&ancestor{Block: object.Hash{1}, Height: 1 << 40},
+		&prunedRefs{refs{repo.RemoteRefs{Head: ref.Head{Branch: "master"}, Boundary: []object.Hash{{1}, {2}}}}},
+		&manage{Action: renameBranch, Branch: "old", NewName: "new"},
+		&manage{Action: deleteRepository},
+		&manageReply{Branch: ref.Branch{Name: "new", Head: object.Hash{1}}},
+		&manageReply{Failed: refusal{Code: CodeInUse, Text: "proposal 1 is open"}},
 	}
 }
 
@@ -137,18 +142,20 @@ func TestMessagesSurvive(t *testing.T) {
 
 // TestFormatIsFixed fails when the bytes of a message change: other versions are out there.
 func TestFormatIsFixed(t *testing.T) {
-	var earlier, creating, watching []byte
+	var earlier, creating, watching, managing []byte
 	for _, m := range samples() {
 		switch m.(type) {
 		case *create, *createReply:
 			creating = m.append(creating)
 		case *watch, *ancestor:
 			watching = m.append(watching)
+		case *prunedRefs, *manage, *manageReply:
+			managing = m.append(managing)
 		default:
 			earlier = m.append(earlier)
 		}
 	}
-	for want, all := range map[string][]byte{"91b1377c": earlier, "b1810121": creating, "aa2c7e15": watching} {
+	for want, all := range map[string][]byte{"91b1377c": earlier, "b1810121": creating, "aa2c7e15": watching, "88bce3f4": managing} {
 		if got := object.Sum(all).Short(); got != want {
 			t.Errorf("the samples have the hash %s, want %s", got, want)
 		}

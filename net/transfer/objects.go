@@ -34,6 +34,10 @@ func codecOf(packed []byte) uint64 {
 	return codecZstd
 }
 
+// lackingSeal comes as the seal of an object that is not there, if a shallow repository need not have it. The
+// asker can often do without such an object, so the conversation goes on.
+const lackingSeal = "L"
+
 // objects holds some of the objects that a want asked for, in its order.
 type objects struct {
 	// Sizes has two numbers for each object: its size, 0 if it is not there, and that of
@@ -70,7 +74,7 @@ func (m *objects) read(r *object.Reader) {
 		if i%2 == 1 {
 			limit = store.MaxSealBytes
 			if m.Sizes[i-1] == 0 {
-				limit = 0
+				limit = uint64(len(lackingSeal))
 			}
 		}
 		m.Sizes[i] = r.UintMax(limit)

@@ -11,8 +11,9 @@ type refs struct{ repo.RemoteRefs }
 
 func (m *refs) size() int { return 7 }
 
-func (m *refs) append(b []byte) []byte {
-	b = head(b, m, numberRefs)
+func (m *refs) append(b []byte) []byte { return m.appendTo(head(b, m, numberRefs)) }
+
+func (m *refs) appendTo(b []byte) []byte {
 	b = object.AppendHash(b, m.Directory)
 	b = object.AppendHash(b, m.Lineage)
 	b = object.AppendText(b, string(m.Head.Branch))
@@ -35,6 +36,47 @@ func (m *refs) read(r *object.Reader) {
 		m.Branches = append(m.Branches, readBranch(r))
 	}
 	m.Tags = readTags(r)
+}
+
+// versionPruned is the first version in which a repository can say which history it lacks: by prunedRefs,
+// and by lackingSeal.
+const versionPruned = 9
+
+// maxBoundary is the most blocks that the boundary of a repository has.
+const maxBoundary = 1 << 13
+
+// prunedRefs answers a list for a repository that has a Boundary.
+type prunedRefs struct{ refs }
+
+func (m *prunedRefs) size() int { return 8 }
+
+func (m *prunedRefs) append(b []byte) []byte {
+	return appendHashes(m.appendTo(head(b, m, numberPrunedRefs)), m.Boundary)
+}
+
+func (m *prunedRefs) read(r *object.Reader) {
+	m.refs.read(r)
+	if m.Boundary = readHashes(r, maxBoundary); len(m.Boundary) == 0 {
+		r.Fail("empty boundary")
+	}
+}
+
+// refsMessage returns the answer to a list in a version of the protocol.
+func refsMessage(version uint64, all repo.RemoteRefs) message {
+	m := refs{refsFor(version, all)}
+	if version >= versionPruned && len(all.Boundary) > 0 {
+		return &prunedRefs{m}
+	}
+	return &m
+}
+
+// listRefs sends a list, and returns the answer.
+func listRefs(w *wire) (*refs, error) {
+	m, err := call[message](w, &list{})
+	if pruned, ok := m.(*prunedRefs); ok {
+		return &pruned.refs, nil
+	}
+	return expect[*refs](m, err)
 }
 
 func appendBranch(b []byte, x ref.Branch) []byte {

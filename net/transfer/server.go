@@ -186,7 +186,7 @@ func (s *Server) converse(ctx context.Context, w *wire, peer string, report *Rep
 		case *list:
 			var all repo.RemoteRefs
 			if all, err = r.Refs(ctx); err == nil {
-				err = w.send(&refs{refsFor(w.version, all)})
+				err = w.send(refsMessage(w.version, all))
 			}
 		case *attest:
 			err = s.attest(ctx, w, r, m)
@@ -198,6 +198,8 @@ func (s *Server) converse(ctx context.Context, w *wire, peer string, report *Rep
 			err = s.download(ctx, w, r.Objects(), m)
 		case *merge:
 			err = s.merge(ctx, w, r, peer, name, m)
+		case *manage:
+			err = s.manage(ctx, w, r, m)
 		case *bring:
 			err = s.bring(ctx, w, r, peer, name, m)
 		case *submit:

@@ -64,10 +64,22 @@ func (s *source) object(ctx context.Context, h object.Hash) (data, seal []byte, 
 	}
 
 	s.singles.Add(1)
+	if data == nil && string(seal) == lackingSeal {
+		return nil, nil, lackingError{}
+	}
 	if data == nil {
 		return nil, nil, fmt.Errorf("%s: %w on the remote", h, store.ErrNotFound)
 	}
 	return data, seal, nil
+}
+
+// lackingError reports an object that lies beyond the boundary of the other side.
+type lackingError struct{}
+
+func (lackingError) Error() string { return "it is older than the history there" }
+
+func (e lackingError) Unwrap() []error {
+	return []error{&RemoteError{Code: CodeLacking, Text: e.Error()}, store.ErrNotFound}
 }
 
 // fetchOne asks for one object, and returns none if the other side does not have it.
@@ -77,6 +89,7 @@ func fetchOne(a *objectRequester, s *spool, h object.Hash) (data, seal []byte, e
 	}
 	err = a.receive(func(r reply) error {
 		if len(r.data) == 0 {
+			seal = slices.Clone(r.seal)
 			return nil
 		}
 		if err := checkReply(h, r); err != nil {

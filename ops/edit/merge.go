@@ -16,6 +16,7 @@ import (
 	"aergo/ops/exchange"
 	"aergo/ops/explain"
 	"aergo/ops/plumbing"
+	"aergo/ops/walk"
 	"aergo/repo/editions"
 	"aergo/repo/object"
 	"aergo/repo/ref"
@@ -86,8 +87,10 @@ func Merge(ctx context.Context, r *plumbing.Repository, req MergeRequest) (excha
 		if req.Message == "" {
 			req.Message = fmt.Sprintf("Merge %s into %s", req.Source, target.Name)
 		}
-		out, err = MergeBlock(ctx, c, target, source, req, false)
-		return err
+		if out, err = MergeBlock(ctx, c, target, source, req, false); err != nil || out.UpToDate {
+			return err
+		}
+		return walk.CheckNotBefore(ctx, r, source)
 	})
 	explain.CountOpen(ctx, r, &out, err)
 	return out, err
@@ -136,7 +139,12 @@ func MergeBlock(
 	store.UseFastCompression(w)
 
 	m := &mergeJob{MergeRequest: req, repo: c.Repo, ledger: l, writer: w, target: target, out: &out}
-	if err := m.makePlan(ctx, source); err != nil {
+	err = m.makePlan(ctx, source)
+	if sameBranch && errors.Is(err, plumbing.ErrBeyond) {
+		err = m.forwardOverGap(ctx, c, source, err)
+		return out, err
+	}
+	if err != nil {
 		return out, err
 	}
 	out.UpToDate = m.plan.UpToDate

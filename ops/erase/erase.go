@@ -7,12 +7,14 @@ import (
 	"io/fs"
 	"path"
 	"path/filepath"
+	"slices"
 	"strings"
 	"unicode"
 	"unicode/utf8"
 
 	"github.com/go-git/go-billy/v5/util"
 
+	"aergo/branch"
 	"aergo/branch/erasure"
 	"aergo/branch/inbox"
 	"aergo/consensus/directory"
@@ -75,7 +77,7 @@ func Erase(ctx context.Context, r *plumbing.Repository, req Request) (Result, er
 		return out, fmt.Errorf("erase: %w", plumbing.ErrDelegated)
 	case r.CheckCanExecute() != nil:
 		return out, r.CheckCanExecute()
-	case r.Boundary() != nil:
+	case r.Boundary() != nil && !r.IsPruned():
 		return out, fmt.Errorf("erase: some of the history is %w", plumbing.ErrBeyond)
 	}
 	out, found, err := eraseRow(ctx, r, req.Reason, func(ctx context.Context, r *plumbing.Repository) (Target, error) {
@@ -199,7 +201,47 @@ func findAndRewrite(ctx context.Context, c *plumbing.Change, resolve targetResol
 	if err == nil && len(found.Record.Values) == 0 {
 		err = errNoValues
 	}
+	if err == nil && c.Repo.IsPruned() {
+		err = checkAfterBoundary(ctx, c.Repo, l, found.Record)
+	}
 	return found, err
+}
+
+// checkAfterBoundary fails if a pruned repository has found a value on or before its boundary. The record
+// could not list the pruned blocks that it affects, and these would then fail to verify in other clones.
+func checkAfterBoundary(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, found erasure.Record) error {
+	whole, err := walk.WholeBlocks(ctx, r)
+	if err != nil {
+		return err
+	}
+	heads, err := walk.Heads(ctx, r)
+	if err != nil {
+		return err
+	}
+	ids, err := walk.Ancestors(ctx, l.Chain, heads)
+	if err != nil {
+		return err
+	}
+
+	affected := walk.HashSet{}
+	for _, each := range found.States {
+		affected[each.Object] = struct{}{}
+	}
+	for _, id := range found.Blocks {
+		affected[id] = struct{}{}
+	}
+	for _, id := range slices.DeleteFunc(ids, func(id object.Hash) bool { return whole[id] }) {
+		b, err := l.Block(ctx, id)
+		if err != nil {
+			return err
+		}
+		if affected.Contains(id) || affected.Contains(b.Header.State) {
+			return hint.With(fmt.Errorf("erase: a value was written %w", r.WhyBeyond()),
+				"to erase it everywhere, first get the history back with aergo fetch --unshallow ARCHIVE; "+
+					"to remove it only here, prune the commits that have it with aergo gc --keep")
+		}
+	}
+	return nil
 }
 
 // sign signs what was found, and notes it.

@@ -39,6 +39,19 @@ type FileTaker interface {
 	TakeFiles(ctx context.Context, from Source, branch ref.Name, files []object.FileRef) error
 }
 
+// BranchEdit asks another repository to delete or rename a branch.
+type BranchEdit struct {
+	Branch  ref.Name
+	NewName ref.Name // empty to delete the branch
+	Force   bool     // delete it even if no other branch has its commits
+}
+
+// BranchEditor is a Remote that deletes and renames its branches for those who may.
+type BranchEditor interface {
+	// EditBranch returns the branch that was deleted, or the branch under its new name.
+	EditBranch(ctx context.Context, req BranchEdit) (ref.Branch, error)
+}
+
 // Watcher is a Remote that can say when it changes.
 type Watcher interface {
 	// Watch waits until the repository's change counter differs from known, and returns it; after a while it
@@ -131,6 +144,8 @@ type RemoteRefs struct {
 	Head     ref.Head
 	Branches []ref.Branch
 	Tags     []ref.Tag
+	// Boundary is set if the repository has pruned its history: it has only the headers of earlier blocks.
+	Boundary []object.Hash
 }
 
 // RemoteMerge asks another repository to merge a head into one of its branches.

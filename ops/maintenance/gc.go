@@ -32,19 +32,24 @@ func GC(ctx context.Context, r *plumbing.Repository) (walk.GCReport, error) {
 	if err != nil {
 		return report, err
 	}
+	return report, sweepAll(ctx, r)
+}
+
+// sweepAll deletes unused indexes, and unused objects in object stores. The caller holds the lock.
+func sweepAll(ctx context.Context, r *plumbing.Repository) error {
 	if err := index.Sweep(ctx, r); err != nil {
-		return report, err
+		return err
 	}
 	volumes, err := blobstore.Open(r)
 	if err != nil {
-		return report, err
+		return err
 	}
 	for _, at := range volumes.Folders() {
 		if err := sweep(ctx, r, at); err != nil {
-			return report, err
+			return err
 		}
 	}
-	return report, sweep(ctx, r, r.FS)
+	return sweep(ctx, r, r.FS)
 }
 
 // sweep deletes the objects that no file of a folder in an object store needs any more. Without the right to

@@ -163,8 +163,8 @@ func (v *verification) setLimits(ctx context.Context) error {
 	if v.repo.Boundary() == nil {
 		return nil
 	}
-	here, err := walk.HistoryOf(ctx, v.repo)
-	v.validator.HeadersOnly = func(id object.Hash) bool { return !here.Whole[id] }
+	whole, err := walk.WholeBlocks(ctx, v.repo)
+	v.validator.HeadersOnly = func(id object.Hash) bool { return !whole[id] }
 	return err
 }
 

@@ -12,6 +12,7 @@ import (
 	"aergo/branch"
 	"aergo/branch/journal"
 	"aergo/branch/wal"
+	"aergo/repo/object"
 	"aergo/repo/oplog"
 	"aergo/repo/ref"
 	"aergo/repo/store"
@@ -42,6 +43,8 @@ type Change struct {
 
 	undone    []rewind // set by Undo; checked instead of the moves in Branches
 	committed bool     // Writer has committed its objects to the store
+
+	baseBoundary map[object.Hash]bool // set by SetBoundary in an overlay
 }
 
 // A RefEdit replaces the record of a ref. A zero Old creates the ref, and a zero New deletes it.
@@ -234,6 +237,9 @@ func (c *Change) apply(ctx context.Context, op string) error {
 			return err
 		}
 		c.committed = true
+	}
+	if err := c.informBase(ctx); err != nil {
+		return err
 	}
 	if c.isEmpty() {
 		return nil

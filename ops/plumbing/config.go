@@ -142,6 +142,11 @@ func (r *Repository) SetConfig(c Config) { r.config.Store(&c) }
 // RefreshConfig reloads the configuration if the file has changed. Another process may have changed the
 // Directory, the owner's key or the boundary of a shallow clone.
 func (r *Repository) RefreshConfig() error {
+	if r.Lower != nil { // whose boundary counts
+		if err := r.Lower.RefreshConfig(); err != nil {
+			return err
+		}
+	}
 	if r.Config().stamp.Holds(r.FS, ConfigFile) {
 		return nil
 	}

@@ -31,12 +31,16 @@ func (r *Repository) SetErasures(s *erasure.Set) {
 	if r.Store == nil {
 		return
 	}
+	r.erasures.Add(1)
 	r.erased.Store(s)
 	r.Store.SetReplaced(s.Replaced())
 	if nodes := r.nodeCache.Load(); nodes != nil {
 		nodes.Clear()
 	}
 }
+
+// ErasureChanges returns a number that changes with each call of SetErasures.
+func (r *Repository) ErasureChanges() uint64 { return r.erasures.Load() }
 
 // LoadErasures rereads the erasure tags and passes them to SetErasures.
 func (r *Repository) LoadErasures(ctx context.Context) error {

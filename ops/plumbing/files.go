@@ -69,3 +69,11 @@ func ReadFile(fs billy.Filesystem, name string, maxBytes int64) ([]byte, error) 
 	defer f.Close()
 	return io.ReadAll(io.LimitReader(f, maxBytes))
 }
+
+// IncomingFile exists while a repository receives objects, or removes pruned ones.
+//
+// Fetching relies on an invariant: if an object is stored, then everything reachable from it is stored and
+// validated, so a fetch need not look below it. The invariant holds because the objects of a transfer become
+// visible together. But a crash during a large transfer can leave some full packs behind, such as a block
+// without its batches. So a transfer that finds this file first removes all unreachable objects.
+const IncomingFile = "incoming"

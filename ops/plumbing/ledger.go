@@ -28,6 +28,7 @@ type Store interface {
 	SetReplaced(by map[object.Hash]object.Hash)
 	Forget()
 	Compact(ctx context.Context, keep func(object.Hash) bool) error
+	Evacuate() (*store.Evacuation, error)
 	Join(ctx context.Context) error
 	JoinSmall(ctx context.Context) error
 	Fsck(ctx context.Context, fn func(*store.CorruptError) error) (store.Stats, error)

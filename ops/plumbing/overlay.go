@@ -2,6 +2,9 @@ package plumbing
 
 import (
 	"context"
+	"maps"
+	"slices"
+	"sync"
 
 	"github.com/go-git/go-billy/v5"
 
@@ -51,4 +54,59 @@ func (r *Repository) Overlay(
 	c.Remotes = nil
 	out.SetConfig(c)
 	return out, WriteConfig(fs, c)
+}
+
+// overlayRefs are the refs that overlays have set. The refs of their base do not lead to these objects.
+type overlayRefs struct {
+	mu     sync.Mutex
+	byName map[ref.Name]ref.Tag // a branch has no Object
+}
+
+func overlayRefsOf(r *Repository) *overlayRefs {
+	return Shared(r, func(*Repository) *overlayRefs { return &overlayRefs{byName: map[ref.Name]ref.Tag{}} })
+}
+
+// informBase tells the base of an overlay about the objects that the change has added to their common store:
+// the refs that lead to them, and the boundary at which they end. It does nothing in other repositories.
+func (c *Change) informBase(ctx context.Context) error {
+	base := c.Repo.Lower
+	if base == nil {
+		return nil
+	}
+
+	refs := overlayRefsOf(base.Repository)
+	refs.mu.Lock()
+	for _, e := range c.Branches {
+		if e.New.Name != "" {
+			refs.byName[e.New.Name] = ref.Tag{Name: e.New.Name, Block: e.New.Head}
+		}
+	}
+	for _, e := range c.tags {
+		if e.New.Name != "" {
+			refs.byName[e.New.Name] = e.New
+		}
+	}
+	refs.mu.Unlock()
+
+	if c.baseBoundary == nil {
+		return nil
+	}
+	return base.UpdateLocked(ctx, "network", func(own *Change) error { return own.SetBoundary(c.baseBoundary) })
+}
+
+// OverlayRefs returns the blocks and tag objects that overlays have set refs to since ForgetOverlayRefs.
+// Garbage collection must keep them.
+func (r *Repository) OverlayRefs() []ref.Tag {
+	refs := overlayRefsOf(r)
+	refs.mu.Lock()
+	defer refs.mu.Unlock()
+	return slices.Collect(maps.Values(refs.byName))
+}
+
+// ForgetOverlayRefs empties the result of OverlayRefs, once the caller keeps those objects in another way.
+func (r *Repository) ForgetOverlayRefs() {
+	refs := overlayRefsOf(r)
+	refs.mu.Lock()
+	defer refs.mu.Unlock()
+	clear(refs.byName)
 }

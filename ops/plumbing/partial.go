@@ -44,6 +44,8 @@ var (
 type Partial struct {
 	Boundary []object.Hash `json:"boundary"` // sorted
 	Tables   []string      `json:"tables"`   // sorted; empty means all tables
+	// Pruned is set if the repository has dropped history that it had, so that no remote need have it.
+	Pruned bool `json:"pruned,omitempty"`
 }
 
 // maxBoundary limits the number of boundary blocks. Each branch and each merged head may need a boundary
@@ -120,20 +122,32 @@ func (p *Partial) With(boundary map[object.Hash]bool) (*Partial, error) {
 	next := Partial{Boundary: slices.SortedFunc(maps.Keys(boundary), object.Hash.Compare)}
 	if p != nil {
 		next.Tables = p.Tables
+		next.Pruned = p.Pruned && len(boundary) > 0
 	}
 	if len(next.Boundary)+len(next.Tables) == 0 {
 		return nil, nil
 	}
 	if len(next.Boundary) > maxBoundary {
 		return nil, hint.With(fmt.Errorf("shallow boundary of %d commits: %w: the limit is %d",
-			len(next.Boundary), ErrTooLarge, maxBoundary), "fetch with a larger --depth, or with --unshallow")
+			len(next.Boundary), ErrTooLarge, maxBoundary), "fetch with a larger --depth or with --unshallow; before gc --keep, delete old branches and tags")
 	}
 	return &next, nil
 }
 
 // Partial returns the restrictions of a partial clone, or nil for a complete repository. The caller must not
-// modify the result.
-func (r *Repository) Partial() *Partial { return r.config.Load().Partial }
+// modify the result. An overlay shares the objects of its base, and so their restrictions.
+func (r *Repository) Partial() *Partial {
+	if r.Lower != nil {
+		return r.Lower.Partial()
+	}
+	return r.config.Load().Partial
+}
+
+// IsPruned reports whether the repository has dropped old history; see Change.Prune.
+func (r *Repository) IsPruned() bool {
+	p := r.Partial()
+	return p != nil && p.Pruned
+}
 
 // IsFiltered reports whether the repository is a filtered clone.
 func (r *Repository) IsFiltered() bool { return r.Partial().Rows() != nil }
@@ -208,7 +222,7 @@ func (p partialReader) explain(h object.Hash, err error) error {
 	case len(lacks.Tables) > 0:
 		return &lackingError{h, ErrLeftOut}
 	}
-	return &lackingError{h, ErrBeyond}
+	return &lackingError{h, p.repo.WhyBeyond()}
 }
 
 // partialWriter reports missing objects in the same way as partialReader.
@@ -245,9 +259,33 @@ func IsLacking(err error) bool {
 	return errors.Is(err, ErrBeyond) || errors.Is(err, ErrLeftOut) || errors.Is(err, ErrOtherTable)
 }
 
+// prunedError is ErrBeyond in the words of a pruned repository.
+type prunedError struct{}
+
+func (prunedError) Error() string { return "in the history that gc has pruned" }
+func (prunedError) Unwrap() error { return ErrBeyond }
+
+// Hint says what to type.
+func (prunedError) Hint() string {
+	return "use a clone or a backup that has the whole history, or get it back with aergo fetch --unshallow ARCHIVE"
+}
+
+// WhyBeyond returns ErrBeyond, or an error that wraps it and says that the history was pruned.
+func (r *Repository) WhyBeyond() error {
+	if r.IsPruned() {
+		return prunedError{}
+	}
+	return ErrBeyond
+}
+
 // BeyondError returns ErrBeyond for a block.
-func BeyondError(b branch.Block) error {
-	return fmt.Errorf("commit %s at height %d: %w", b.ID.Short(), b.Height, ErrBeyond)
+func BeyondError(b branch.Block) error { return blockError(b, ErrBeyond) }
+
+// BeyondError returns the result of WhyBeyond for a block.
+func (r *Repository) BeyondError(b branch.Block) error { return blockError(b, r.WhyBeyond()) }
+
+func blockError(b branch.Block, err error) error {
+	return fmt.Errorf("commit %s at height %d: %w", b.ID.Short(), b.Height, err)
 }
 
 // SetBoundary replaces the boundary of a shallow clone as part of the change.
@@ -255,6 +293,11 @@ func (c *Change) SetBoundary(boundary map[object.Hash]bool) error {
 	if maps.Equal(boundary, c.Repo.Partial().BoundarySet()) {
 		return nil
 	}
+	if c.Repo.Lower != nil {
+		c.baseBoundary = boundary
+		return nil
+	}
+
 	next, err := c.Repo.FreshConfig()
 	if err != nil {
 		return err
@@ -265,4 +308,17 @@ func (c *Change) SetBoundary(boundary map[object.Hash]bool) error {
 	}
 	c.Config = &next
 	return nil
+}
+
+// PruneOp is the name in the operation log of a change that calls Change.Prune. No undo goes back past it,
+// and garbage collection keeps nothing for the operations before it.
+const PruneOp = "prune"
+
+// Prune is SetBoundary for a boundary that leaves out blocks which the repository has had.
+func (c *Change) Prune(boundary map[object.Hash]bool) error {
+	err := c.SetBoundary(boundary)
+	if c.Config != nil && c.Config.Partial != nil {
+		c.Config.Partial.Pruned = true
+	}
+	return err
 }

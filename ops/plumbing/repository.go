@@ -57,6 +57,7 @@ type sharedState struct {
 	keys      *key.Cache
 	executed  branch.ForkCache // blocks of forks that have been executed
 	erased    atomic.Pointer[erasure.Set]
+	erasures  atomic.Uint64               // counts the changes of erased
 	abandoned atomic.Uint64               // number of an interrupted operation that cannot be rolled back on a read-only disk
 	nodeCache atomic.Pointer[state.Cache] // tree nodes that consecutive blocks reuse; only in a network
 

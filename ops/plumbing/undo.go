@@ -14,6 +14,7 @@ import (
 	"aergo/internal/problem"
 	"aergo/repo/oplog"
 	"aergo/repo/ref"
+	"aergo/repo/store"
 )
 
 // ErrCannotUndo means that an earlier state cannot be restored, or only by taking back other people's work.
@@ -110,9 +111,15 @@ func (c *Change) checkHeadsStored(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		if has, err := chain.Objects.Has(ctx, e.New.Head); err != nil {
+		head, err := chain.Block(ctx, e.New.Head)
+		has := err == nil
+		if has && c.Repo.IsPruned() { // which may have the header alone
+			has, err = chain.Objects.Has(ctx, head.Header.Account)
+		}
+		if err := Ignore(err, store.ErrNotFound); err != nil {
 			return err
-		} else if !has {
+		}
+		if !has {
 			return hint.With(fmt.Errorf("%w: gc has removed the commits of branch %s", ErrCannotUndo, e.New.Name),
 				"nothing was undone; push the branch again from a clone or a restored backup that has it")
 		}

@@ -52,6 +52,10 @@ func (r *Repository) selectUndone(ctx context.Context, req UndoRequest) ([]oplog
 		return nil, hint.With(fmt.Errorf("undo %d: %w: the operation log has only %d", req.Count, ErrNothing, found),
 			fmt.Sprintf("nothing was undone; give a number of commands up to %d; aergo op log lists them", found))
 	}
+	if i := slices.IndexFunc(entries, func(e oplog.Entry) bool { return e.Verb == PruneOp }); i >= 0 {
+		return nil, hint.With(fmt.Errorf("operation %d (%s) %w: gc has removed the history before it", entries[i].N, PruneOp, ErrCannotUndo),
+			"aergo revert COMMIT reverses a commit, and aergo fetch --unshallow ARCHIVE gets the history back from a clone or a backup")
+	}
 	if err := r.checkNoDaemon(entries); err != nil {
 		return nil, err
 	}

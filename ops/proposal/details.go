@@ -88,9 +88,9 @@ func (o *origin) commitsOf(plan *merge.Plan) (out []Commit) {
 }
 
 // findConflicts finds the conflicts of the merge. A partial clone cannot, and leaves that to the repository
-// that merges.
+// that merges. A pruned repository has kept what the merge needs.
 func (o *origin) findConflicts(ctx context.Context, p *proposalState, out *Details) error {
-	if o.repo.Partial() != nil {
+	if o.repo.Partial() != nil && !o.repo.IsPruned() {
 		return nil
 	}
 	l := o.ledger
@@ -114,6 +114,9 @@ func (o *origin) findConflicts(ctx context.Context, p *proposalState, out *Detai
 	var refused *merge.SchemaConflictError
 	if errors.As(err, &refused) {
 		out.Conflicts = uint64(len(refused.Conflicts))
+		return nil
+	}
+	if plumbing.IsLacking(err) { // the branch was pushed after its base had been pruned
 		return nil
 	}
 	if err != nil {

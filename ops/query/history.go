@@ -147,7 +147,7 @@ func describeBlock(ctx context.Context, r *plumbing.Repository, b branch.Block) 
 	}
 	body, err := l.Body(ctx, b)
 	if plumbing.IsLacking(err) {
-		return Block{}, plumbing.BeyondError(b)
+		return Block{}, r.BeyondError(b)
 	}
 	if err != nil {
 		return Block{}, err

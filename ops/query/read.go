@@ -113,7 +113,7 @@ func stateAt(ctx context.Context, r *plumbing.Repository, rev string, millis uin
 func ViewOf(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, b branch.Block) (Snapshot, error) {
 	if r.Boundary() != nil {
 		if has, err := l.Objects.Has(ctx, b.Header.State); err != nil || !has {
-			return Snapshot{}, cmp.Or(err, plumbing.BeyondError(b))
+			return Snapshot{}, cmp.Or(err, r.BeyondError(b))
 		}
 	}
 	return Snapshot{l, l.State(b), branch.After(b, 0)}, nil

@@ -19,7 +19,7 @@ func admitDepth(ctx context.Context, r *plumbing.Repository, c *plumbing.Change,
 	if _, err := r.FreshConfig(); err != nil { // another process may have deepened it
 		return err
 	}
-	if len(r.Partial().BoundarySet()) == 0 {
+	if r.Boundary() == nil && len(rc.Floor) == 0 {
 		return admitAll(ctx, r, rc, heads)
 	}
 	before, err := walk.HistoryOf(ctx, r)

@@ -92,7 +92,7 @@ func isKeyFile(name string) bool {
 // Clone creates a copy of another repository in fs, which must be empty. The clone gets the remote's branches
 // as remote-tracking branches, its tags, and one local branch. Its Directory is a fork of the remote's, owned
 // by opts.Identity. Every block is executed again, at once or later; see CloneRequest.CopyFromBytes. A failed
-// clone leaves the folder empty.
+// clone leaves the folder empty. The clone of a pruned repository is shallow.
 func Clone(ctx context.Context, fs billy.Filesystem, opts plumbing.Options, req CloneRequest) (*plumbing.Repository, CloneResult, error) {
 	req.Remote = cmp.Or(req.Remote, DefaultName)
 	if err := req.check(); err != nil {
@@ -118,7 +118,7 @@ func Clone(ctx context.Context, fs billy.Filesystem, opts plumbing.Options, req 
 	if err == nil && slices.Equal(ids, req.Tables) {
 		return r, out, nil
 	}
-	if err := errors.Join(err, r.Close(), durable.Touch(fs, incomingFile), removeContents(fs)); err != nil {
+	if err := errors.Join(err, r.Close(), durable.Touch(fs, plumbing.IncomingFile), removeContents(fs)); err != nil {
 		return nil, CloneResult{}, err
 	}
 	req.Tables = ids
@@ -154,7 +154,7 @@ func (cl *cloneJob) create(
 	if err != nil {
 		return nil, CloneResult{}, err
 	}
-	_ = fs.Remove(incomingFile)
+	_ = fs.Remove(plumbing.IncomingFile)
 
 	if blobstore.IsIncomplete(r) {
 		fetchCloneFiles(ctx, r, cl.remote.Objects(), cl.files)
@@ -215,7 +215,7 @@ func prepareFolder(ctx context.Context, fs billy.Filesystem, opts plumbing.Optio
 	return nil
 }
 
-// removeContents empties a folder except for the lock and the spool. It removes incomingFile last, so that an
+// removeContents empties a folder except for the lock and the spool. It removes IncomingFile last, so that an
 // interrupted cleanup is repeated.
 func removeContents(fs billy.Filesystem) error {
 	infos, err := durable.List(fs, "")
@@ -223,14 +223,14 @@ func removeContents(fs billy.Filesystem) error {
 		return err
 	}
 	for _, info := range infos {
-		if name := info.Name(); !mayPrecede(name) && name != incomingFile {
+		if name := info.Name(); !mayPrecede(name) && name != plumbing.IncomingFile {
 			err = errors.Join(err, util.RemoveAll(fs, name))
 		}
 	}
 	if err != nil {
 		return err
 	}
-	return plumbing.Ignore(fs.Remove(incomingFile), os.ErrNotExist)
+	return plumbing.Ignore(fs.Remove(plumbing.IncomingFile), os.ErrNotExist)
 }
 
 // cloneJob is the plumbing.Initializer of a clone.
@@ -259,7 +259,7 @@ func (cl *cloneJob) Genesis(ctx context.Context, r *plumbing.Repository, w store
 // fetchDirectory starts the transfer, and receives and validates the remote's Directory.
 func (cl *cloneJob) fetchDirectory(ctx context.Context, r *plumbing.Repository, w store.Writer) (*directory.Directory, error) {
 	cl.begun = true
-	if err := durable.Touch(r.FS, incomingFile); err != nil {
+	if err := durable.Touch(r.FS, plumbing.IncomingFile); err != nil {
 		return nil, err
 	}
 	if len(cl.req.Tables) > 0 {
@@ -430,8 +430,12 @@ func (cl *cloneJob) startBranch(ctx context.Context, rc *Receiver) (ref.Branch, 
 // admit receives and validates the blocks of the clone.
 func (cl *cloneJob) admit(ctx context.Context, r *plumbing.Repository, rc *Receiver, start ref.Branch) error {
 	heads := append([]object.Hash{start.Head}, headsOf(cl.refs.Branches)...)
-	if cl.req.Depth > 0 {
-		boundary, err := admitWithin(ctx, r, rc, &walk.History{}, cl.req.Depth, heads)
+	if cl.req.At == "" && cl.req.Depth == 0 {
+		heads = append(heads, blocksOf(cl.refs.Tags)...)
+	}
+	if cl.req.Depth > 0 || len(cl.refs.Boundary) > 0 {
+		rc.Floor = cl.refs.Boundary
+		boundary, err := admitWithin(ctx, r, rc, &walk.History{}, cmp.Or(cl.req.Depth, Unshallow), heads)
 		if err != nil {
 			return err
 		}
@@ -442,9 +446,6 @@ func (cl *cloneJob) admit(ctx context.Context, r *plumbing.Repository, rc *Recei
 		}
 		r.SetConfig(next)
 		return nil
-	}
-	if cl.req.At == "" {
-		heads = append(heads, blocksOf(cl.refs.Tags)...)
 	}
 	slices.SortFunc(heads, object.Hash.Compare)
 	heads = slices.Compact(heads) // many branches may share a head

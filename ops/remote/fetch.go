@@ -7,6 +7,7 @@ import (
 	"fmt"
 
 	"aergo/branch"
+	"aergo/internal/hint"
 	"aergo/ops/admin"
 	"aergo/ops/blobstore"
 	"aergo/ops/edit"
@@ -85,7 +86,18 @@ func (f *fetchJob) run(ctx context.Context, remote string) (FetchResult, error) 
 	if err = f.listRefs(ctx, other); err == nil {
 		err = f.transfer(ctx, other.Objects())
 	}
+	if errors.Is(err, plumbing.ErrRemotePartial) && len(f.refs.Boundary) > 0 {
+		err = hint.With(err, hintPruned)
+	}
 	return f.out, err
+}
+
+const hintPruned = "the remote has pruned commits that this clone lacks; fetch them from a clone or a backup that has them, " +
+	"or skip them with aergo fetch --depth 1"
+
+// skipsPruned reports whether the user has agreed to do without the blocks that the remote has pruned.
+func (f *fetchJob) skipsPruned() bool {
+	return f.depth != 0 && f.depth != Unshallow && len(f.refs.Boundary) > 0
 }
 
 // listRefs gets the remote's proof of its final blocks and its refs, and selects the heads to fetch.
@@ -130,9 +142,11 @@ func (f *fetchJob) transfer(ctx context.Context, from exchange.Source) (err erro
 	if err := PrefetchChecked(ctx, r, from, f.heads...); err != nil {
 		return err
 	}
-	isIncomplete, err := prefetchFiles(ctx, r, from, f.heads...)
-	if err != nil {
-		return err
+	isIncomplete := false
+	if !f.skipsPruned() { // else some of the new blocks have no transactions to name files
+		if isIncomplete, err = prefetchFiles(ctx, r, from, f.heads...); err != nil {
+			return err
+		}
 	}
 	err = receiveFrom(ctx, r, from, "fetch", func(c *plumbing.Change, rc *Receiver) error {
 		if err := f.admit(ctx, c, rc); err != nil {
@@ -155,8 +169,16 @@ func (f *fetchJob) admit(ctx context.Context, c *plumbing.Change, rc *Receiver) 
 	if err := f.erased.receive(ctx, rc); err != nil {
 		return err
 	}
+	if f.skipsPruned() {
+		rc.Floor = f.refs.Boundary
+	}
 	if err := admitDepth(ctx, f.repo, c, rc, f.depth, f.heads...); err != nil {
 		return err
+	}
+	if f.depth != 0 && f.repo.Config().Files == "" { // prefetchFiles has not seen the files of older blocks
+		if err := rc.DeferFiles(f.repo); err != nil {
+			return err
+		}
 	}
 	if err := rc.CheckTimes(ctx, f.repo, append(blocksOf(f.refs.Tags), f.heads...)...); err != nil {
 		return err

@@ -297,7 +297,7 @@ func fetchNewFiles(
 	ctx context.Context, r *plumbing.Repository, from exchange.Source, heads ...object.Hash,
 ) (files blobstore.Set, missing []object.FileRef, err error) {
 	home := baseRepository(r)
-	if c := home.Config(); c.Files != "" || r.Partial() != nil && !c.Network {
+	if c := home.Config(); c.Files != "" || r.IsFiltered() {
 		return nil, nil, nil
 	}
 	l, err := r.Ledger(ctx)

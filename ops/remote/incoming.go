@@ -12,17 +12,9 @@ import (
 	"aergo/ops/walk"
 )
 
-// incomingFile exists while a repository receives objects.
-//
-// Fetching relies on an invariant: if an object is stored, then everything reachable from it is stored and
-// validated, so a fetch need not look below it. The invariant holds because the objects of a transfer become
-// visible together. But a crash during a large transfer can leave some full packs behind, such as a block
-// without its batches. So a transfer that finds this file first removes all unreachable objects.
-const incomingFile = "incoming"
-
 // isReceiving reports whether a transfer is in progress or was interrupted.
 func isReceiving(fs billy.Filesystem) (bool, error) {
-	_, err := fs.Stat(incomingFile)
+	_, err := fs.Stat(plumbing.IncomingFile)
 	return err == nil, plumbing.Ignore(err, os.ErrNotExist)
 }
 
@@ -46,10 +38,10 @@ func UpdateReceived(ctx context.Context, r *plumbing.Repository, op string, fn f
 	err = r.UpdateLocked(ctx, op, fn)
 	var rollbackErr *plumbing.RollbackError
 	if errors.As(err, &rollbackErr) {
-		return err // objects may be left, so keep incomingFile
+		return err // objects may be left, so keep plumbing.IncomingFile
 	}
 	if marked, markErr := isReceiving(r.FS); marked && markErr == nil {
-		_ = r.FS.Remove(incomingFile) // if this fails, the next transfer merely collects garbage
+		_ = r.FS.Remove(plumbing.IncomingFile) // if this fails, the next transfer merely collects garbage
 	}
 	return err
 }
@@ -79,5 +71,5 @@ func cleanReceived(ctx context.Context, r *plumbing.Repository) error {
 	if _, err := walk.Collect(ctx, r); err != nil {
 		return err
 	}
-	return r.FS.Remove(incomingFile)
+	return r.FS.Remove(plumbing.IncomingFile)
 }

@@ -19,6 +19,12 @@ import (
 // Local returns an open repository as an exchange.Remote. Closing the result closes r.
 func Local(r *plumbing.Repository) exchange.Remote { return localRemote{r} }
 
+// FolderOf returns the repository behind a result of Local, and nil for any other remote.
+func FolderOf(other exchange.Remote) *plumbing.Repository {
+	l, _ := other.(localRemote)
+	return l.repo
+}
+
 // localRemote implements exchange.Remote for a repository on this machine.
 type localRemote struct{ repo *plumbing.Repository }
 

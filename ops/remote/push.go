@@ -27,8 +27,9 @@ import (
 func lackingPushError(r *plumbing.Repository, err error) error {
 	switch {
 	case r.Partial() == nil:
-		return fmt.Errorf("remote: %w: %w", plumbing.ErrRemotePartial, err)
-	case errors.Is(err, plumbing.ErrLeftOut):
+		return hint.With(fmt.Errorf("remote: %w: %w", plumbing.ErrRemotePartial, err),
+			"the remote lacks history that the merge needs; run aergo pull to merge here first, then push again")
+	case r.IsFiltered() && errors.Is(err, plumbing.ErrLeftOut):
 		return fmt.Errorf("push: the remote needs objects that are %w", plumbing.ErrLeftOut)
 	}
 	return fmt.Errorf("push: the remote needs objects that are %w", plumbing.ErrBeyond)

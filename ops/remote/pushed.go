@@ -1,6 +1,7 @@
 package remote
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -9,6 +10,7 @@ import (
 
 	"aergo/branch"
 	"aergo/internal/hint"
+	"aergo/ops/blobstore"
 	"aergo/ops/edit"
 	"aergo/ops/erase"
 	"aergo/ops/exchange"
@@ -56,12 +58,20 @@ func Receive(
 		}
 	}
 
+	var received blobstore.Set
 	err = receiveFrom(ctx, r, from, "push", func(c *plumbing.Change, rc *Receiver) error {
 		if err := admitPushed(ctx, c, rc, req, erased); err != nil {
 			return err
 		}
+		received = rc.files
 		return recordPushed(ctx, c, rc, req, &out)
 	})
+	if err == nil && r.Lower == nil && r.Boundary() != nil && r.Config().Files == "" {
+		// The push may stand on a pruned block, and so has brought old rows. Their files may be missing here.
+		if missing, err := blobstore.Fetch(ctx, r, from, received); err != nil || len(missing) > 0 {
+			_ = blobstore.SetIncomplete(r, true) // the push has succeeded in any case
+		}
+	}
 	out.Refused = append(out.Refused, left...)
 	if err == nil && out.Left == "" {
 		// The pusher learns the new head from the answer. The push has succeeded even if this fails.
@@ -107,7 +117,7 @@ func recordPushed(ctx context.Context, c *plumbing.Change, rc *Receiver, req exc
 	if err != nil {
 		return err
 	}
-	out.Branch, out.Created, err = pushTarget(ctx, r, rc.Ledger, req.Branch, head)
+	out.Branch, out.Created, err = pushTarget(ctx, r, rc, req.Branch, head)
 	if err != nil {
 		return err
 	}
@@ -238,8 +248,9 @@ func parkPush(
 // pushTarget returns the branch that a push goes to. A new branch starts at the newest block of the pushed
 // chain that this repository may adopt, which is head itself if the repository's owner made it.
 func pushTarget(
-	ctx context.Context, r *plumbing.Repository, l *branch.Ledger, name ref.Name, head branch.Block,
+	ctx context.Context, r *plumbing.Repository, rc *Receiver, name ref.Name, head branch.Block,
 ) (b ref.Branch, created bool, err error) {
+	l := rc.Ledger
 	b, err = r.Refs.Branch(ctx, name)
 	if !errors.Is(err, ref.ErrNotFound) {
 		return b, false, err
@@ -272,12 +283,9 @@ func pushTarget(
 			return b, false, err
 		}
 	}
-	if before, err := r.Store.Has(ctx, start.ID); err != nil || before {
-		if err == nil {
-			err = walk.CheckWithin(ctx, r, start)
-		}
-		if err != nil {
-			return b, false, err
+	if rc.isWithin != nil {
+		if is, err := rc.isWithin(start.ID); err != nil || !is {
+			return b, false, cmp.Or(err, r.BeyondError(start))
 		}
 	}
 

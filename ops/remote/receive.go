@@ -30,8 +30,11 @@ type Receiver struct {
 	begin    func() error // called before the first object is stored
 	rows     []state.Span // the key ranges of a filtered clone; nil for all
 	rebuild  bool         // skip states and verdict trees, which execution recreates
-	// canTag reports whether a tag may point to a block. If it is nil, any stored block qualifies.
-	canTag   func(object.Hash) bool
+	// Floor, if not empty, is the boundary of a pruned source. The receiver does not ask for earlier blocks,
+	// and takes the states of these on trust.
+	Floor []object.Hash
+	// isWithin reports whether a ref may point to a stored block. It is nil unless the clone is shallow.
+	isWithin func(object.Hash) (bool, error)
 	erasures *erasure.Set // the local erasures plus the incoming erasures; nil if none are incoming
 	// unverified, if not nil, collects signatures to be verified as a batch. The owner of the Receiver must
 	// verify them before it commits.
@@ -49,7 +52,7 @@ func NewReceiver(r *plumbing.Repository, l *branch.Ledger, w store.Writer, from 
 		From:     CheckedSource{from, new(atomic.Bool), r.Erasures().Resolve},
 		to:       w,
 		progress: r.Opts.Progress,
-		begin:    func() error { return durable.Touch(r.FS, incomingFile) },
+		begin:    func() error { return durable.Touch(r.FS, plumbing.IncomingFile) },
 		rows:     r.Partial().Rows(),
 		files:    blobstore.Set{},
 	}
@@ -124,14 +127,18 @@ func Prefetch(ctx context.Context, r *plumbing.Repository, from exchange.Source,
 		return err
 	}
 	p := r.Partial()
-	return exchange.Gather(ctx, from, exchange.Walk{
+	w := exchange.Walk{
 		Heads:     heads,
 		Known:     l.Objects.Has,
 		InPlaceOf: r.Erasures().Resolve,
 		Rows:      p.Rows(),
 		Headers:   len(p.BoundarySet()) > 0,
 		Rebuilt:   p == nil,
-	})
+	}
+	if err := exchange.Gather(ctx, from, w); err != nil || !w.Headers {
+		return err
+	}
+	return prefetchNewBlocks(ctx, r, from, w)
 }
 
 // PrefetchChecked is like Prefetch, but then fails with branch.ErrUpgrade if a head has a later edition than
@@ -323,15 +330,21 @@ func (rc *Receiver) Tags(
 		if err != nil {
 			return nil, nil, err
 		}
-		// An erasure tag points to a Directory block, which every clone has in full.
-		if !has || rc.canTag != nil && !isErasure(t) && !rc.canTag(t.Block) {
+		if !has {
 			continue
 		}
 		ours, canStore, err := held(t.Name)
+		if err == nil && canStore && ours == t.Block {
+			continue
+		}
+		// An erasure tag points to a Directory block, which every clone has in full.
+		if err == nil && rc.isWithin != nil && !isErasure(t) {
+			has, err = rc.isWithin(t.Block)
+		}
 		switch {
 		case err != nil:
 			return nil, nil, err
-		case canStore && ours == t.Block:
+		case !has:
 			continue
 		case canStore:
 			conflicts = append(conflicts, exchange.TagConflict{Name: t.Name, Ours: ours, Theirs: t.Block})

@@ -149,6 +149,23 @@ func dial(ctx context.Context, r *plumbing.Repository, remote string) (exchange.
 	return opened, name, err
 }
 
+// Dial opens a remote, given by name or path, and checks that it is a clone of the same repository. The name
+// is empty if the path is not that of a configured remote.
+func Dial(ctx context.Context, r *plumbing.Repository, remote string) (exchange.Remote, ref.Name, error) {
+	other, name, err := dial(ctx, r, remote)
+	if err != nil {
+		return nil, "", err
+	}
+	home, err := other.Home(ctx)
+	if err == nil {
+		err = checkLineage(ctx, r, home)
+	}
+	if err != nil {
+		return nil, "", errors.Join(err, other.Close())
+	}
+	return other, name, nil
+}
+
 // lookUp returns the name and URL of a remote, given either. Any other string is returned as a URL without a
 // name.
 func lookUp(r *plumbing.Repository, remote string) (name ref.Name, url string, err error) {
@@ -216,5 +233,11 @@ func Offer(ctx context.Context, r *plumbing.Repository) (out exchange.RemoteRefs
 		out.Tags, err = r.Refs.Tags(ctx)
 		return out.Branches, err
 	})
+	if err == nil {
+		err = r.RefreshConfig() // after the refs, which depend on the boundary
+	}
+	if p := r.Partial(); p != nil && p.Pruned {
+		out.Boundary = p.Boundary
+	}
 	return out, err
 }

@@ -26,6 +26,9 @@ type DeepenRequest struct {
 
 // Deepen fetches more of a shallow clone's history, along with the remote's new blocks. Every block that
 // becomes complete is executed. In a clone with the whole history it is the same as Fetch.
+//
+// If the remote has pruned blocks that the clone has never received, a depth other than Unshallow agrees to
+// skip them: the clone then takes the states at the remote's boundary on trust.
 func Deepen(ctx context.Context, r *plumbing.Repository, req DeepenRequest) (FetchResult, error) {
 	if req.Depth == 0 {
 		return FetchResult{}, fmt.Errorf("depth 0: %w", plumbing.ErrDepth)
@@ -47,20 +50,24 @@ func (rc *Receiver) receiveWithin(
 		return nil, nil, fmt.Errorf("fetch: %w", err)
 	}
 
-	fresh := map[object.Hash]bool{}
-	if len(before.Whole) > 0 { // in a new clone every block is new, and only the depth counts
-		for _, id := range rc.blocks {
-			fresh[id] = true
-		}
+	fresh, floor := setOf(rc.blocks), setOf(rc.Floor)
+	if before.IsNew() { // in a new clone every block is new, and only the depth counts
+		fresh = nil
 	}
-	s, err := c.Survey(ctx, heads, func(id object.Hash, distance uint64) (walk.Extent, error) {
+	s, err := c.Survey(ctx, heads, func(id object.Hash, distance uint64) (_ walk.Extent, err error) {
+		isWhole := false
+		if !fresh[id] {
+			isWhole, err = before.IsWhole(ctx, rc.chain(), id)
+		}
 		switch {
-		case distance < depth && before.Whole[id]:
+		case err != nil, isWhole && distance >= depth:
+			return walk.ExtentStop, err
+		case isWhole:
 			return walk.ExtentSkip, nil
+		case floor[id]:
+			return walk.ExtentBoundary, nil
 		case distance < depth, fresh[id]:
 			return walk.ExtentWhole, nil
-		case before.Whole[id]:
-			return walk.ExtentStop, nil
 		}
 		return before.ExtentAt(ctx, rc.chain(), id)
 	})
@@ -108,8 +115,45 @@ func admitWithin(
 	for _, b := range s.Whole {
 		ids = append(ids, b.ID)
 	}
-	rc.canTag = func(id object.Hash) bool { return taken[id] || before.Whole[id] || boundary[id] }
-	return boundary, validateAll(ctx, r, rc, ids, func(id object.Hash) bool { return !taken[id] && !before.Whole[id] })
+	rc.isWithin = func(id object.Hash) (bool, error) {
+		if taken[id] || boundary[id] {
+			return true, nil
+		}
+		return before.IsWhole(ctx, rc.chain(), id)
+	}
+	return boundary, validateAll(ctx, r, rc, ids, func(id object.Hash) bool { return !taken[id] })
+}
+
+func setOf(ids []object.Hash) map[object.Hash]bool {
+	set := make(map[object.Hash]bool, len(ids))
+	for _, id := range ids {
+		set[id] = true
+	}
+	return set
+}
+
+// prefetchNewBlocks has a source download the blocks under heads that a shallow clone has no header of, with
+// their prerequisites. The source has gathered their headers.
+func prefetchNewBlocks(ctx context.Context, r *plumbing.Repository, from exchange.Source, base exchange.Walk) error {
+	if _, gathers := from.(exchange.Gatherer); !gathers {
+		return nil
+	}
+	w := walk.Walker{From: localFirst{r.Store, CheckedSource{From: from}}}
+	s, err := w.Survey(ctx, base.Heads, func(id object.Hash, _ uint64) (walk.Extent, error) {
+		if has, err := base.Known(ctx, id); err != nil || has {
+			return walk.ExtentStop, err
+		}
+		return walk.ExtentWhole, nil
+	})
+	var parts exchange.Walk
+	if err == nil {
+		parts, err = s.AsWalk(ctx, w.Chain(), base.Rows != nil)
+	}
+	if err != nil {
+		return ctx.Err() // Admit meets the error again, and knows what it means
+	}
+	parts.Known, parts.InPlaceOf, parts.Rows = base.Known, base.InPlaceOf, base.Rows
+	return exchange.Gather(ctx, from, parts)
 }
 
 // validateAll validates received blocks in order. For the blocks that headersOnly selects, it checks only the

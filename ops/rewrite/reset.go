@@ -9,6 +9,7 @@ import (
 	"aergo/internal/problem"
 	"aergo/ops/edit"
 	"aergo/ops/plumbing"
+	"aergo/ops/walk"
 	"aergo/repo/object"
 	"aergo/repo/ref"
 )
@@ -53,6 +54,9 @@ func (v Service) Reset(ctx context.Context, req ResetRequest) (ResetResult, erro
 			return err
 		}
 		blocks, err := blocksSince(ctx, c.Ledger, to, on.Head)
+		if err == nil {
+			err = walk.CheckWithin(ctx, r, to)
+		}
 		if err != nil {
 			return fmt.Errorf("reset to %s: %w", req.To, err)
 		}
@@ -111,7 +115,10 @@ func Rewind(ctx context.Context, c *plumbing.Change, name ref.Name, id object.Ha
 	if err != nil {
 		return err
 	}
-	if _, err := blocksSince(ctx, l, to, head); err != nil {
+	if _, err = blocksSince(ctx, l, to, head); err == nil {
+		err = walk.CheckWithin(ctx, c.Repo, to)
+	}
+	if err != nil {
 		return fmt.Errorf("reset to %s: %w", id.Short(), err)
 	}
 

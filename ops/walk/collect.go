@@ -22,6 +22,9 @@ type GCReport struct {
 	Pools                       uint64 // files removed
 }
 
+// FreedBytes returns by how much the repository has shrunk.
+func (g GCReport) FreedBytes() uint64 { return g.BytesBefore - min(g.BytesAfter, g.BytesBefore) }
+
 // Collect removes all objects that no ref, no pool, no operation that can still be undone and none of the
 // blocks in keep lead to, and the contents of files that none of these name. The caller holds the lock.
 func Collect(ctx context.Context, r *plumbing.Repository, keep ...object.Hash) (GCReport, error) {
@@ -33,67 +36,97 @@ func Collect(ctx context.Context, r *plumbing.Repository, keep ...object.Hash) (
 	if out.ObjectsBefore, out.BytesBefore, err = measureStorage(ctx, r); err != nil {
 		return out, err
 	}
-	all, err := findReachableCounting(ctx, r, r.CountProgress("scanning", int(out.ObjectsBefore)), keep)
+	all, err := newLiveSet(ctx, r, r.CountProgress("scanning", int(out.ObjectsBefore)))
 	if err != nil {
 		return out, err
 	}
-	// A value is durable in a volume before it leaves the packs.
-	moved, inVolumes, err := blobstore.CopyValues(ctx, r, all.values)
+	all.roots.Blocks = append(all.roots.Blocks, keep...)
+	if err := all.mark(ctx, r); err != nil {
+		return out, err
+	}
+
+	moved, pools, err := all.sweep(ctx, r)
 	if err != nil {
 		return out, err
 	}
-	lives := all.live.Contains
-	if err := r.Store.Compact(r.WithStoreProgress(ctx, "packing"), func(h object.Hash) bool { return lives(h) && !moved[h] }); err != nil {
-		return out, err
-	}
-	if err := blobstore.Collect(ctx, r, all.files, func(h object.Hash) bool { return inVolumes && lives(h) }); err != nil {
-		return out, err
-	}
-	if out.Pools, err = removePools(r, all.roots); err != nil {
-		return out, err
-	}
-	if _, err := r.Refs.Clean(ctx); err != nil {
-		return out, err
-	}
+	out.Pools = pools
 	out.ObjectsAfter, out.BytesAfter, err = measureStorage(ctx, r)
-	out.ObjectsAfter += uint64(len(moved)) // which are still there
+	out.ObjectsAfter += uint64(moved) // which are still there
 	return out, err
 }
 
 // liveSet holds everything that garbage collection must keep.
 type liveSet struct {
-	roots  *Roots
+	roots    *Roots
+	walker   *Walker // adds to the set
+	step     func()  // is called for each object
+	erasures uint64  // the repository's ErasureChanges when the set was made
+
 	live   HashSet
 	values []object.Hash // those of long values, each after the objects that it names
 	files  blobstore.Set
 }
 
-// findReachable returns what to keep, and fails if an object of it is missing.
-func findReachable(ctx context.Context, r *plumbing.Repository) (liveSet, error) {
-	return findReachableCounting(ctx, r, func() {}, nil)
-}
+// newLiveSet returns an empty set with the repository's present roots.
+func newLiveSet(ctx context.Context, r *plumbing.Repository, step func()) (*liveSet, error) {
+	roots, err := RootsOf(ctx, r)
+	if err != nil {
+		return nil, err
+	}
+	all := &liveSet{roots: roots, step: step, erasures: r.ErasureChanges(), live: HashSet{}, files: blobstore.Set{}}
+	all.walker = all.live.Stored(r)
 
-// findReachableCounting is findReachable with a function that it calls for each object.
-func findReachableCounting(ctx context.Context, r *plumbing.Repository, step func(), keep []object.Hash) (all liveSet, err error) {
-	all = liveSet{live: HashSet{}, files: blobstore.Set{}}
-	if all.roots, err = RootsOf(ctx, r); err != nil {
-		return all, err
-	}
-	all.roots.Blocks = append(all.roots.Blocks, keep...)
-	if err := addAcceptedFiles(r, all.files); err != nil {
-		return all, err
-	}
-	w := all.live.Stored(r)
-	add := w.Found
-	w.Found = func(ctx context.Context, kind object.Kind, h object.Hash) error {
-		step()
+	add := all.walker.Found
+	all.walker.Found = func(ctx context.Context, kind object.Kind, h object.Hash) error {
+		all.step()
 		return add(ctx, kind, h)
 	}
-	w.File, w.Value = all.files.Add, func(h object.Hash) { all.values = append(all.values, h) }
-	if err := all.roots.Walk(ctx, w); err != nil {
-		return all, err
+	all.walker.File = all.files.Add
+	all.walker.Value = func(h object.Hash) { all.values = append(all.values, h) }
+	return all, nil
+}
+
+// mark adds all that has to be kept, and fails if an object of it is missing.
+func (all *liveSet) mark(ctx context.Context, r *plumbing.Repository) error {
+	if err := addAcceptedFiles(r, all.files); err != nil {
+		return err
 	}
-	return all, walkRetained(ctx, r, w)
+	if err := all.roots.Walk(ctx, all.walker); err != nil {
+		return err
+	}
+	return walkRetained(ctx, r, all.walker)
+}
+
+// sweep removes all that is not in the set. It returns the numbers of long values that have moved to the
+// volumes, and of pool files that were removed.
+func (all *liveSet) sweep(ctx context.Context, r *plumbing.Repository) (values int, pools uint64, err error) {
+	// A value is durable in a volume before it leaves the packs.
+	moved, inVolumes, err := blobstore.CopyValues(ctx, r, all.values)
+	if err != nil {
+		return 0, 0, err
+	}
+	lives := all.live.Contains
+	if err := r.Store.Compact(r.WithStoreProgress(ctx, "packing"), func(h object.Hash) bool { return lives(h) && !moved[h] }); err != nil {
+		return 0, 0, err
+	}
+	if err := blobstore.Collect(ctx, r, all.files, func(h object.Hash) bool { return inVolumes && lives(h) }); err != nil {
+		return 0, 0, err
+	}
+	if pools, err = removePools(r, all.roots); err != nil {
+		return 0, 0, err
+	}
+	_, err = r.Refs.Clean(ctx)
+	return len(moved), pools, err
+}
+
+// findReachable returns what to keep, and fails if an object of it is missing.
+func findReachable(ctx context.Context, r *plumbing.Repository) (liveSet, error) {
+	all, err := newLiveSet(ctx, r, func() {})
+	if err != nil {
+		return liveSet{}, err
+	}
+	err = all.mark(ctx, r)
+	return *all, err
 }
 
 // CheckComplete fails if a repository lacks an object that it has to keep.
@@ -141,18 +174,26 @@ func RootsOf(ctx context.Context, r *plumbing.Repository) (*Roots, error) {
 	if err := roots.addOperations(ctx, r); err != nil {
 		return nil, err
 	}
+	if err := roots.addPools(r); err != nil {
+		return nil, err
+	}
+	return roots, nil
+}
+
+// addPools adds the pools of all branches and stashes.
+func (roots *Roots) addPools(r *plumbing.Repository) error {
 	names, err := r.PendingBranches()
 	if err != nil {
-		return nil, err
+		return err
 	}
 	for _, name := range names {
 		c, err := r.PendingJournal(name).Load()
 		if err != nil {
-			return nil, err
+			return err
 		}
 		roots.Pools = append(roots.Pools, Pool{name, c})
 	}
-	return roots, nil
+	return nil
 }
 
 // removePools removes the files of pools to which no undo can return.

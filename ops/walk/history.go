@@ -1,7 +1,9 @@
 package walk
 
 import (
+	"container/heap"
 	"context"
+	"errors"
 	"maps"
 	"slices"
 
@@ -10,38 +12,107 @@ import (
 	"aergo/repo/object"
 )
 
-// History is the part of the history that a repository has.
+// History is the part of the history that a repository has. It walks back from the refs, newest first, only
+// as far as its questions need. So a question about a recent block costs little, however long the history is.
+// The zero History is that of a new clone. It is used by one goroutine.
 type History struct {
-	Whole    map[object.Hash]bool // the blocks of which it has all objects
 	Boundary map[object.Hash]bool // the boundary of a shallow clone; see Range
+
+	chain    branch.Chain
+	whole    map[object.Hash]bool // the whole blocks that the walk has reached
+	frontier newestFirst          // those of them whose parents it has not looked at
 }
 
-// HistoryOf walks from all refs back to the boundary.
+// HistoryOf returns the history that the refs of a repository lead to.
 func HistoryOf(ctx context.Context, r *plumbing.Repository) (*History, error) {
 	heads, err := Heads(ctx, r)
 	if err != nil {
 		return nil, err
 	}
-	out := &History{Whole: map[object.Hash]bool{}, Boundary: r.Partial().BoundarySet()}
-	s, err := (&Walker{From: r.Store}).Survey(ctx, heads, extentUpTo(out.Boundary))
+	h := &History{Boundary: r.Partial().BoundarySet(), whole: map[object.Hash]bool{}}
+	if h.chain, err = r.Chain(); err != nil {
+		return nil, err
+	}
+	return h, h.reach(ctx, heads...)
+}
+
+// IsNew reports whether the history is that of a new clone.
+func (h *History) IsNew() bool { return h.whole == nil }
+
+func (h *History) reach(ctx context.Context, ids ...object.Hash) error {
+	for _, id := range ids {
+		if id.IsZero() || h.whole[id] || h.Boundary[id] {
+			continue
+		}
+		b, err := h.chain.Block(ctx, id)
+		if err != nil {
+			return err
+		}
+		if !b.Branch.IsZero() { // not a block of a Directory
+			h.whole[id] = true
+			heap.Push(&h.frontier, b)
+		}
+	}
+	return nil
+}
+
+// advance looks at the parents of the newest block of the frontier.
+func (h *History) advance(ctx context.Context) error {
+	b := heap.Pop(&h.frontier).(branch.Block)
+	return h.reach(ctx, b.Parent, b.Absorbed)
+}
+
+// IsWhole reports whether the refs lead to a block without passing the boundary, so that the repository has
+// all of its objects. chain has the block's header.
+func (h *History) IsWhole(ctx context.Context, chain branch.Chain, id object.Hash) (bool, error) {
+	if h.whole[id] || h.Boundary[id] || len(h.frontier) == 0 {
+		return h.whole[id], nil
+	}
+	b, err := chain.Block(ctx, id)
+	if err != nil || b.Branch.IsZero() {
+		return false, err
+	}
+	for err == nil && !h.whole[id] && len(h.frontier) > 0 && h.frontier[0].TimeMillis >= b.TimeMillis {
+		err = h.advance(ctx)
+	}
+	return h.whole[id], err
+}
+
+// WholeBlocks returns all blocks for which IsWhole is true.
+func WholeBlocks(ctx context.Context, r *plumbing.Repository) (map[object.Hash]bool, error) {
+	h, err := HistoryOf(ctx, r)
 	if err != nil {
 		return nil, err
 	}
-	for _, b := range s.Whole {
-		out.Whole[b.ID] = true
+	for err == nil && len(h.frontier) > 0 {
+		err = h.advance(ctx)
 	}
-	return out, nil
+	return h.whole, err
+}
+
+// newestFirst is a heap of blocks.
+type newestFirst []branch.Block
+
+func (q newestFirst) Len() int           { return len(q) }
+func (q newestFirst) Less(i, j int) bool { return q[i].TimeMillis > q[j].TimeMillis }
+func (q newestFirst) Swap(i, j int)      { q[i], q[j] = q[j], q[i] }
+func (q *newestFirst) Push(b any)        { *q = append(*q, b.(branch.Block)) }
+
+func (q *newestFirst) Pop() any {
+	last := (*q)[len(*q)-1]
+	*q = (*q)[:len(*q)-1]
+	return last
 }
 
 // ExtentAt reports whether a block that is neither whole nor new may belong to the boundary: only if it does
 // already, or is an ancestor of the boundary. Any other header was received because a signer had seen the
 // block; the user has not agreed to trust the state that it names.
 func (h *History) ExtentAt(ctx context.Context, chain branch.Chain, id object.Hash) (Extent, error) {
-	if len(h.Whole) == 0 || h.Boundary[id] {
+	if h.IsNew() || h.Boundary[id] {
 		return ExtentBoundary, nil
 	}
 	b, err := chain.Block(ctx, id)
-	if err != nil {
+	if err != nil || b.Branch.IsZero() {
 		return ExtentBoundary, err
 	}
 	open := slices.Collect(maps.Keys(h.Boundary))
@@ -71,8 +142,39 @@ func CheckWithin(ctx context.Context, r *plumbing.Repository, b branch.Block) er
 		return nil
 	}
 	h, err := HistoryOf(ctx, r)
-	if err == nil && !h.Whole[b.ID] && !h.Boundary[b.ID] {
-		err = plumbing.BeyondError(b)
+	if err != nil {
+		return err
+	}
+
+	within, err := h.IsWhole(ctx, h.chain, b.ID)
+	if h.Boundary[b.ID] { // garbage collection removes its trees once nothing leads to it
+		within, err = hasTrees(ctx, h.chain, b)
+	}
+	if err == nil && !within {
+		err = r.BeyondError(b)
 	}
 	return err
+}
+
+// CheckNotBefore is CheckWithin, but also accepts a block that has been fetched and that no ref leads to yet.
+func CheckNotBefore(ctx context.Context, r *plumbing.Repository, b branch.Block) error {
+	beyond := CheckWithin(ctx, r, b)
+	if !errors.Is(beyond, plumbing.ErrBeyond) {
+		return beyond
+	}
+	h, err := HistoryOf(ctx, r)
+	if err != nil {
+		return err
+	}
+	if extent, err := h.ExtentAt(ctx, h.chain, b.ID); err != nil || extent == ExtentWhole {
+		return err
+	}
+	return beyond
+}
+
+func hasTrees(ctx context.Context, chain branch.Chain, b branch.Block) (bool, error) {
+	if has, err := chain.Objects.Has(ctx, b.Header.State); err != nil || !has {
+		return false, err
+	}
+	return chain.Objects.Has(ctx, b.Header.Account)
 }

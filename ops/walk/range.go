@@ -120,26 +120,41 @@ func (w *Walker) Survey(
 	return out, nil
 }
 
-// extentUpTo returns a function for Survey that takes all blocks whole, back to a boundary.
-func extentUpTo(boundary map[object.Hash]bool) func(object.Hash, uint64) (Extent, error) {
-	return func(id object.Hash, _ uint64) (Extent, error) {
-		if boundary[id] {
-			return ExtentBoundary, nil
-		}
-		return ExtentWhole, nil
-	}
-}
-
-// visitShallowBlocks is Blocks for a shallow clone.
+// visitShallowBlocks is Blocks for a shallow clone. A header may be known there although its block is not, so
+// the walker remembers the blocks that it has found.
 func (w *Walker) visitShallowBlocks(ctx context.Context, heads ...object.Hash) error {
 	if err := w.Headers(ctx, heads...); err != nil {
 		return err
 	}
-	s, err := w.Survey(ctx, heads, extentUpTo(w.Boundary))
+	s, err := w.Survey(ctx, heads, func(id object.Hash, _ uint64) (Extent, error) { return w.extentOf(id), nil })
 	if err != nil {
 		return err
 	}
-	return w.Range(ctx, s)
+	if err := w.Range(ctx, s); err != nil {
+		return err
+	}
+
+	if w.found == nil {
+		w.found = map[object.Hash]bool{}
+	}
+	for _, b := range s.Whole {
+		w.found[b.ID] = true
+	}
+	for _, b := range s.Boundary {
+		w.found[b.ID] = true
+	}
+	return nil
+}
+
+// extentOf returns the part of a block that a walk back to the boundary has yet to find.
+func (w *Walker) extentOf(id object.Hash) Extent {
+	switch {
+	case w.found[id]:
+		return ExtentStop
+	case w.Boundary[id]:
+		return ExtentBoundary
+	}
+	return ExtentWhole
 }
 
 // Headers finds the headers of blocks and of all their ancestors.

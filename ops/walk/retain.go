@@ -2,11 +2,14 @@ package walk
 
 import (
 	"context"
+	"iter"
+	"slices"
 	"sync"
 
 	"aergo/consensus/directorytree"
 	"aergo/ops/plumbing"
 	"aergo/repo/object"
+	"aergo/repo/ref"
 )
 
 // retainedTrees are the newest trees that delegates have proposed or accepted here. No ref keeps their
@@ -39,33 +42,84 @@ func Retain(r *plumbing.Repository, t *directorytree.Tree) {
 	}
 }
 
-// walkRetained finds the objects of the retained trees, as far as they are here.
-func walkRetained(ctx context.Context, r *plumbing.Repository, w *Walker) error {
+// retainedRefs returns the refs of the retained trees and of the overlays, oldest first. A branch has no
+// Object, and a block of the Directory has no name either.
+func retainedRefs(r *plumbing.Repository) iter.Seq[ref.Tag] {
+	unagreed := r.OverlayRefs() // first, since they are forgotten only after their tree is retained
 	h := retainedBy(r)
 	h.mu.Lock()
 	trees := h.trees
 	h.mu.Unlock()
-	done := map[object.Hash]bool{}
-	for _, t := range trees {
-		roots := &Roots{}
-		for b := range t.Branches() {
-			roots.Blocks = append(roots.Blocks, b.Head)
-		}
-		for g := range t.Tags() {
-			roots.Blocks, roots.tags = append(roots.Blocks, g.Block), append(roots.tags, g.Object)
-		}
-		for _, id := range append(roots.Blocks, t.Service) {
-			if !done[id] {
-				done[id] = true
-				_ = w.Blocks(ctx, id) // an error means that an object is not here: then other nodes have it
+
+	return func(yield func(ref.Tag) bool) {
+		for _, t := range trees {
+			refs := append(slices.Collect(t.Tags()), ref.Tag{Block: t.Service})
+			for b := range t.Branches() {
+				refs = append(refs, ref.Tag{Name: b.Name, Block: b.Head})
+			}
+			for _, each := range refs {
+				if !yield(each) {
+					return
+				}
 			}
 		}
-		for _, id := range roots.tags {
-			if !done[id] {
-				done[id] = true
-				_ = w.Leaf(ctx, object.KindTag, id)
-			}
+		slices.Values(unagreed)(yield)
+	}
+}
+
+// NewestRetained returns the newest block that is retained for each name of a branch or tag, if it is here.
+// The delegates may yet agree on it.
+func NewestRetained(ctx context.Context, r *plumbing.Repository) (map[ref.Name]object.Hash, error) {
+	byName := map[ref.Name]object.Hash{}
+	for t := range retainedRefs(r) {
+		byName[t.Name] = t.Block
+	}
+	for name, id := range byName {
+		has, err := r.Store.Has(ctx, id)
+		if err != nil {
+			return nil, err
+		}
+		if !has || name == "" {
+			delete(byName, name)
 		}
 	}
+	return byName, nil
+}
+
+// walkRetained finds the objects of the retained trees, as far as they are here. w has found all that the
+// repository's own refs lead to.
+func walkRetained(ctx context.Context, r *plumbing.Repository, w *Walker) error {
+	done := map[object.Hash]bool{{}: true}
+	for t := range retainedRefs(r) {
+		// An error means that an object is not here: then other nodes have it.
+		if !done[t.Block] {
+			_ = w.visitUnknownBlocks(ctx, t.Block)
+		}
+		if !done[t.Object] {
+			_ = w.Leaf(ctx, object.KindTag, t.Object)
+		}
+		done[t.Block], done[t.Object] = true, true
+	}
 	return ctx.Err()
+}
+
+// visitUnknownBlocks is Blocks, but ends at known headers in a shallow clone too: an old tree may name a
+// block that has been pruned since.
+func (w *Walker) visitUnknownBlocks(ctx context.Context, head object.Hash) error {
+	if w.Boundary == nil {
+		return w.Blocks(ctx, head)
+	}
+	s, err := w.Survey(ctx, []object.Hash{head}, func(id object.Hash, _ uint64) (Extent, error) {
+		if known, err := w.Known(ctx, id); err != nil || known && !w.Boundary[id] {
+			return ExtentStop, err
+		}
+		return w.extentOf(id), nil
+	})
+	if err == nil {
+		err = w.Headers(ctx, head)
+	}
+	if err != nil {
+		return err
+	}
+	return w.Range(ctx, s)
 }

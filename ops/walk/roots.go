@@ -85,17 +85,17 @@ func (roots *Roots) AddRefs(ctx context.Context, r *plumbing.Repository, fault f
 //
 // Under a quota it leaves out the heads of deleted branches. Otherwise deleting a branch would free nothing
 // for plumbing.MaxUndoable operations, which a full repository does not accept. Undo refuses to restore a
-// head that is gone. A partial clone is exempt: there a stored header does not imply a whole block.
+// head that is gone. A partial clone is exempt, unless it is a pruned host.
 func (roots *Roots) addOperations(ctx context.Context, r *plumbing.Repository) error {
 	roots.poolFiles = map[ref.Name]map[uint64]bool{}
 	left := plumbing.MaxUndoable
 	deleted := map[string]bool{}
 	for entry, err := range r.Log.List(ctx) {
-		if err != nil {
+		if err != nil || entry.Verb == plumbing.PruneOp {
 			return err
 		}
 		for _, ch := range entry.Refs {
-			if IsBranchDeletion(ch) && r.HasQuota() && r.Partial() == nil {
+			if IsBranchDeletion(ch) && r.HasQuota() && (r.Partial() == nil || r.IsPruned()) {
 				deleted[ch.Name] = true
 			}
 			if deleted[ch.Name] {

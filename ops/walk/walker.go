@@ -42,6 +42,8 @@ type Walker struct {
 	File  func(ref object.FileRef) error // called for each file met, perhaps several times; may be nil
 	Value func(h object.Hash)            // called after each object of a long value is found; may be nil
 	scan  bool                           // finds long values by the rows that hold them: their batches may not be part of the walk
+
+	found map[object.Hash]bool // the blocks that visitShallowBlocks is done with
 }
 
 // Chain reads blocks from the walker's source.

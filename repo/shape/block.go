@@ -174,6 +174,7 @@ func OfUnexecutedBlocks(u *repo.UnexecutedBlocks) *UnexecutedBlocks {
 type PartialClone struct {
 	Boundary []object.Hash `json:"boundary"` // blocks of which there are states, and before which there are headers only
 	Tables   []string      `json:"tables"`   // whose rows alone are here; none for all
+	Pruned   bool          `json:"pruned,omitempty"`
 }
 
 // OfPartialClone is the shape of what a partial clone does not have, nil for nothing.
@@ -181,7 +182,7 @@ func OfPartialClone(p *repo.Partial) *PartialClone {
 	if p == nil {
 		return nil
 	}
-	return &PartialClone{Boundary: cloneNonNil(p.Boundary), Tables: cloneNonNil(p.Tables)}
+	return &PartialClone{Boundary: cloneNonNil(p.Boundary), Tables: cloneNonNil(p.Tables), Pruned: p.Pruned}
 }
 
 // OfBlockDetails is the shape of a block in all detail.

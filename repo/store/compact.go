@@ -166,42 +166,52 @@ func allLive(p *pack, others []*pack, keep func(object.Hash) bool) bool {
 
 // copyLive puts the live objects of p, in the order in which they lie there.
 func (w *diskWriter) copyLive(ctx context.Context, p *pack, live func(object.Hash) bool, asTheyLie bool, progress *meter) error {
-	frames := make([][]uint16, p.slots.len()) // positions of live objects
+	for i, positions := range livePositions(p, live) {
+		if err := w.copyPositions(ctx, p, i, positions, asTheyLie); err != nil {
+			return err
+		}
+		if len(positions) > 0 {
+			progress.reach(p.slots.at(i).offset)
+		}
+	}
+	return nil
+}
+
+// livePositions returns the positions of the live objects in each frame of p.
+func livePositions(p *pack, live func(object.Hash) bool) [][]uint16 {
+	frames := make([][]uint16, p.slots.len())
 	p.each(func(h object.Hash, e packfile.Entry) bool {
 		if int(e.Frame) < len(frames) && live(h) {
 			frames[e.Frame] = append(frames[e.Frame], e.Pos)
 		}
 		return true
 	})
-	for i, positions := range frames {
-		if err := ctx.Err(); err != nil {
-			return err
-		}
-		if len(positions) == 0 {
-			continue
-		}
-		at := p.slots.at(i)
-		if at == nil {
-			return p.noFrame(i)
-		}
-		progress.reach(at.offset)
-		if asTheyLie {
-			if copied, err := w.copyFrame(p, at, len(positions)); err != nil {
-				return err
-			} else if copied {
-				continue
-			}
-		}
+	return frames
+}
 
-		f, err := w.d.readFrame(p, at)
-		if err != nil {
+// copyPositions puts some objects of one frame of p.
+func (w *diskWriter) copyPositions(ctx context.Context, p *pack, frame int, positions []uint16, asTheyLie bool) error {
+	if err := ctx.Err(); err != nil || len(positions) == 0 {
+		return err
+	}
+	at := p.slots.at(frame)
+	if at == nil {
+		return p.noFrame(frame)
+	}
+	if asTheyLie {
+		if copied, err := w.copyFrame(p, at, len(positions)); err != nil || copied {
 			return err
 		}
-		slices.Sort(positions)
-		for _, pos := range positions {
-			if err := w.copyObject(p, at, f, int(pos)); err != nil {
-				return err
-			}
+	}
+
+	f, err := w.d.readFrame(p, at)
+	if err != nil {
+		return err
+	}
+	slices.Sort(positions)
+	for _, pos := range positions {
+		if err := w.copyObject(p, at, f, int(pos)); err != nil {
+			return err
 		}
 	}
 	return nil

@@ -8,6 +8,7 @@
 package audit
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"path"
@@ -164,7 +165,7 @@ func (g *collector) collectPeople(registry *people.Registry) error {
 	for _, e := range slices.Backward(all) { // their times are whole seconds, within which this order stays
 		event := Event{Time: e.Time, Who: e.By, Kind: Access, Verb: string(e.Verb), Repository: e.Repository, Subject: e.Person, What: e.Words()}
 		if e.Repository != "" {
-			event.Verb, event.Subject = "webhook", ""
+			event.Verb, event.Subject = cmp.Or(e.Act, "webhook"), ""
 		}
 		if g.covers(e.Repository) {
 			g.add(event)

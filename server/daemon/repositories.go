@@ -37,10 +37,11 @@ type Repositories struct {
 
 	adopting sync.Mutex // is held while a new one takes its name
 
-	mu     sync.Mutex
-	open   map[string]*openRepo
-	uses   uint64 // counts up
-	closed bool
+	mu      sync.Mutex
+	open    map[string]*openRepo
+	closing map[string]bool // see whileClosed
+	uses    uint64          // counts up
+	closed  bool
 }
 
 // openRepo is a repository that is open, or being opened.
@@ -56,7 +57,7 @@ type openRepo struct {
 
 // NewRepositories returns the repositories below root. options returns the options for the one in a folder.
 func NewRepositories(root string, limit int, options func(folder string) (repo.Options, error)) *Repositories {
-	return &Repositories{root: root, options: options, limit: limit, open: map[string]*openRepo{}}
+	return &Repositories{root: root, options: options, limit: limit, open: map[string]*openRepo{}, closing: map[string]bool{}}
 }
 
 // Names returns the names of all repositories, sorted. What may not be read is left out.
@@ -166,6 +167,10 @@ func (r *Repositories) acquire(ctx context.Context, name string) (*openRepo, err
 	if r.closed {
 		r.mu.Unlock()
 		return nil, errClosed
+	}
+	if r.closing[name] {
+		r.mu.Unlock()
+		return nil, errClosing(name)
 	}
 	o := r.open[name]
 	if o == nil {

@@ -10,6 +10,7 @@ import (
 	"aergo/server/provision"
 	"aergo/server/quota"
 	"aergo/server/relayer"
+	"aergo/server/retention"
 	"aergo/server/review"
 	"aergo/server/search"
 	"aergo/server/sheets"
@@ -21,6 +22,7 @@ func newServices() []service.Service {
 	return []service.Service{
 		signin.New(), // first: the others act for its people
 		&quota.Service{},
+		retention.New(),
 		sheets.Service{},
 		review.Service{},
 		workspace.Service{},

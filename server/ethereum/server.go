@@ -224,6 +224,9 @@ func (v visit) handle(name string, p jsonrpc.Params) (result any, err error) {
 	return m(&v, p)
 }
 
+// codePruned is the code by which Ethereum's nodes refuse history that has expired (EIP-4444).
+const codePruned = 4444
+
 // toRPCError returns an error as a client gets it. Failures of this machine go to the log only.
 func (s *Server) toRPCError(ctx context.Context, err error) error {
 	if own := new(jsonrpc.Error); errors.As(err, &own) {
@@ -234,6 +237,8 @@ func (s *Server) toRPCError(ctx context.Context, err error) error {
 		return jsonrpc.Errorf(jsonrpc.CodeLimit, "the request took more than %v, or the daemon is stopping: try again", timeout)
 	case errors.Is(err, receipts.ErrTooMany):
 		return jsonrpc.Errorf(jsonrpc.CodeLimit, "%v", err)
+	case errors.Is(err, receipts.ErrPruned):
+		return jsonrpc.Errorf(codePruned, "%v", err)
 	}
 
 	kind := problem.Of(ctx, err)

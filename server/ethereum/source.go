@@ -2,6 +2,7 @@ package ethereum
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 
@@ -9,6 +10,7 @@ import (
 	"aergo/branch/chain"
 	"aergo/contract/evm"
 	"aergo/contract/vm"
+	"aergo/repo"
 	"aergo/repo/object"
 	rowkey "aergo/repo/state/key"
 	"aergo/server/ethereum/receipts"
@@ -26,7 +28,15 @@ func (s receiptSource) Block(ctx context.Context, id object.Hash) (branch.Block,
 
 // Receipts implements receipts.Source. There is one for each transaction of aergo in which the machine has
 // run.
-func (s receiptSource) Receipts(ctx context.Context, b branch.Block) (all []receipts.Receipt, err error) {
+func (s receiptSource) Receipts(ctx context.Context, b branch.Block) ([]receipts.Receipt, error) {
+	all, err := s.replay(ctx, b)
+	if errors.Is(err, repo.ErrBeyond) {
+		err = receipts.ErrPruned
+	}
+	return all, err
+}
+
+func (s receiptSource) replay(ctx context.Context, b branch.Block) (all []receipts.Receipt, err error) {
 	if may, err := s.mayHaveRun(ctx, b); !may || err != nil {
 		return nil, err
 	}

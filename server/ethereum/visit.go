@@ -7,7 +7,6 @@ import (
 	"net/http"
 
 	"aergo/branch"
-	"aergo/repo"
 	"aergo/repo/object"
 	"aergo/repo/ref"
 	"aergo/server/ethereum/receipts"
@@ -71,9 +70,6 @@ func withChain[T any](v *visit, fn func(c *receipts.Chain, head branch.Block) (T
 	head, err := v.head()
 	if err != nil {
 		return out, err
-	}
-	if v.repo.Inside().Boundary() != nil {
-		return out, repo.ErrBeyond
 	}
 
 	err = v.index.Use(v.ctx, receiptSource{v}, head, func(c *receipts.Chain) (err error) {

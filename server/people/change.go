@@ -327,6 +327,15 @@ func (r *Registry) Record(ctx context.Context, by, name, words string) error {
 	return err
 }
 
+// RecordRepository notes that a repository is deleted or renamed, as verb says. words follow the name of its
+// author in a sentence.
+func (r *Registry) RecordRepository(ctx context.Context, by, repository, verb, words string) error {
+	_, err := r.write(ctx, by, func() (Entry, error) {
+		return Entry{Verb: Note, Person: by, Repository: repository, Act: verb, Label: words}, nil
+	})
+	return err
+}
+
 // RecordWebhook notes a change to a repository's webhooks. words follow the name of its author in a sentence.
 func (r *Registry) RecordWebhook(ctx context.Context, by, repository, words string) error {
 	_, err := r.write(ctx, by, func() (Entry, error) { return Entry{Verb: Note, Person: by, Repository: repository, Label: words}, nil })

@@ -69,7 +69,8 @@ type Entry struct {
 	Source     Source   `json:"source,omitempty"`     // of a suspension
 	Profile    *Profile `json:"profile,omitempty"`    // History leaves it out
 	Group      Group    `json:"group,omitzero"`       // with JoinGroup and LeaveGroup only its ID
-	Repository string   `json:"repository,omitempty"` // whose webhook a note is about
+	Repository string   `json:"repository,omitempty"` // that a note is about
+	Act        string   `json:"act,omitempty"`        // what was done to Repository; empty for a change of its webhooks
 }
 
 // Words says what has happened, without who did it and when.

@@ -24,11 +24,11 @@ type form struct{ Name, Problem string }
 
 func (s *Service) part() gateway.Part {
 	return gateway.Part{
-		Routes: []gateway.Route{
+		Routes: append(s.manageRoutes(), []gateway.Route{
 			{Name: "repositories", Host: true, Post: true, Handle: s.post},
 			{Name: "new", Host: true, Page: true, Handle: s.showForm},
 			{Name: "new", Host: true, Page: true, Post: true, Handle: s.submitForm},
-		},
+		}...),
 		Tabs:  []gateway.Tab{{Title: "New repository", Page: "new", Host: true, Shown: func(v gateway.Visit) bool { return s.allow(v) == nil }}},
 		Files: files,
 	}

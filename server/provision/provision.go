@@ -2,8 +2,8 @@
 // form. The daemon's identity owns such a repository and seals its blocks, and the person who asked for it
 // administers it.
 //
-// Only the host's people and the identities that the operator names may do so. The package replaces and
-// removes nothing, and fetches from no address.
+// Only the host's people and the identities that the operator names may do so. The package fetches from no
+// address. It also deletes and renames repositories and branches, for those who may.
 package provision
 
 import (
@@ -35,6 +35,8 @@ type People interface {
 	Creator(ctx context.Context, k key.Public) (name string, may bool)
 	// HoldsKey reports whether the host keeps a key for one of them.
 	HoldsKey(k key.Public) bool
+	// RecordRepository adds the deletion or renaming of a repository to the audit log.
+	RecordRepository(ctx context.Context, by, repository, verb, words string) error
 }
 
 // Service makes repositories. It is a service.Service.

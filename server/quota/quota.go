@@ -154,6 +154,16 @@ func (s *Service) recordSize(repository string, sizeBytes int64) {
 	s.usage[repository] = usage{bytes: sizeBytes, at: time.Now()}
 }
 
+// OnMove implements service.MoveListener.
+func (s *Service) OnMove(_ context.Context, name, newName string) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if used, isKnown := s.usage[name]; isKnown && newName != "" {
+		s.usage[newName] = used
+	}
+	delete(s.usage, name)
+}
+
 // limitOf returns the quota of a repository in bytes, 0 for none.
 func (s *Service) limitOf(repository string) (limit int64) {
 	for _, r := range s.rules {

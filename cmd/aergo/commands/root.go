@@ -210,6 +210,7 @@ func operatingFactories(a *cli.App) []commandFactory {
 		{"agent", groupContracts, func() *cobra.Command { return agents.Command(a) }},
 		{"daemon", groupHost, n.Daemon},
 		{"people", groupHost, func() *cobra.Command { return peoplecmd.Command(a, n.DaemonRoot) }},
+		{"host", groupHost, share.New(a).Host},
 		{"hooks", groupHost, func() *cobra.Command { return hooks.Command(a, n.DaemonRoot) }},
 		{"network", groupHost, n.Network},
 		{"prove", groupLedgers, n.Prove},

@@ -206,38 +206,3 @@ func (a Commands) printFsck(f repo.FsckReport) error {
 		ui.Bytes(int64(f.Bytes)), cli.Count(f.Refs, "ref", ""), cli.Count(f.Operations, "operation", ""))
 	return nil
 }
-
-// GcJSON is the size of a repository before and after gc.
-type GcJSON struct {
-	BytesBefore   uint64 `json:"bytes_before"`
-	BytesAfter    uint64 `json:"bytes_after"`
-	ObjectsBefore uint64 `json:"objects_before"`
-	ObjectsAfter  uint64 `json:"objects_after"`
-	Pools         uint64 `json:"pools"`
-}
-
-// GC returns the command aergo gc.
-func (a Commands) GC() *cobra.Command {
-	return &cobra.Command{
-		Use:   "gc",
-		Short: "Remove unreachable data and compress the rest",
-		Long: `Remove all data that is not reachable from a branch, tag, remote, uncommitted
-change or undoable command, and compress the rest.`,
-		Args: cli.ExpectArgs(0, 0),
-		RunE: a.InRepository(a.gc),
-	}
-}
-
-func (a Commands) gc(ctx context.Context, r repo.API, _ []string) error {
-	g, err := r.GC(ctx)
-	if err != nil {
-		return err
-	}
-	if a.UI.JSON {
-		return a.UI.PrintJSON(GcJSON{g.BytesBefore, g.BytesAfter, g.ObjectsBefore, g.ObjectsAfter, g.Pools})
-	}
-	gone := g.ObjectsBefore - min(g.ObjectsAfter, g.ObjectsBefore)
-	a.UI.Printf("Removed %s; %s before, %s now\n",
-		cli.Count(gone, "object", ""), ui.Bytes(int64(g.BytesBefore)), ui.Bytes(int64(g.BytesAfter)))
-	return nil
-}

@@ -59,7 +59,8 @@ func (a Commands) Fetch() *cobra.Command {
 fetched ones as REMOTE/BRANCH in log, diff and merge. The remote is origin
 unless you name another.
 
-In a shallow clone, --depth and --unshallow also download older commits.`,
+In a shallow clone, --depth and --unshallow also download older commits. If a
+remote has pruned commits that you never fetched, --depth skips them.`,
 		Example:           "  aergo fetch\n  aergo fetch ada:feature && aergo diff master ada/feature\n  aergo fetch --unshallow",
 		Args:              cli.ExpectArgs(0, 1),
 		ValidArgsFunction: a.Complete(share.RemoteNames),
@@ -207,6 +208,7 @@ type PushedJSON struct {
 // Push returns the command aergo push.
 func (a Commands) Push() *cobra.Command {
 	var flags mergeFlags
+	var edits branchEditFlags
 	var dryRun bool
 	c := &cobra.Command{
 		Use:   "push [REPOSITORY[:BRANCH]]",
@@ -221,17 +223,29 @@ branch. Otherwise the push waits there for someone who may, and the command
 fails; see aergo share.
 
 --dry-run tries the merge on your machine and sends nothing. It does not check
-whether you may push.`,
-		Example:           "  aergo push origin:master\n  aergo push ../ada:from-bob --strict\n  aergo push",
+whether you may push.
+
+--delete and --rename change the remote's branch instead, if you may push to it.
+Protected branches and those of open proposals stay. Only an administrator can
+use --delete-anyway on a branch that is not their own.`,
+		Example:           "  aergo push origin:master\n  aergo push ../ada:from-bob --strict\n  aergo push\n  aergo push --delete origin:feature",
 		Args:              cli.ExpectArgs(0, 2),
 		ValidArgsFunction: a.Complete(share.RemoteNames),
-		RunE: a.InRepository(func(ctx context.Context, r repo.API, args []string) error {
-			remote, branch := share.New(a.App).RemoteAndBranch(args)
-			return a.push(ctx, r, args, dryRun,
-				repo.PushRequest{Remote: remote, Branch: branch, Mode: flags.mode(), Strict: flags.strict, Message: flags.message})
-		}),
 	}
+	c.RunE = a.InRepository(func(ctx context.Context, r repo.API, args []string) error {
+		remote, branch := share.New(a.App).RemoteAndBranch(args)
+		edit, err := edits.parse(c, branch)
+		if err != nil {
+			return err
+		}
+		if edit != nil {
+			return a.editRemoteBranch(ctx, r, remote, *edit)
+		}
+		return a.push(ctx, r, args, dryRun,
+			repo.PushRequest{Remote: remote, Branch: branch, Mode: flags.mode(), Strict: flags.strict, Message: flags.message})
+	})
 	flags.add(c)
+	edits.add(c)
 	c.Flags().BoolVarP(&dryRun, "dry-run", "n", false, "show what would happen, and send nothing")
 	c.Flags().BoolP("set-upstream", "u", false, "ignored; accepted for compatibility with git")
 	_ = c.Flags().MarkHidden("set-upstream")

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -41,8 +40,8 @@ func (a Commands) Create() *cobra.Command {
 		Args:    cli.ExpectArgs(1, 1),
 		RunE: func(c *cobra.Command, args []string) error {
 			address := args[0]
-			switch scheme, _, _ := strings.Cut(address, "://"); {
-			case scheme != "aergo" && scheme != "https" && scheme != "http":
+			switch {
+			case !isHostAddress(address):
 				return cli.Usagef("write https://HOST/NAME or aergo://HOST:PORT/NAME; aergo init creates a local repository",
 					"create: %q is not the address of a repository on a host", address)
 			case empty && c.Flags().Changed("origin"):

@@ -15,7 +15,9 @@ func (a Commands) PrintLacking(p *repo.Partial) {
 	if p == nil {
 		return
 	}
-	if len(p.Boundary) > 0 {
+	if p.Pruned {
+		a.UI.Printf("Pruned: gc has removed the history up to %s\n", formatBlocks(p.Boundary))
+	} else if len(p.Boundary) > 0 {
 		a.UI.Printf("Shallow clone: the history up to %s is missing; run aergo fetch --unshallow\n", formatBlocks(p.Boundary))
 	}
 	if len(p.Tables) > 0 {

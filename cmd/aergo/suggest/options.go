@@ -64,7 +64,7 @@ func editOptions() []Habit {
 		{"revert --no-edit, revert --no-commit, revert -n", "aergo revert REV commits at once; aergo reset HEAD^ then leaves its changes uncommitted"},
 		{"stash --all, stash -a, stash --include-untracked, stash -u", "aergo stash sets all uncommitted changes aside"},
 		{"stash --message, stash -m", "stashes have numbers instead of messages; see aergo stash list"},
-		{"gc --aggressive, gc --prune, gc --shallow, gc --full", "aergo gc needs no options"},
+		{"gc --aggressive, gc --prune, gc --shallow, gc --full", "aergo gc needs no options; aergo gc --keep 90d also prunes older history"},
 	}
 }
 
@@ -118,7 +118,6 @@ func remoteOptions() []Habit {
 		{"pull --rebase, pull -r, pull --no-rebase", noRebase + "aergo pull"},
 		{"push --force, push -f, push --force-with-lease", "a remote's history is never replaced; aergo revert reverses a pushed commit"},
 		{"push --tags, push --follow-tags", "aergo push sends tags along with their commits"},
-		{"push --delete, push -d", "a branch is deleted in its own repository: aergo branch -d NAME, in that repository"},
 		{"push --all, push -a", "push one branch at a time: aergo push origin:BRANCH"},
 	}
 }

@@ -21,11 +21,13 @@ import (
 	"aergo/internal/test/must"
 	"aergo/internal/test/repotest"
 	"aergo/ops/plumbing"
+	"aergo/ops/remotebranch"
 	"aergo/repo"
 	"aergo/repo/durable"
 	"aergo/repo/key"
 	"aergo/repo/lock"
 	"aergo/repo/object"
+	"aergo/repo/ref"
 	"aergo/server/daemon/service"
 	"aergo/server/gateway"
 	"aergo/server/people"
@@ -236,6 +238,35 @@ func (h *Host) Create(_ context.Context, name string, fill func(billy.Filesystem
 	defer h.mu.Unlock()
 	h.open[name] = r
 	return nil
+}
+
+// Move implements service.Host. The files stay where they are.
+func (h *Host) Move(ctx context.Context, name, newName string, announce func() error) error {
+	if err := announce(); err != nil {
+		return err
+	}
+	h.mu.Lock()
+	r := h.open[name]
+	delete(h.open, name)
+	if newName != "" {
+		h.open[newName] = r
+	}
+	h.mu.Unlock()
+
+	service.ReportMove(ctx, h, name, newName)
+	if newName == "" {
+		return r.Close()
+	}
+	return nil
+}
+
+// EditBranch implements service.Host.
+func (h *Host) EditBranch(ctx context.Context, who object.Identity, name string, req repo.BranchEdit) (b ref.Branch, err error) {
+	err = h.Use(ctx, name, func(r *repo.Repo) (err error) {
+		b, err = remotebranch.Apply(ctx, r.Inside(), who.Key, req)
+		return err
+	})
+	return b, err
 }
 
 // Names implements service.Host.

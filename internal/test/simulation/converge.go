@@ -71,6 +71,8 @@ func (a *actor) catchUp() {
 	}
 	switch a.last.problem.Code {
 	case "partial":
+		a.actor(a.hub, 0).unprune()
+		a.unprune()
 		a.must("fetch --unshallow")
 	case "not-here":
 		for _, s := range a.team { // a bundle has brought a stored file without its content

@@ -19,6 +19,7 @@ func branchFamily() family {
 		{"merge-into", 1, (*actor).mergeInto},
 		{"rename-branch", 1, (*actor).renameBranch},
 		{"delete-branch", 1, (*actor).deleteBranch},
+		{"edit-hub-branch", 1, (*actor).editHubBranch},
 		{"tag", 1, (*actor).createTag},
 		{"delete-tag", 1, (*actor).deleteTag},
 	}}
@@ -95,6 +96,13 @@ func (a *actor) deleteBranch() bool {
 	name := a.pickOtherBranch()
 	line := a.oneOf(a.orCall("branch -d "+name, "delete_branch", name), a.orCall("branch -D "+name, "delete_branch", name, "true"))
 	return name != "" && name != master && a.run(line, func() { delete(a.repo.branches, name) })
+}
+
+// editHubBranch renames and deletes a branch of the hub, which has no commits of its own.
+func (a *actor) editHubBranch() bool {
+	name, newName := a.newWord("b"), a.newWord("b")
+	return a.actor(a.hub, 0).run("branch "+name) && a.run("fetch "+a.remote) &&
+		a.run(fmt.Sprintf("push %s:%s --rename %s", a.remote, name, newName)) && a.run(fmt.Sprintf("push --delete %s:%s", a.remote, newName))
 }
 
 func (a *actor) createTag() bool {

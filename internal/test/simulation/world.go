@@ -54,6 +54,7 @@ type site struct {
 
 	backup     *repository // the model at the last backup
 	isRestored bool        // the repository has come from a backup
+	archives   []string    // backups of the whole history, made before it was pruned
 }
 
 // world is the state of one history.

@@ -13,6 +13,7 @@ import (
 	"aergo/repo"
 	"aergo/repo/key"
 	"aergo/repo/object"
+	"aergo/repo/ref"
 	"aergo/server/daemon/setting"
 	"aergo/server/gateway"
 )
@@ -79,6 +80,11 @@ type Host interface {
 	// name. It checks no rights. If it fails, nothing is left. The error wraps transfer.ErrTaken if the name
 	// is not available.
 	Create(ctx context.Context, repository string, fill func(billy.Filesystem, repo.Options) error) error
+	// Move renames a repository, or deletes it if newName is empty, once its users have left. It checks no
+	// rights. announce is called last before the change, which an error prevents.
+	Move(ctx context.Context, repository, newName string, announce func() error) error
+	// EditBranch deletes or renames a branch if who may, by its delegates if the repository has any.
+	EditBranch(ctx context.Context, who object.Identity, repository string, req repo.BranchEdit) (ref.Branch, error)
 	// UseAPIAs is like UseAs, and also passes an API that can move branches even if delegates run the
 	// repository.
 	UseAPIAs(ctx context.Context, who object.Identity, repository, operation string, fn func(*repo.Repo, repo.API) error) error

@@ -4,6 +4,8 @@ import (
 	"context"
 	"encoding/binary"
 	"encoding/json"
+	"errors"
+	"fmt"
 
 	"aergo/branch"
 	"aergo/repo/object"
@@ -31,6 +33,9 @@ type link struct {
 	Height uint64
 	Parent object.Hash
 	Jump   step
+	// Lacking is the height above the newest block up to this one whose receipts could not be made, because
+	// the repository has pruned it. It is 0 if there is none.
+	Lacking uint64
 }
 
 // link returns a block's link. The error is derived.ErrLost if it has none.
@@ -56,6 +61,7 @@ func (c *Chain) linkFor(b branch.Block) (link, error) {
 	if err != nil {
 		return own, err
 	}
+	own.Lacking = parent.Lacking
 	far, err := c.link(parent.Jump.ID)
 
 	if own.Jump = (step{b.Parent, parent.Height}); parent.Height-far.Height == far.Height-far.Jump.Height {
@@ -98,8 +104,39 @@ func (c *Chain) Has(id object.Hash) (bool, error) {
 	return there == id, err
 }
 
+// ErrPruned says that the receipts of a block cannot be made, because the repository lacks its transactions.
+var ErrPruned = errors.New("pruned history unavailable")
+
+// checkBlock fails with ErrPruned if an indexed block lacks its receipts.
+func (c *Chain) checkBlock(id object.Hash) error {
+	if _, has, err := c.db.Get(keyOf(keyLink, id[:])); !has || err != nil {
+		return err
+	}
+	l, err := c.link(id)
+	if err == nil && l.Lacking > l.Height {
+		err = fmt.Errorf("%w: block %d", ErrPruned, l.Height)
+	}
+	return err
+}
+
+// checkHeights fails with ErrPruned if a block from one height up to another lacks its receipts.
+func (c *Chain) checkHeights(first, last uint64) error {
+	id, err := c.At(min(last, c.head.Height))
+	if err != nil {
+		return err
+	}
+	l, err := c.link(id)
+	if err == nil && l.Lacking > first {
+		err = fmt.Errorf("%w: logs begin at block %d", ErrPruned, l.Lacking)
+	}
+	return err
+}
+
 // Receipts returns a block's receipts, in their order.
 func (c *Chain) Receipts(block object.Hash) (all []*Receipt, err error) {
+	if err := c.checkBlock(block); err != nil {
+		return nil, err
+	}
 	err = c.db.Range(c.ctx, keyOf(keyReceipt, block[:]), nil, func(_, record []byte) error {
 		all = append(all, &Receipt{})
 		return json.Unmarshal(record, all[len(all)-1])
@@ -112,6 +149,9 @@ func (c *Chain) Receipt(block object.Hash, index uint64) (r *Receipt, err error)
 	record, has, err := c.db.Get(keyOf(keyReceipt, block[:], encodeNumber(index)))
 	if has {
 		err = json.Unmarshal(record, &r)
+	}
+	if !has && err == nil {
+		err = c.checkBlock(block)
 	}
 	return r, err
 }

@@ -12,6 +12,7 @@ import (
 	"context"
 	"encoding/binary"
 	"encoding/json"
+	"errors"
 	"slices"
 	"sync"
 
@@ -58,7 +59,7 @@ type Log struct {
 type Source interface {
 	Block(ctx context.Context, id object.Hash) (branch.Block, error)
 	// Receipts returns a block's receipts in their order. The index fills in what follows from the order, and
-	// the block.
+	// the block. The error wraps ErrPruned if the repository lacks what it takes to execute the block.
 	Receipts(ctx context.Context, b branch.Block) ([]Receipt, error)
 }
 
@@ -71,7 +72,7 @@ const (
 )
 
 // format is the index's watermark. An index with another one is made anew.
-const format = "1"
+const format = "2"
 
 // Index is the index of any number of repositories. It is safe for concurrent use.
 type Index struct {
@@ -154,6 +155,9 @@ func (c *Chain) add(from Source, id object.Hash) error {
 		return err
 	}
 	all, err := from.Receipts(c.ctx, b)
+	if errors.Is(err, ErrPruned) {
+		all, own.Lacking, err = nil, b.Height+1, nil
+	}
 	if err != nil {
 		return err
 	}

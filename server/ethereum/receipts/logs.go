@@ -82,6 +82,9 @@ type candidate struct {
 // Logs returns the logs that a filter picks from one height up to another, in their order. Its cost follows
 // the number of transactions that meet the filter's rarest condition.
 func (c *Chain) Logs(f Filter, first, last uint64) ([]Log, error) {
+	if err := c.checkHeights(first, last); err != nil {
+		return nil, err
+	}
 	all, err := c.rarest(f.conditions(), first, last)
 	if err != nil {
 		return nil, err

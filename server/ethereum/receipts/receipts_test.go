@@ -34,6 +34,9 @@ func (w *tree) Block(_ context.Context, id object.Hash) (branch.Block, error) {
 
 func (w *tree) Receipts(_ context.Context, b branch.Block) ([]Receipt, error) {
 	w.read++
+	if _, isHere := w.receipts[b.ID]; !isHere {
+		return nil, ErrPruned
+	}
 	return w.receipts[b.ID], nil // which the index completes for the model, too
 }
 
@@ -187,5 +190,28 @@ func TestCostFollowsTheAnswer(t *testing.T) {
 			t.Errorf("one log more than MaxLogs: %v", err)
 		}
 		return nil
+	}))
+}
+
+func TestPrunedBlocksAreNotTakenForEmpty(t *testing.T) {
+	w := newTree()
+	pruned := w.grow(w.grow(branch.Block{}))
+	delete(w.receipts, pruned.ID)
+	head := w.grow(pruned, Receipt{Logs: []Log{{Topics: []wire.Hash{}, Data: wire.Bytes{}}}})
+
+	must.Do(t, open(t).Use(t.Context(), w, head, func(c *Chain) error {
+		_, ofBlock := c.Receipts(pruned.ID)
+		_, ofOne := c.Receipt(pruned.ID, 0)
+		_, ofLogs := c.Logs(Filter{}, 0, head.Height)
+		for _, err := range []error{ofBlock, ofOne, ofLogs} {
+			if !errors.Is(err, ErrPruned) {
+				t.Errorf("a pruned block: %v", err)
+			}
+		}
+		logs, err := c.Logs(Filter{}, head.Height, head.Height)
+		if len(logs) != 1 {
+			t.Errorf("the block after it has the logs %v", logs)
+		}
+		return err
 	}))
 }

@@ -183,6 +183,15 @@ func (s *Service) resume(ctx context.Context, repository string) {
 	}
 }
 
+// OnMove implements service.MoveListener. Webhooks and readers follow the repository, or end with it.
+func (s *Service) OnMove(ctx context.Context, name, newName string) {
+	s.logError(ctx, name, s.box.Move(ctx, name, newName))
+	s.metrics.setQueued(&outbox.State{Repository: name})
+	if newName != "" {
+		s.resume(ctx, newName)
+	}
+}
+
 // change changes the state of a repository, and starts to deliver what then waits.
 func (s *Service) change(ctx context.Context, repository string, fn func(*outbox.State) error) error {
 	state, err := s.box.Change(ctx, repository, func(state *outbox.State) error {

@@ -144,6 +144,27 @@ func (b *Box) Change(ctx context.Context, repository string, fn func(*State) err
 	return s, nil
 }
 
+// Move gives a repository's state another name, or removes it if newName is empty. It replaces what an
+// earlier repository of that name has left.
+func (b *Box) Move(ctx context.Context, repository, newName string) error {
+	from, to := filepath.Join(b.folder, folderName(repository)), filepath.Join(b.folder, folderName(newName))
+	if _, err := os.Stat(from); err != nil || newName == "" {
+		return os.RemoveAll(from)
+	}
+
+	_, err := b.Change(ctx, repository, func(s *State) error {
+		s.Repository = newName
+		return os.RemoveAll(to)
+	})
+	if err == nil {
+		err = os.Rename(from, to)
+	}
+	if err != nil {
+		return err
+	}
+	return durable.Folder(durable.Disk(b.folder), ".")
+}
+
 func (b *Box) writeJSON(folder, name string, what any) error {
 	text, err := json.Marshal(what)
 	if err != nil {

@@ -121,6 +121,11 @@ func (s *Service) HoldsKey(k key.Public) bool {
 	return p != nil && p.Kept && p.Key == k
 }
 
+// RecordRepository implements provision.People.
+func (s *Service) RecordRepository(ctx context.Context, by, repository, verb, words string) error {
+	return s.registry.RecordRepository(ctx, by, repository, verb, words)
+}
+
 // Caller returns the person who sends a request, and refuses everybody else.
 func (s *Service) Caller(v gateway.Visit) (*people.Person, error) {
 	if err := v.RequireSignIn(); err != nil {

@@ -1,0 +1,57 @@
+package simulation
+
+import (
+	"slices"
+
+	"aergo/repo"
+)
+
+// pruneFamily drops old history, and gets it back from an archive.
+func pruneFamily() family {
+	return family{operations: []operation{
+		{"prune", 4, (*actor).prune},
+		{"prune-hub", 2, func(a *actor) bool { return a.actor(a.hub, a.random.Uint64()).prune() }},
+		{"unprune", 1, func(a *actor) bool { return a.unprune() || a.actor(a.hub, 0).unprune() }},
+	}}
+}
+
+// prune keeps the last few commits. A repository that has its whole history is first backed up as an archive.
+func (a *actor) prune() bool {
+	switch lacking := a.lacking(); {
+	case lacking == nil:
+		archive := a.newWord("archive") + ".backup"
+		if !a.must("backup ../" + archive) {
+			return false
+		}
+		a.archives = append(a.archives, archive)
+	case !lacking.Pruned:
+		return false
+	default:
+		return a.unprune() && a.prune()
+	}
+	return a.run("gc --keep "+a.oneOf("1", "2", "4")) && a.must("fsck") && a.must("verify --all")
+}
+
+// unprune gets the whole history back. After a return to a backup, an older archive is the one that fits.
+func (a *actor) unprune() bool {
+	if lacking := a.lacking(); lacking == nil || !lacking.Pruned {
+		return false
+	}
+	a.writesLeft = 0
+	for _, archive := range slices.Backward(a.archives) {
+		if a.run("fetch --unshallow ../" + archive) {
+			return true
+		}
+	}
+	a.reportFailure("archive", "fetch --unshallow")
+	return false
+}
+
+// lacking returns what the actor's repository lacks, or nil.
+func (a *actor) lacking() (p *repo.Partial) {
+	a.check(a.inspect(a.site, func(r *repo.Repo) error {
+		p = r.Inside().Partial()
+		return nil
+	}))
+	return p
+}

@@ -1,0 +1,162 @@
+package transfer
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"aergo/internal/hint"
+	"aergo/ops/exchange"
+	"aergo/repo"
+	"aergo/repo/object"
+	"aergo/repo/ref"
+)
+
+// versionManage is the first version in which branches and repositories can be deleted and renamed.
+const versionManage = 9
+
+// The actions of a manage.
+const (
+	deleteBranch = iota
+	deleteBranchAnyway
+	renameBranch
+	deleteRepository
+	renameRepository
+)
+
+// manage asks to delete or rename a branch, or the repository. It is answered by a manageReply.
+type manage struct {
+	Action  uint64
+	Branch  ref.Name // empty for the repository
+	NewName string   // empty for a deletion
+}
+
+func (m *manage) size() int { return 4 }
+func (m *manage) append(b []byte) []byte {
+	b = object.AppendUint(head(b, m, numberManage), m.Action)
+	return object.AppendText(object.AppendText(b, string(m.Branch)), m.NewName)
+}
+
+func (m *manage) read(r *object.Reader) {
+	m.Action, m.Branch, m.NewName = r.UintMax(renameRepository), readOptionalName(r), r.Text(maxPathBytes)
+	renames := m.Action == renameBranch || m.Action == renameRepository
+	if (m.Branch != "") != (m.Action <= renameBranch) || (m.NewName != "") != renames {
+		r.Fail("names that do not fit action %d", m.Action)
+	}
+}
+
+// manageReply has the branch that was deleted, or the branch under its new name, or says why there is none.
+type manageReply struct {
+	Failed refusal
+	Branch ref.Branch
+}
+
+func (m *manageReply) size() int { return 4 }
+func (m *manageReply) append(b []byte) []byte {
+	b = m.Failed.appendTo(head(b, m, numberManaged))
+	if m.Branch.Name == "" {
+		return object.AppendArray(b, 0)
+	}
+	return appendBranch(object.AppendArray(b, 1), m.Branch)
+}
+
+func (m *manageReply) read(r *object.Reader) {
+	m.Failed.readFrom(r)
+	if r.Array(1) == 1 {
+		m.Branch = readBranch(r)
+	}
+}
+
+// Manager is a Repository whose branches, and which itself, can be deleted and renamed. It checks the rights
+// of the conversation's peer.
+type Manager interface {
+	exchange.BranchEditor
+	// DeleteRepository deletes the repository for good.
+	DeleteRepository(ctx context.Context) error
+	// RenameRepository gives the repository another name on its host.
+	RenameRepository(ctx context.Context, name string) error
+}
+
+// EditBranch implements Manager.
+func (c *Client) EditBranch(ctx context.Context, req repo.BranchEdit) (ref.Branch, error) {
+	m := &manage{Action: deleteBranch, Branch: req.Branch, NewName: string(req.NewName)}
+	switch {
+	case req.NewName != "":
+		m.Action = renameBranch
+	case req.Force:
+		m.Action = deleteBranchAnyway
+	}
+	return c.manage(ctx, m)
+}
+
+// DeleteRepository implements Manager.
+func (c *Client) DeleteRepository(ctx context.Context) error {
+	_, err := c.manage(ctx, &manage{Action: deleteRepository})
+	return err
+}
+
+// RenameRepository implements Manager.
+func (c *Client) RenameRepository(ctx context.Context, name string) error {
+	if err := CheckRepository(name); err != nil {
+		return err
+	}
+	_, err := c.manage(ctx, &manage{Action: renameRepository, NewName: name})
+	return err
+}
+
+// manage sends a request once. After a cut it may have been carried out, and the name may be another's by
+// now.
+func (c *Client) manage(ctx context.Context, m *manage) (ref.Branch, error) {
+	var out *manageReply
+	var cut error
+	err := c.withStream(ctx, func(w *wire) (err error) {
+		if c.home.Version < versionManage {
+			return errNoManager
+		}
+		if cut != nil {
+			return nil
+		}
+		if err = w.send(m); err == nil {
+			out, err = await[*manageReply](w)
+		}
+		cut = err
+		return err
+	})
+	if errors.Is(cut, ErrCut) {
+		return ref.Branch{}, hint.With(cut, "the remote may have made the change; check with aergo fetch before you try again")
+	}
+	if err != nil {
+		return ref.Branch{}, err
+	}
+	return out.Branch, out.Failed.failure()
+}
+
+var errNoManager = hint.With(fmt.Errorf("%w that can delete or rename", ErrVersion),
+	"ask the remote's operator to install a newer version of aergo, or to make the change there")
+
+// manage carries out a request.
+func (s *Server) manage(ctx context.Context, w *wire, r Repository, m *manage) error {
+	manager, ok := r.(Manager)
+	if !ok {
+		return errNoManager
+	}
+
+	var answer manageReply
+	err := keepWaiting(ctx, w, func(ctx context.Context) (err error) {
+		switch m.Action {
+		case deleteRepository:
+			return manager.DeleteRepository(ctx)
+		case renameRepository:
+			return manager.RenameRepository(ctx, m.NewName)
+		}
+		req := repo.BranchEdit{Branch: m.Branch, NewName: ref.Name(m.NewName), Force: m.Action == deleteBranchAnyway}
+		answer.Branch, err = manager.EditBranch(ctx, req)
+		return err
+	})
+	if err != nil {
+		answer = manageReply{Failed: refusalOf(err)}
+	}
+	return w.send(&answer)
+}
+
+var _ Manager = (*Client)(nil)

@@ -1,0 +1,56 @@
+package edit
+
+import (
+	"cmp"
+	"context"
+
+	"aergo/branch"
+	"aergo/merge"
+	"aergo/ops/plumbing"
+	"aergo/repo/object"
+)
+
+// forwardOverGap handles a pull whose plan has failed with the error lacking, because the remote has pruned
+// blocks that this clone never received. No merge is possible then. But if the source descends from the
+// target, the remote has decided all of the target's transactions, and the branch can move to it.
+func (m *mergeJob) forwardOverGap(ctx context.Context, c *plumbing.Change, source branch.Block, lacking error) error {
+	l := m.ledger
+	if m.IsPushed || m.Strict || m.DryRun || m.Mode != object.ModeExclude || m.repo.Config().Network {
+		return lacking
+	}
+	head, err := l.Block(ctx, m.target.Head)
+	if err != nil {
+		return err
+	}
+
+	if descends, err := merge.IsAncestor(ctx, l.Chain, head, source); err != nil || !descends {
+		return cmp.Or(err, lacking)
+	}
+	if keeps, err := l.KeepsMergeLogic(ctx, m.target, head, source); err != nil || !keeps {
+		return cmp.Or(err, lacking)
+	}
+	if bypasses, err := bypassesClosing(ctx, l, head, source); err != nil || bypasses {
+		return cmp.Or(err, lacking)
+	}
+	if leaves, err := leavesItsChain(ctx, l, head, source, false); err != nil || leaves {
+		return cmp.Or(err, lacking)
+	}
+	if may, err := CanAdopt(ctx, m.repo, l, source); err != nil || !may {
+		return cmp.Or(err, lacking)
+	}
+
+	err = branch.EachMissing(ctx, l.Verdicts(head), l.Verdicts(source), func(e branch.BatchVerdicts) error {
+		for _, run := range e.Runs {
+			if run.Verdict.Applied() {
+				m.out.Applied += run.Count
+			}
+		}
+		return nil
+	})
+	if err != nil {
+		return err
+	}
+	m.out.FastForward = true
+	m.out.Block, m.out.Height = source.ID, source.Height
+	return Advance(ctx, c, m.target, source.ID)
+}

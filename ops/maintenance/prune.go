@@ -1,0 +1,253 @@
+package maintenance
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"math"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"aergo/internal/problem"
+	"aergo/ops/plumbing"
+	"aergo/ops/proposal"
+	"aergo/ops/walk"
+	"aergo/repo/object"
+	"aergo/repo/ref"
+)
+
+// Retention says how much history to keep. A block stays if either field asks for it, and the head of a
+// branch always stays.
+type Retention struct {
+	Age     time.Duration // keep the blocks that are no older
+	Commits uint64        // keep so many blocks of each branch, counting back from its head
+}
+
+const hintRetention = "give an age in hours, days, weeks or years, such as 90d, or a number of commits, such as 1000"
+
+// ParseRetention reads an age such as 12h, 90d, 4w or 7y, or a number of commits. The error wraps
+// problem.ErrUsage.
+func ParseRetention(text string) (Retention, error) {
+	const day = 24 * time.Hour
+	digits := strings.TrimRight(text, "hdwy")
+	unit, isAge := map[string]time.Duration{"h": time.Hour, "d": day, "w": 7 * day, "y": 365 * day}[text[len(digits):]]
+	n, err := strconv.ParseUint(digits, 10, 64)
+
+	switch {
+	case err != nil || n == 0:
+	case digits == text:
+		return Retention{Commits: n}, nil
+	case isAge && n <= uint64(math.MaxInt64/unit):
+		return Retention{Age: time.Duration(n) * unit}, nil
+	}
+	return Retention{}, problem.Usagef(hintRetention, "%q is neither an age nor a number of commits", text)
+}
+
+// PruneRequest holds the options of Prune.
+type PruneRequest struct {
+	Keep   Retention
+	DryRun bool // only report what would be pruned
+	// IfNeeded skips the garbage collection if no block is pruned.
+	IfNeeded bool
+}
+
+// PruneReport is the result of Prune.
+type PruneReport struct {
+	walk.GCReport               // zero if no garbage was collected
+	Commits       uint64        // blocks that have lost their transactions
+	Boundary      []object.Hash // afterwards, sorted; empty if the history is whole
+	Holds         []Hold
+}
+
+// A Hold is history that stays although it is too old, because a merge will need it.
+type Hold struct {
+	Source, Target string // branches; that of a remote is written REMOTE/BRANCH
+	Commits        uint64 // that no earlier Hold counts
+}
+
+// Prune removes the transactions and states of old blocks, and collects garbage while others go on writing.
+// The repository becomes shallow: it keeps every header, and the state and the verdict tree of each block on
+// the boundary. Operations before it can no longer be undone.
+//
+// It keeps the states that tags, stashes and uncommitted changes stand on, and all that is needed to merge a
+// branch into the main branch, to merge an open proposal, and to push to and pull from the remotes.
+//
+// Moving the boundary is one atomic change. If a crash interrupts the collection, the next one finishes it.
+func Prune(ctx context.Context, r *plumbing.Repository, req PruneRequest) (out PruneReport, err error) {
+	if req.Keep.Age < 0 || req.Keep == (Retention{}) {
+		return out, problem.Usagef(hintRetention, "prune: say how much history to keep")
+	}
+	if err := r.CheckCanExecute(); err != nil {
+		return out, err
+	}
+	if err := walk.EnsureExecuted(ctx, r); err != nil { // it is the last chance
+		return out, err
+	}
+	if err := finishErasing(ctx, r); err != nil {
+		return out, err
+	}
+
+	p := &pruneJob{repo: r, keep: req.Keep}
+	if req.DryRun {
+		err = p.findCut(ctx)
+		return p.out, err
+	}
+	if err := p.moveBoundary(ctx); err != nil || req.IfNeeded && p.out.Commits == 0 && !p.isMoved {
+		return p.out, err
+	}
+	if p.out.GCReport, err = walk.CollectConcurrently(ctx, r); err != nil {
+		return p.out, err
+	}
+
+	unlock, err := r.Acquire(ctx)
+	if err != nil {
+		return p.out, err
+	}
+	defer unlock()
+	return p.out, sweepAll(ctx, r)
+}
+
+// pruneJob is a running Prune.
+type pruneJob struct {
+	repo    *plumbing.Repository
+	keep    Retention
+	cut     *walk.Cut
+	kept    map[[2]object.Hash]bool // the merges that cut has seen, by their heads
+	isMoved bool
+	out     PruneReport
+}
+
+// moveBoundary finds the boundary without the lock, and then takes the lock to add what has changed since.
+func (p *pruneJob) moveBoundary(ctx context.Context) error {
+	isFound := p.findCut(ctx) == nil // a concurrent change can make it fail
+	return p.repo.Update(ctx, plumbing.PruneOp, func(c *plumbing.Change) (err error) {
+		if isFound && !p.cut.IsOutdated() {
+			err = p.extend(ctx)
+		} else {
+			err = p.findCut(ctx)
+		}
+		if err != nil {
+			return err
+		}
+		err = c.Prune(p.cut.Boundary())
+		p.isMoved = c.Config != nil
+		return err
+	})
+}
+
+// findCut starts anew, and finds the boundary.
+func (p *pruneJob) findCut(ctx context.Context) (err error) {
+	if err := p.repo.RefreshConfig(); err != nil {
+		return err
+	}
+	since := uint64(math.MaxUint64)
+	if p.keep.Age > 0 {
+		now := p.repo.Now()
+		since = now - min(now, uint64(p.keep.Age.Milliseconds()))
+	}
+	if p.cut, err = walk.NewCut(p.repo, since, p.keep.Commits); err != nil {
+		return err
+	}
+
+	p.kept = map[[2]object.Hash]bool{}
+	p.out = PruneReport{}
+	if err := p.extend(ctx); err != nil {
+		return err
+	}
+	p.out.Commits, err = p.cut.CountPruned(ctx)
+	return err
+}
+
+// extend makes the cut fit the refs as they are now.
+func (p *pruneJob) extend(ctx context.Context) error {
+	heads, merges, err := p.listMerges(ctx)
+	if err != nil {
+		return err
+	}
+	if err := p.cut.KeepHeads(ctx, heads); err != nil {
+		return err
+	}
+
+	for _, m := range merges {
+		pair := [2]object.Hash{m.source.Head, m.target.Head}
+		if pair[0] == pair[1] || p.kept[pair] && !m.bothWays {
+			continue
+		}
+		p.kept[pair] = true
+		held, err := p.cut.KeepMerge(ctx, pair[0], pair[1], m.bothWays)
+		if err != nil {
+			return fmt.Errorf("branch %s: %w", m.source.Name, err)
+		}
+		if held > 0 && m.source.Name != "" {
+			p.out.Holds = append(p.out.Holds, Hold{string(m.source.Name), string(m.target.Name), held})
+		}
+	}
+
+	err = p.cut.Extend(ctx)
+	p.out.Boundary = slices.SortedFunc(maps.Keys(p.cut.Boundary()), object.Hash.Compare)
+	return err
+}
+
+// expectedMerge is a merge that must remain possible.
+type expectedMerge struct {
+	source, target ref.Branch
+	bothWays       bool
+}
+
+// listMerges returns the heads of all branches, and the merges to expect between them.
+func (p *pruneJob) listMerges(ctx context.Context) (heads []object.Hash, merges []expectedMerge, err error) {
+	r := p.repo
+	branches, err := r.Refs.Branches(ctx)
+	if err != nil {
+		return nil, nil, err
+	}
+	byName := map[ref.Name]ref.Branch{}
+	for _, b := range branches {
+		heads = append(heads, b.Head)
+		byName[b.Name] = b
+	}
+	expect := func(source ref.Branch, target ref.Name, bothWays bool) {
+		if into, exists := byName[target]; exists && !source.Head.IsZero() {
+			merges = append(merges, expectedMerge{source, into, bothWays})
+		}
+	}
+
+	main := plumbing.DefaultBranch
+	if h, err := r.Refs.Head(ctx); err == nil && byName[main].Name == "" {
+		main = h.Branch
+	}
+	for _, b := range branches {
+		if b.Name != plumbing.ProposalsBranch {
+			expect(b, main, false)
+		}
+	}
+
+	// Other nodes will ask for the blocks on which the delegates have not agreed yet.
+	retained, err := walk.NewestRetained(ctx, r)
+	if err != nil {
+		return nil, nil, err
+	}
+	for name, head := range retained {
+		expect(ref.Branch{Head: head}, cmp.Or(byName[name].Name, main), false)
+	}
+
+	open, err := proposal.Of(r).Proposals(ctx, proposal.Query{})
+	if err != nil {
+		return nil, nil, err
+	}
+	for _, each := range open {
+		expect(byName[each.From], each.Into, false)
+	}
+
+	// A remote needs the blocks that it lacks. A push that waits for its merge has no remote behind it.
+	tracked, err := r.Refs.AllRemoteBranches(ctx)
+	for _, b := range tracked {
+		heads = append(heads, b.Head)
+		_, isRemote := r.Config().Remotes[b.Remote]
+		expect(ref.Branch{Name: b.Remote + "/" + b.Name, Head: b.Head}, b.Name, isRemote)
+	}
+	return heads, merges, err
+}

@@ -1,0 +1,152 @@
+// Package remotebranch deletes and renames the branches of other repositories. Edit is the side that asks,
+// and Apply the side that checks the caller's rights and makes the change.
+package remotebranch
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"aergo/consensus/directory"
+	"aergo/internal/hint"
+	"aergo/ops/admin"
+	"aergo/ops/edit"
+	"aergo/ops/exchange"
+	"aergo/ops/plumbing"
+	"aergo/ops/proposal"
+	"aergo/ops/remote"
+	"aergo/ops/rewrite"
+	"aergo/repo/key"
+	"aergo/repo/ref"
+)
+
+// Edit asks a remote, given by name or path, to delete or rename a branch. It returns the branch that was
+// deleted, or the branch under its new name. The remote-tracking branch follows.
+func Edit(ctx context.Context, r *plumbing.Repository, remoteName string, req exchange.BranchEdit) (ref.Branch, error) {
+	if err := checkNames(req); err != nil {
+		return ref.Branch{}, err
+	}
+	other, name, err := remote.Dial(ctx, r, remoteName)
+	if err != nil {
+		return ref.Branch{}, err
+	}
+	defer other.Close()
+
+	b, err := ask(ctx, other, req)
+	if err != nil {
+		return ref.Branch{}, fmt.Errorf("remote: %w", err)
+	}
+	if name == "" {
+		return b, nil
+	}
+	err = r.Update(ctx, "push", func(c *plumbing.Change) error { return moveTracking(ctx, c, name, req, b) })
+	return b, hint.With(err, "the remote has made the change; only this clone's list of its branches is out of date")
+}
+
+func checkNames(req exchange.BranchEdit) error {
+	if err := req.Branch.Check(); err != nil || req.NewName == "" {
+		return err
+	}
+	return req.NewName.Check()
+}
+
+// ask sends a request to a daemon, or carries it out in a folder with the caller's own key.
+func ask(ctx context.Context, other exchange.Remote, req exchange.BranchEdit) (ref.Branch, error) {
+	if editor, ok := other.(exchange.BranchEditor); ok {
+		return editor.EditBranch(ctx, req)
+	}
+	folder := remote.FolderOf(other)
+	if folder == nil {
+		return ref.Branch{}, fmt.Errorf("it cannot delete or rename branches: %w", errors.ErrUnsupported)
+	}
+	by, err := folder.Signer(ctx, folder.Opts.Identity)
+	if err != nil {
+		return ref.Branch{}, err
+	}
+	return Apply(ctx, folder, by.Identity.Key, req)
+}
+
+// moveTracking removes the remote-tracking branch, and keeps its head under the new name if there is one.
+func moveTracking(ctx context.Context, c *plumbing.Change, name ref.Name, req exchange.BranchEdit, now ref.Branch) error {
+	old, err := c.Repo.Refs.RemoteBranch(ctx, name, req.Branch)
+	if err != nil {
+		return plumbing.Ignore(err, ref.ErrNotFound)
+	}
+	c.SetRemote(old, ref.RemoteBranch{})
+	if req.NewName == "" {
+		return nil
+	}
+
+	stale, err := c.Repo.Refs.RemoteBranch(ctx, name, req.NewName)
+	c.SetRemote(stale, ref.RemoteBranch{Remote: name, Name: req.NewName, Head: old.Head, ID: now.ID, Root: old.Root})
+	return plumbing.Ignore(err, ref.ErrNotFound)
+}
+
+// Apply deletes or renames a branch of r for the holder of a key, who must be allowed to push to both names.
+// A push never loses a commit, so only an administrator may force a deletion, or the person whose own branch
+// it is. The branch that is checked out stays, and so do protected branches and those of open proposals.
+func Apply(ctx context.Context, r *plumbing.Repository, by key.Public, req exchange.BranchEdit) (ref.Branch, error) {
+	if err := checkNames(req); err != nil {
+		return ref.Branch{}, err
+	}
+	if err := checkRights(ctx, r, by, req); err != nil {
+		return ref.Branch{}, err
+	}
+	if err := checkUnused(ctx, r, req.Branch); err != nil {
+		return ref.Branch{}, err
+	}
+
+	if req.NewName != "" {
+		return rewrite.Of(r).RenameBranch(ctx, req.Branch, req.NewName)
+	}
+	return edit.DeleteBranch(ctx, r, req.Branch, req.Force)
+}
+
+func checkRights(ctx context.Context, r *plumbing.Repository, by key.Public, req exchange.BranchEdit) error {
+	d, err := admin.CurrentDirectory(ctx, r)
+	if err != nil {
+		return err
+	}
+	now := r.Now()
+	for _, name := range [...]ref.Name{req.Branch, req.NewName} {
+		if name != "" && d.Owner.Key != by && !d.MayPush(by, string(name), now) {
+			return hint.With(fmt.Errorf("branch %s: %w: key %s has no write access", name, plumbing.ErrNotPermitted, by.Short()),
+				"ask an administrator to run aergo directory grant NAME write")
+		}
+	}
+
+	who := d.Holder(by, now)
+	isOwn := who != nil && who.OwnBranch(string(req.Branch))
+	if req.Force && req.NewName == "" && !isOwn && d.Permission(by, string(req.Branch), now) < directory.Admin {
+		return hint.With(
+			fmt.Errorf("branch %s: %w: only an administrator may delete another person's unmerged commits", req.Branch, plumbing.ErrNotPermitted),
+			"merge the branch and run aergo push --delete, or ask an administrator")
+	}
+	return nil
+}
+
+// checkUnused fails if clones or reviewers rely on a branch by its name.
+func checkUnused(ctx context.Context, r *plumbing.Repository, name ref.Name) error {
+	b, err := r.Refs.Branch(ctx, name)
+	if err != nil {
+		return err
+	}
+	d, err := admin.CurrentDirectory(ctx, r)
+	if err != nil {
+		return err
+	}
+	if err := plumbing.CheckUnprotected(d, b); err != nil {
+		return err
+	}
+	if h, err := r.Refs.Head(ctx); err == nil && h.Branch == name {
+		return fmt.Errorf("branch %s: %w: new clones start on it", name, rewrite.ErrShared)
+	}
+
+	open, err := proposal.Of(r).Proposals(ctx, proposal.Query{})
+	for _, p := range open {
+		if p.From == name || p.Into == name {
+			return fmt.Errorf("branch %s: %w: proposal %d is open", name, rewrite.ErrShared, p.Number)
+		}
+	}
+	return err
+}

@@ -1,0 +1,97 @@
+package walk
+
+import (
+	"context"
+	"maps"
+
+	"aergo/ops/plumbing"
+	"aergo/repo/durable"
+	"aergo/repo/store"
+)
+
+// CollectConcurrently is Collect for a caller that does not hold the lock. It takes the lock only for short
+// steps, so that others go on writing:
+//
+//  1. With the lock, it reads the roots.
+//  2. Without it, it marks all objects that they lead to.
+//  3. It copies the marked objects out of the packs that hold garbage, and takes the lock for each new pack.
+//  4. With the lock, it marks from the roots as they are now, and removes all that is not marked.
+//
+// Nothing is removed before step 4, so writers may build on any stored object, as they always do. Step 4 is a
+// whole collection, and relies on the earlier steps for one thing: all that a marked object leads to is
+// marked. Objects never change, so that stays true unless the meaning of "leads to" does, by a new boundary
+// or an erasure. Then, and after any error of step 2, step 4 marks everything again.
+func CollectConcurrently(ctx context.Context, r *plumbing.Repository) (out GCReport, err error) {
+	var all *liveSet
+	var evacuation *store.Evacuation
+	err = withLock(ctx, r, func() (err error) {
+		if all, err = newLiveSet(ctx, r, func() {}); err == nil {
+			evacuation, err = r.Store.Evacuate()
+		}
+		return err
+	})
+	if err != nil {
+		return out, err
+	}
+	if out.ObjectsBefore, out.BytesBefore, err = measureStorage(ctx, r); err != nil {
+		return out, err
+	}
+
+	boundary, erasures := all.walker.Boundary, all.erasures
+	all.step = r.CountProgress("scanning", int(out.ObjectsBefore))
+	isMarked := all.roots.Walk(ctx, all.walker) == nil // another collection may have removed what it reads
+	for isMarked && !evacuation.IsDone() {
+		if err := withLock(ctx, r, func() error { return evacuation.Step(ctx, all.live.Contains) }); err != nil {
+			return out, err
+		}
+	}
+
+	moved := 0
+	err = withLock(ctx, r, func() (err error) {
+		if all.roots, err = RootsOf(ctx, r); err != nil {
+			return err
+		}
+		if !isMarked || !maps.Equal(boundary, r.Boundary()) || erasures != r.ErasureChanges() {
+			if all, err = newLiveSet(ctx, r, all.step); err != nil {
+				return err
+			}
+		}
+		if err := all.mark(ctx, r); err != nil {
+			return err
+		}
+
+		// A crash between the removal of two packs leaves pruned blocks with parts missing.
+		if err := durable.Touch(r.FS, plumbing.IncomingFile); err != nil {
+			return err
+		}
+		if moved, out.Pools, err = all.sweep(ctx, r); err != nil {
+			return err
+		}
+		return r.FS.Remove(plumbing.IncomingFile)
+	})
+	if err != nil {
+		return out, err
+	}
+	out.ObjectsAfter, out.BytesAfter, err = measureStorage(ctx, r)
+	out.ObjectsAfter += uint64(moved)
+	return out, err
+}
+
+// withLock calls fn with the lock, when no change is half done and the store is open.
+func withLock(ctx context.Context, r *plumbing.Repository, fn func() error) error {
+	unlock, err := r.Acquire(ctx)
+	if err != nil {
+		return err
+	}
+	defer unlock()
+	if err := r.Recover(ctx); err != nil {
+		return err
+	}
+	if err := r.RefreshConfig(); err != nil {
+		return err
+	}
+	if _, err := r.Ledger(ctx); err != nil {
+		return err
+	}
+	return fn()
+}

@@ -1,0 +1,189 @@
+package walk
+
+import (
+	"context"
+	"maps"
+	"slices"
+
+	"aergo/branch"
+	"aergo/branch/ancestry"
+	"aergo/ops/plumbing"
+	"aergo/repo/object"
+)
+
+// A Cut finds the boundary to which a history can be pruned.
+//
+// It keeps the invariant of a shallow clone: every way back from a root passes only whole blocks until it
+// meets the boundary. So an old block that a tag or a stash names joins the boundary, and keeps its state. A
+// cut only ever keeps more, so it can be made without the lock, and extended with it.
+type Cut struct {
+	repo        *plumbing.Repository
+	walker      *Walker
+	sinceMillis uint64
+	depth       uint64
+
+	old      map[object.Hash]bool // the repository's boundary
+	wanted   map[object.Hash]bool // blocks that stay whole, whatever their time
+	whole    map[object.Hash]bool
+	boundary map[object.Hash]bool
+}
+
+// NewCut returns a cut that keeps the blocks from a time on, and the last depth blocks of each branch, as a
+// clone of that depth does.
+func NewCut(r *plumbing.Repository, sinceMillis, depth uint64) (*Cut, error) {
+	chain, err := r.Chain()
+	if err != nil {
+		return nil, err
+	}
+	return &Cut{
+		repo: r, walker: &Walker{From: chain.Objects}, sinceMillis: sinceMillis, depth: max(depth, 1), old: r.Boundary(),
+		wanted: map[object.Hash]bool{}, whole: map[object.Hash]bool{}, boundary: map[object.Hash]bool{},
+	}, nil
+}
+
+// IsOutdated reports whether the repository's boundary has changed since NewCut.
+func (c *Cut) IsOutdated() bool { return !maps.Equal(c.old, c.repo.Boundary()) }
+
+// Boundary returns the new boundary.
+func (c *Cut) Boundary() map[object.Hash]bool { return c.boundary }
+
+// KeepHeads keeps the newest blocks of branches.
+func (c *Cut) KeepHeads(ctx context.Context, heads []object.Hash) error {
+	_, err := c.walker.Survey(ctx, heads, func(id object.Hash, distance uint64) (Extent, error) {
+		if distance >= c.depth || c.old[id] || c.whole[id] {
+			return ExtentStop, nil
+		}
+		c.wanted[id] = true
+		return ExtentSkip, nil
+	})
+	return err
+}
+
+// KeepMerge keeps all that a merge of source into target may read: the blocks that only one of the two has.
+// Their bases then lie on the boundary at least. If the target has all of the source, nothing is kept unless
+// both ways is set. It returns the number of blocks that are kept for this merge alone.
+func (c *Cut) KeepMerge(ctx context.Context, source, target object.Hash, bothWays bool) (held uint64, err error) {
+	chain := c.walker.Chain()
+	var heads [2]ancestry.Head
+	for i, id := range [...]object.Hash{source, target} {
+		if heads[i].Block, err = chain.Node(ctx, id); err != nil {
+			return 0, err
+		}
+	}
+	bases, ofSource, err := ancestry.Common(ctx, chain.Node, heads[1], heads[0])
+	if err != nil || len(bases) == 0 || len(ofSource) == 0 && !bothWays {
+		return 0, err
+	}
+	_, ofTarget, err := ancestry.Common(ctx, chain.Node, heads[0], heads[1])
+	if err != nil {
+		return 0, err
+	}
+
+	maps.Copy(ofSource, ofTarget)
+	for id, b := range ofSource {
+		if c.wanted[id] || b.TimeMillis >= c.sinceMillis {
+			continue
+		}
+		isHere, err := c.isStored(ctx, id)
+		if err != nil {
+			return 0, err
+		}
+		if isHere {
+			c.wanted[id] = true
+			held++
+		}
+	}
+
+	// After merges both ways there are several bases, and the merge compares them with each other.
+	for _, base := range bases[1:] {
+		more, err := c.KeepMerge(ctx, base.ID, bases[0].ID, true)
+		if err != nil {
+			return 0, err
+		}
+		held += more
+	}
+	return held, nil
+}
+
+// isStored reports whether a block still has its transactions.
+func (c *Cut) isStored(ctx context.Context, id object.Hash) (bool, error) {
+	if c.old == nil || c.old[id] {
+		return c.old == nil, nil
+	}
+	b, err := c.walker.Chain().Block(ctx, id)
+	if err != nil {
+		return false, err
+	}
+	return c.repo.Store.Has(ctx, b.Entries)
+}
+
+// Extend moves the boundary back as far as the repository's roots need, and the calls of KeepHeads and
+// KeepMerge. The operations that could be undone do not count.
+func (c *Cut) Extend(ctx context.Context) error {
+	roots, err := c.roots(ctx)
+	if err != nil {
+		return err
+	}
+
+	chain := c.walker.Chain()
+	s, err := c.walker.Survey(ctx, append(roots, slices.Collect(maps.Keys(c.boundary))...), func(id object.Hash, _ uint64) (Extent, error) {
+		if c.whole[id] {
+			return ExtentStop, nil
+		}
+		b, err := chain.Block(ctx, id)
+		if err != nil || c.old[id] || !c.keeps(b) {
+			return ExtentBoundary, err
+		}
+		return ExtentWhole, nil
+	})
+	if err != nil {
+		return err
+	}
+
+	for _, b := range s.Whole {
+		c.whole[b.ID] = true
+		delete(c.boundary, b.ID)
+	}
+	for _, b := range s.Boundary {
+		c.boundary[b.ID] = true
+	}
+	return nil
+}
+
+// keeps reports whether a block stays whole. A first block does: pruning it would free nothing.
+func (c *Cut) keeps(b branch.Block) bool {
+	return c.wanted[b.ID] || b.TimeMillis >= c.sinceMillis || b.Parent.IsZero()
+}
+
+// roots returns the blocks that refs, pools and the delegates' undecided trees name.
+func (c *Cut) roots(ctx context.Context) ([]object.Hash, error) {
+	roots := &Roots{}
+	if _, err := roots.AddRefs(ctx, c.repo, failOnFault); err != nil {
+		return nil, err
+	}
+	if err := roots.addPools(c.repo); err != nil {
+		return nil, err
+	}
+	for _, p := range roots.Pools {
+		if p.Contents.Pending != nil {
+			roots.Blocks = append(roots.Blocks, p.Contents.Pending.Base)
+		}
+	}
+
+	retained, err := NewestRetained(ctx, c.repo)
+	return slices.AppendSeq(roots.Blocks, maps.Values(retained)), err
+}
+
+// CountPruned returns the number of blocks that are whole now, and lie on or before the new boundary.
+func (c *Cut) CountPruned(ctx context.Context) (uint64, error) {
+	s, err := c.walker.Survey(ctx, slices.Collect(maps.Keys(c.boundary)), func(id object.Hash, _ uint64) (Extent, error) {
+		if c.whole[id] || c.old[id] {
+			return ExtentStop, nil
+		}
+		return ExtentWhole, nil
+	})
+	if err != nil {
+		return 0, err
+	}
+	return uint64(len(s.Whole)), nil
+}

@@ -1,0 +1,118 @@
+package store
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"aergo/repo/object"
+)
+
+// An Evacuation does the copying of a Compact in advance, in steps between which others may write.
+//
+// It copies the live objects of the packs that Compact would rewrite into new packs, and removes nothing. So
+// it needs no exact knowledge of what is live, and may end after any step. The Compact that follows keeps the
+// new packs, copies only the objects that have become live since, and removes the old packs.
+type Evacuation struct {
+	d *Disk
+	// packs are those that were sealed at the start, and are not done yet. The first is being copied if
+	// frames is not nil.
+	packs  []*pack
+	frames [][]uint16 // the positions of its live objects, by frame
+	next   int        // the first frame that is not copied yet
+}
+
+// Evacuate starts an Evacuation of the objects that are stored now. It has nothing to do in a store that
+// Compact rewrites about as quickly as one step takes.
+func (d *Disk) Evacuate() (*Evacuation, error) {
+	if err := d.refresh(); err != nil {
+		return nil, err
+	}
+	if _, err := d.checkIndexes(); err != nil {
+		return nil, err
+	}
+
+	d.mu.RLock()
+	defer d.mu.RUnlock()
+	e := &Evacuation{d: d}
+	total := int64(0)
+	for _, p := range d.packs {
+		if p.sealed {
+			e.packs = append(e.packs, p)
+			total += p.size
+		}
+	}
+	if total < d.opt.SealPackBytes {
+		e.packs = nil
+	}
+	return e, nil
+}
+
+// IsDone reports whether no step is left.
+func (e *Evacuation) IsDone() bool { return len(e.packs) == 0 }
+
+// Step fills one new pack with objects for which keep returns true. The caller must hold the repository's
+// lock.
+func (e *Evacuation) Step(ctx context.Context, keep func(object.Hash) bool) error {
+	w, err := e.d.begin(ctx, true)
+	if err != nil {
+		return err
+	}
+	if err = e.d.sealLast(); err == nil {
+		err = e.fill(ctx, w, e.d.withReplacements(keep))
+	}
+	if err == nil {
+		err = w.Commit(ctx)
+	}
+	if err != nil {
+		return errors.Join(fmt.Errorf("compact: %w", err), w.Rollback())
+	}
+	return nil
+}
+
+// fill copies frames until the new pack is no longer small, since Compact would copy a small pack again.
+func (e *Evacuation) fill(ctx context.Context, w *diskWriter, keep func(object.Hash) bool) error {
+	present := e.d.allPacks()
+	for ; len(e.packs) > 0; e.packs, e.frames, e.next = e.packs[1:], nil, 0 {
+		p := e.packs[0]
+		if !slices.Contains(present, p) { // another compaction has replaced it
+			continue
+		}
+		if e.frames == nil {
+			if allLive(p, nil, keep) && !e.d.wasCompressedFast(p) && !e.d.wasCompressedLightly(p) {
+				continue
+			}
+			e.frames = livePositions(p, keep)
+		}
+
+		for ; e.next < len(e.frames); e.next++ {
+			if w.appendedBytes() >= e.d.opt.SealPackBytes/2 {
+				return nil
+			}
+			if err := w.copyPositions(ctx, p, e.next, e.frames[e.next], false); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// appendedBytes returns the length of the pack that the writer appends to.
+func (w *diskWriter) appendedBytes() int64 {
+	w.outMu.Lock()
+	defer w.outMu.Unlock()
+	return w.out.offset
+}
+
+// sealLast seals the pack that still grows, so that another may follow it. The caller has begun a writer.
+func (d *Disk) sealLast() error {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if len(d.packs) == 0 {
+		return nil
+	}
+	last := d.packs[len(d.packs)-1]
+	last.seal()
+	return last.writeIndex(&d.dir)
+}

@@ -1,0 +1,204 @@
+package daemon
+
+import (
+	"errors"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"aergo/consensus/directory"
+	"aergo/internal/test/must"
+	"aergo/internal/test/repotest"
+	"aergo/net/rpc"
+	"aergo/net/transfer"
+	"aergo/ops/proposal"
+	"aergo/repo"
+	"aergo/repo/lock"
+	"aergo/server/audit"
+	"aergo/server/daemon/service"
+	"aergo/server/notify/outbox"
+	"aergo/server/retention"
+)
+
+func TestDeleteAndRenameByHTTP(t *testing.T) {
+	t.Parallel()
+	c := newCompany(t, nil)
+	ctx := t.Context()
+	c.init("other")
+	c.grant("shop", "role:leads", directory.Admin)
+	ben, lea, out := c.hire("ben", "finance"), c.hire("lea", "leads"), c.hire("out")
+	use := func(name string, fn func(r *repo.Repo)) {
+		must.Do(t, c.d.hosting.Use(ctx, name, func(r *repo.Repo) error { fn(r); return nil }))
+	}
+	use("shop", func(r *repo.Repo) {
+		repotest.CheckoutNew(t, r, "work")
+		repotest.Put(t, r, "proposed", "n", 1)
+		repotest.Checkout(t, r, "master")
+	})
+	type body = map[string]any
+
+	ben.Wants(400, "", shopAPI+"branch-rename", body{"name": "work"})
+	ben.Wants(200, "", shopAPI+"branch-rename", body{"name": "work", "to": "prices"})
+	ben.Wants(403, "administrator", shopAPI+"branch-delete", body{"name": "prices", "force": true})
+	ben.Wants(200, "", shopAPI+"proposals", body{"from": "prices"})
+	lea.Wants(409, "proposal 1 is open", shopAPI+"branch-delete", body{"name": "prices", "force": true})
+	lea.Wants(200, "", shopAPI+"protections", body{"branch": "master", "approvals": 1})
+
+	box := outbox.Open(FolderOf(c.root, outbox.Folder))
+	_, err := box.Change(ctx, "shop", func(s *outbox.State) error {
+		s.Genesis, s.LastHook = c.directory("shop").Genesis, 7
+		return nil
+	})
+	must.Do(t, err)
+	const rename, remove = "/api/v1/repository-rename", "/api/v1/repository-delete"
+	out.Wants(404, "no-repository", remove, body{"name": "shop"})
+	ben.Wants(403, "not an administrator", rename, body{"name": "shop", "to": "mine"})
+	lea.Wants(409, "protected", remove, body{"name": "shop"})
+	lea.Wants(409, "taken", rename, body{"name": "shop", "to": "other"})
+	lea.Wants(409, "taken", rename, body{"name": "shop", "to": "shop/inner"})
+	lea.Wants(400, "", rename, body{"name": "shop", "to": "../outside"})
+	lea.Wants(400, "", rename, body{"name": "shop"})
+	lea.Wants(200, "", rename, body{"name": "shop", "to": "team/store"})
+	ben.Wants(404, "", shopAPI+"rows?table=t", nil)
+	ben.Wants(200, "from shop", "/api/v1/repositories/team/store/-/rows?table=t", nil)
+	if s, err := box.Read("team/store"); err != nil || s.LastHook != 7 || s.Repository != "team/store" {
+		t.Errorf("the webhooks have not followed: %+v, %v", s, err)
+	}
+
+	wantAudit := func(want ...string) {
+		t.Helper()
+		trail, err := audit.Read(ctx, c.registry, c.d.hosting, audit.Filter{})
+		must.Do(t, err)
+		for _, each := range want {
+			if !slices.ContainsFunc(trail.Events, func(e audit.Event) bool { return strings.HasPrefix(e.Who+" "+e.Verb+": "+e.What, each) }) {
+				t.Errorf("the audit lacks %q: %v", each, trail.Events)
+			}
+		}
+	}
+	wantAudit("ben branch: branch work was deleted", "ben branch: branch prices was created")
+
+	use("team/store", func(r *repo.Repo) {
+		change, err := proposal.RuleChange(ctx, r.Inside(), proposal.RuleRequest{Branch: "master"})
+		must.Do(t, err)
+		_, err = r.ChangeDirectory(ctx, change)
+		must.Do(t, err)
+	})
+	lea.Wants(200, "", remove, body{"name": "team/store"})
+	if _, err := os.Stat(filepath.Join(c.root, "team")); !errors.Is(err, os.ErrNotExist) {
+		t.Errorf("the folder stays: %v", err)
+	}
+	wantAudit("lea rename: lea renamed the repository to team/store", "lea delete: lea deleted the repository")
+}
+
+func TestARepositoryInUseIsNotMoved(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	w.init("shop")
+	d := w.start(nil)
+	c, err := w.connect(d, "ada", "shop")
+	must.Do(t, err)
+
+	_, release, err := d.repositories.hold(t.Context(), "shop", func(*repo.Repo) error { return nil })
+	must.Do(t, err)
+	deleted := make(chan error)
+	go func() { deleted <- c.DeleteRepository(t.Context()) }()
+	must.Become(t, "new users are refused", func() bool {
+		return errors.Is(d.hosting.Use(t.Context(), "shop", func(*repo.Repo) error { return nil }), lock.ErrBusy)
+	})
+	_, err = d.repositories.folder("shop")
+	must.Do(t, err)
+
+	release()
+	must.Do(t, <-deleted)
+	if _, err := w.connect(d, "ada", "shop"); !errors.Is(err, repo.ErrNoRepository) {
+		t.Errorf("the deleted repository: %v", err)
+	}
+}
+
+func TestADaemonPrunes(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	w.init("shop")
+	w.init("archive/shop")
+	d := w.start(func(o *Options) {
+		s := service.Find[*retention.Service](o.Settings.Services)
+		s.Keep, s.Growth, s.Except = "2", "1KB", []string{"archive/*"}
+	})
+	isPruned := func(name string) bool { return strings.Contains(w.log.String(), "msg=pruned repository="+name) }
+
+	for _, name := range []string{"archive/shop", "shop"} {
+		r, err := w.clone(d, "ada", name)
+		must.Do(t, err)
+		for n := range 8 {
+			repotest.Put(t, r, "a", "n", n)
+			_, err := r.Push(t.Context(), repo.PushRequest{})
+			must.Do(t, err)
+		}
+	}
+	must.Become(t, "the daemon prunes", func() bool { return isPruned("shop") })
+	if isPruned("archive/shop") {
+		t.Error("an exception is pruned")
+	}
+
+	must.Become(t, "a clone of the pruned repository", func() bool { // which fails if the next pruning overtakes it
+		r, err := w.clone(d, "ada", "shop")
+		return err == nil && repotest.Sound(t, r).Beyond > 0
+	})
+}
+
+// Each node prunes to another boundary, so a merge block of one reads states that the others lack.
+func TestPrunedDelegates(t *testing.T) {
+	t.Parallel()
+	l := newLeague(t, 3)
+	ctx := t.Context()
+	l.together()
+	agree := func() {
+		for _, name := range l.names {
+			must.Become(t, "the same heads at "+name, func() bool { return l.heads(name) == l.heads("d0") })
+		}
+	}
+	at := func(name string) repo.API {
+		api, err := l.daemons[name].openForSocket(ctx, "stock", l.folder(name), rpc.Caller{Identity: "d0"}, rpc.Notes{})
+		must.Do(t, err)
+		t.Cleanup(func() { _ = api.Close() })
+		return api
+	}
+
+	stale, late := l.clone("d0", "d0"), l.clone("d0", "d1")
+	for range 3 {
+		l.push("d0")
+	}
+	agree()
+	for i, name := range l.names[1:] {
+		if p, err := at(name).Prune(ctx, repo.PruneRequest{Keep: repo.Retention{Commits: uint64(i + 1)}}); err != nil || p.Commits == 0 {
+			t.Fatalf("%s has pruned %+v, %v", name, p, err)
+		}
+	}
+
+	repotest.Put(t, stale, "row 1", "n", 2)
+	if p, err := stale.Push(ctx, repo.PushRequest{}); err != nil || len(p.Excluded) != 1 {
+		t.Fatalf("a conflict with pruned history: %+v, %v", p, err)
+	}
+	repotest.Put(t, late, "late", "n", 1)
+	_, err := late.Push(ctx, repo.PushRequest{Branch: "late"})
+	must.Do(t, err)
+	l.push(l.names...)
+
+	c, err := l.connect(l.daemons["d2"], "d0", "stock")
+	must.Do(t, err)
+	_, err = c.EditBranch(ctx, repo.BranchEdit{Branch: "late", NewName: "later"})
+	must.Do(t, err)
+	if err := transfer.Manager(c).DeleteRepository(ctx); !errors.Is(err, repo.ErrShared) {
+		t.Errorf("the deletion of a node: %v", err)
+	}
+
+	agree()
+	for _, name := range l.names {
+		_, err := at(name).Prune(ctx, repo.PruneRequest{Keep: repo.Retention{Commits: 1}})
+		must.Do(t, err)
+		repotest.Sound(t, at(name))
+	}
+	l.push(l.names...)
+}
