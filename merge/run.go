@@ -1,6 +1,7 @@
 package merge
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -33,6 +34,8 @@ type Request struct {
 	Signer  branch.Signer // signs the order, any batch of choices, and the block
 	Now     uint64        // milliseconds since the Unix epoch
 
+	// Orderer, if not nil, signs the order in place of Signer. It must be allowed to write on every branch.
+	Orderer    *branch.Signer
 	Extensions []object.Extension // added to the order
 	// Settled are schema fields that the caller will set after the merge, so their conflicts are ignored.
 	Settled map[SchemaField]bool
@@ -187,7 +190,7 @@ func (m *orderBuilder) seal(ctx context.Context, o *object.Order) (*Result, erro
 	o.Message = m.Message
 	o.TimeMillis = m.Now
 	o.Extensions = m.Extensions
-	order, err := branch.PutOrder(m.writer, o, m.Signer)
+	order, err := branch.PutOrder(m.writer, o, *cmp.Or(m.Orderer, &m.Signer))
 	if err != nil {
 		return nil, err
 	}

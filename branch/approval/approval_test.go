@@ -32,6 +32,7 @@ func office(t *testing.T) *directory.Directory {
 	finance := []string{"finance"}
 	for _, who := range []directory.Identity{
 		{Name: "ben"}, {Name: "cleo"}, {Name: "dan"}, {Name: "eve", Until: 1000}, {Name: "fay", Roles: finance}, {Name: "gus", Roles: finance},
+		{Name: "job", Roles: []string{"finance", directory.HolderPrefix + "ben"}},
 	} {
 		who.Kind, who.Key = directory.Client, keyOf(who.Name).Public()
 		changes = append(changes, directory.Change{Add: &who})
@@ -83,6 +84,9 @@ func TestWhoseApprovalsCount(t *testing.T) {
 	}{
 		{"a writer and the owner", "ben", "cleo ada", 2, nil, "2 of 2 approvals", true},
 		{"each person once", "ben", "cleo cleo", 2, nil, "1 of 2 approvals", false},
+		{"not who can sign as the author", "job", "ben", 1, nil, "0 of 1 approval", false},
+		{"not the author's program", "ben", "job", 1, finance, "0 of 1 approval, waiting for @finance", false},
+		{"a person and their program once", "cleo", "ben job", 2, finance, "1 of 2 approvals", false},
 		{"not the author", "ben", "ben", 1, nil, "0 of 1 approval", false},
 		{"not a reader, a stranger or who has left", "ben", "dan mallory eve", 1, nil, "0 of 1 approval", false},
 		{"a reader whom the rule asks for", "ben", "fay", 1, finance, "1 of 1 approval", true},

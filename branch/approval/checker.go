@@ -92,7 +92,7 @@ func (j Checker) checkMerge(
 		authors[i] = batch.Author.Key
 	}
 
-	tally := NewTally(cited, *rule, b.TimeMillis, authors)
+	tally := newValidatorsTally(cited, *rule, b.TimeMillis, authors)
 	for _, a := range approvals {
 		if (Subject{b.Lineage, b.Branch, b.Absorbed}).Verify(j.Keys, a) != nil {
 			return hint.With(

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"aergo/consensus/directory"
+	"aergo/repo/editions"
 )
 
 // Weight is Counts for an approval that counts, and otherwise the reason why it does not.
@@ -14,7 +15,7 @@ type Weight string
 // The weights. Their values are stable, since programs read them.
 const (
 	Counts     Weight = "counts"
-	Own        Weight = "own"         // the signer wrote some of the merged transactions
+	Own        Weight = "own"         // the signer wrote some of the merged transactions, or can sign as their author
 	Gone       Weight = "gone"        // the key is revoked, replaced or expired, or may not read
 	Unentitled Weight = "no-standing" // the signer may not write to the branch, and the rule does not name them
 )
@@ -31,19 +32,37 @@ type Tally struct {
 	directory *directory.Directory
 	rule      directory.Protection
 	atMillis  uint64
-	authors   map[string]bool
+	authors   map[string]bool // with their holders
+	approvers map[string]bool // those of Approved, with their holders
+	holders   func(name string) []string
 	from      map[string]int // approvals that count, by subject of the rule
 }
 
 // NewTally starts counting approvals for a merge, at the given time, of batches by the given authors. For an
 // unprotected branch, rule has only the branch's name.
+//
+// A program and the people who can sign as it count as one person. Otherwise an administrator could send work
+// with a program's token and approve it, or approve it twice.
 func NewTally(d *directory.Directory, rule directory.Protection, atMillis uint64, authors []directory.Key) *Tally {
+	return newTally(d, rule, atMillis, authors, d.Holders)
+}
+
+// newValidatorsTally is NewTally by the rules of the edition that made a Directory's block.
+func newValidatorsTally(d *directory.Directory, rule directory.Protection, atMillis uint64, authors []directory.Key) *Tally {
+	if editions.Of(d.MadeBy).CountsHolders {
+		return NewTally(d, rule, atMillis, authors)
+	}
+	return newTally(d, rule, atMillis, authors, func(name string) []string { return []string{name} })
+}
+
+func newTally(d *directory.Directory, rule directory.Protection, atMillis uint64, authors []directory.Key, holders func(string) []string) *Tally {
 	t := &Tally{
 		Needed: int(rule.Approvals), Lacking: slices.Clone(rule.From),
 		directory: d, rule: rule, atMillis: atMillis, authors: map[string]bool{}, from: map[string]int{},
+		approvers: map[string]bool{}, holders: holders,
 	}
 	for _, k := range authors {
-		t.authors[d.PersonOf(k)] = true
+		t.include(t.authors, d.PersonOf(k))
 	}
 
 	if t.Strangers = t.authors[""] && t.Needed > 0; t.Strangers {
@@ -52,12 +71,24 @@ func NewTally(d *directory.Directory, rule directory.Protection, atMillis uint64
 	return t
 }
 
+// include adds a person and their holders to a set.
+func (t *Tally) include(set map[string]bool, name string) {
+	for _, holder := range t.holders(name) {
+		set[holder] = true
+	}
+}
+
+// overlaps reports whether a set has a person or one of their holders.
+func (t *Tally) overlaps(set map[string]bool, name string) bool {
+	return slices.ContainsFunc(t.holders(name), func(holder string) bool { return set[holder] })
+}
+
 // Weigh returns the weight that an approval by k would have.
 func (t *Tally) Weigh(k directory.Key) Weight {
 	switch who := t.directory.Member(k, t.atMillis); {
 	case who == nil:
 		return Gone
-	case t.authors[who.Name]:
+	case t.overlaps(t.authors, who.Name):
 		return Own
 	case t.directory.Permission(k, t.rule.Branch, t.atMillis) < directory.Write && len(who.Among(t.rule.From)) == 0:
 		return Unentitled
@@ -72,9 +103,16 @@ func (t *Tally) Add(k directory.Key) Weight {
 		return weight
 	}
 
-	t.Approved = append(t.Approved, who.Name)
+	// A second approval from the same hands adds no person, but may be the first from a subject of the rule.
+	isRepeated := t.overlaps(t.approvers, who.Name)
+	if !isRepeated {
+		t.Approved = append(t.Approved, who.Name)
+		t.include(t.approvers, who.Name)
+	}
 	for _, subject := range who.Among(t.rule.From) {
-		t.from[subject]++
+		if !isRepeated || t.from[subject] == 0 {
+			t.from[subject]++
+		}
 	}
 	t.Lacking = slices.DeleteFunc(t.Lacking, func(subject string) bool {
 		return t.from[subject] > 1 || t.from[subject] == 1 && !(t.Strangers && strings.HasPrefix(subject, directory.RolePrefix))

@@ -1,6 +1,7 @@
 package split
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"io"
@@ -74,7 +75,7 @@ func (s *source) copyFile(ctx context.Context, file object.FileRef, to repo.API)
 	in, out := io.Pipe()
 	read := make(chan error)
 	go func() {
-		req := filetable.ReadRequest{SizeBytes: file.SizeBytes, Hash: file.Hash, Count: file.SizeBytes}
+		req := filetable.ReadRequest{SizeBytes: file.SizeBytes, Hash: file.Hash, Count: file.SizeBytes, PublicOnly: true}
 		err := s.api.ReadFile(ctx, req, func(part []byte) error {
 			_, err := out.Write(part)
 			return err
@@ -132,7 +133,12 @@ func copyPeople(ctx context.Context, old, now *repo.DirectoryInfo, to repo.API) 
 			changes = append(changes, directory.Change{Add: &i})
 		}
 	}
+	// An earlier release may have granted read on some branches, which shows all. A higher grant replaces it.
+	slices.SortStableFunc(old.Grants, func(a, b directory.Grant) int { return cmp.Compare(a.May, b.May) })
 	for _, g := range old.Grants {
+		if g.May == directory.Read {
+			g.Pattern = "*"
+		}
 		if is, isPerson := known[g.Subject]; is || !isPerson {
 			changes = append(changes, directory.Change{Grant: &g})
 		}

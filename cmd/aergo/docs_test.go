@@ -73,6 +73,7 @@ func shapes() map[string]any {
 		}{},
 		"file put, file rm, file cp": &files.ChangedJSON{},
 		"file ls":                    &files.FileJSON{},
+		"file check":                 &files.CheckedJSON{},
 		"file get":                   &files.WrittenJSON{},
 		"sql":                        &map[string]json.RawMessage{},
 		"sql that changes something": &shape.ExecuteResult{},

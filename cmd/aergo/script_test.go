@@ -80,6 +80,7 @@ func storyParams(t *testing.T, served bool) testscript.Params {
 			"aergo": cmdAergo, "exits": cmdExits, "keep": cmdKeep, "remember": cmdRemember,
 			"unchanged": cmdUnchanged, "hold": cmdHold, "release": cmdRelease,
 			"noise": cmdNoise, "serve": cmdServe, "local": cmdLocal, "port": cmdPort, "unserve": cmdUnserve, "throttle": cmdThrottle,
+			"has-content": cmdHasContent, "sign-text": cmdSignText,
 			"sheet": cmdSheet, "parts": cmdParts, "secret": cmdSecret, "holds": cmdHolds,
 			"keep-line": cmdKeepLine, "recipe": cmdRecipe, "jobs": cmdJobs, "accounted": cmdAccounted,
 			"certify": cmdCertify, "found": cmdFound, "await": cmdAwait, "visit": cmdVisit, "unpack": cmdUnpack,

@@ -1,7 +1,8 @@
--- {{name}}: a governor of a network, which says who makes blocks, whose submissions come first, and what may change.
+-- {{name}}: a governor of a network, which says who makes blocks, whose submissions come first, what may change,
+-- and who receives what.
 -- It counts once the delegates have voted for it: aergo network change --governor {{name}}
 --
--- Nodes ask may_sit, may_produce, priority and may_change. Each may be left out, and has 20,000 steps for an answer.
+-- Nodes ask may_sit, may_produce, priority, may_change and may_receive. Each may be left out, and has 20,000 steps.
 -- The other functions are for the chair: the person who sets the contract, until they appoint another.
 
 CREATE TABLE {{table}}_chair (id INTEGER PRIMARY KEY CHECK (id = 1), name TEXT NOT NULL) CLOSED;
@@ -13,6 +14,8 @@ CREATE TABLE {{table}}_turns (height INTEGER PRIMARY KEY, producer TEXT NOT NULL
 CREATE TABLE {{table}}_ranks (name TEXT PRIMARY KEY, level INTEGER NOT NULL) CLOSED;
 
 CREATE TABLE {{table}}_frozen (setting TEXT PRIMARY KEY) CLOSED;
+
+CREATE TABLE {{table}}_withheld (name TEXT, subject TEXT, PRIMARY KEY (name, subject)) CLOSED;
 
 -- given: setup() by ada
 CREATE UPGRADE FUNCTION setup() AS
@@ -43,6 +46,28 @@ END;
 -- case: may_change('seats', '9')  answers true
 CREATE FUNCTION may_change(which TEXT, proposed TEXT) RETURNS BOOLEAN AS
   RETURN proposed IS NOT NULL AND NOT EXISTS (SELECT 1 FROM {{table}}_frozen WHERE setting = which);
+END;
+
+-- Whether nodes send something to a person or server: 'blocks', or the private file with a hash.
+-- case: may_receive('ben', 'blocks')  answers true
+CREATE FUNCTION may_receive(who TEXT, what TEXT) RETURNS BOOLEAN AS
+  RETURN NOT EXISTS (SELECT 1 FROM {{table}}_withheld WHERE name = who AND subject = what);
+END;
+
+-- Withholds the blocks or a private file from somebody, or ends that.
+-- case: withhold('ben', 'blocks', true) by ada
+-- then: may_receive('ben', 'blocks')  answers false
+-- then: may_receive('cy', 'blocks')  answers true
+-- then: withhold('ben', 'blocks', false) by ada
+-- then: may_receive('ben', 'blocks')  answers true
+CREATE FUNCTION withhold(who TEXT, what TEXT, withheld BOOLEAN) AS
+  CALL checkChair();
+  REQUIRE withheld IS NOT NULL ELSE 'withheld is true or false';
+
+  DELETE FROM {{table}}_withheld WHERE name = who AND subject = what;
+  IF withheld THEN
+    INSERT INTO {{table}}_withheld (name, subject) VALUES (who, what);
+  END IF;
 END;
 
 -- Bars a candidate, or lifts the bar.

@@ -57,7 +57,8 @@ type Options struct {
 	Others func() []peer.ID
 	// Remote opens another node's copy of the repository. The Node closes it.
 	Remote func(ctx context.Context, at peer.ID) (repo.Remote, error)
-	// Governed is called after the final Directory has changed. It may be nil.
+	// Governed is called after the final Directory, or the servers that the governor excludes, have changed.
+	// It may be nil.
 	Governed func(ctx context.Context) error
 	// Clock returns the time; nil for the system's clock.
 	Clock func() time.Time
@@ -121,6 +122,7 @@ type Node struct {
 	// The following fields are accessed only by the worker.
 	sandbox      *statemachine.Sandbox
 	appliedTrees [2]*directorytree.Tree // accepted and final tree that the refs were last moved to
+	excluded     []key.Public           // servers that the governor excluded then
 	trust        lightclient.Trust      // verifies the next finality proof; zero for the founding delegates
 
 	remotes      remoteCache

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"slices"
 	"time"
 
 	"aergo/consensus"
@@ -263,8 +264,12 @@ func (n *Node) updateRefsTask(ctx context.Context) func() {
 	var accepted, final *directorytree.Tree
 	var done []*call
 	var unknown error
+	var excluded []key.Public
 	if n.awaitInLoop(ctx, func() {
 		n.refUpdateQueued = false
+		if c := n.final.charter; c != nil {
+			excluded = c.Excluded
+		}
 		accepted, final, done = n.head.tree, n.final.tree, n.calls.takeFinal()
 		unknown = n.final.checkDueAmendment()
 	}) != nil {
@@ -275,7 +280,8 @@ func (n *Node) updateRefsTask(ctx context.Context) func() {
 		if err := n.moveRefs(ctx, accepted, final); err != nil {
 			return func() { n.failure = err }
 		}
-		if n.appliedTrees[1] == nil || n.appliedTrees[1].Service != final.Service {
+		if n.appliedTrees[1] == nil || n.appliedTrees[1].Service != final.Service || !slices.Equal(n.excluded, excluded) {
+			n.excluded = excluded
 			if n.opts.Governed != nil {
 				if err := n.opts.Governed(ctx); err != nil {
 					return func() { n.failure = err }

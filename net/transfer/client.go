@@ -294,10 +294,14 @@ func (c *Client) Merge(ctx context.Context, from repo.Source, req repo.RemoteMer
 		if m.RemoteMerge, err = mergeFor(c.home.Version, req); err != nil {
 			return err
 		}
+		addressed, err := c.address(w, from)
+		if err != nil {
+			return err
+		}
 		if err := w.send(m); err != nil {
 			return err
 		}
-		out, err = expect[*mergeReply](c.serveObjects(ctx, w, from))
+		out, err = expect[*mergeReply](c.serveObjects(ctx, w, addressed))
 		return err
 	})
 	if err != nil {

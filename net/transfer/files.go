@@ -53,10 +53,14 @@ func (c *Client) TakeFiles(ctx context.Context, from repo.Source, branch ref.Nam
 			if c.home.Version < versionFiles {
 				return fmt.Errorf("%w: it uses protocol version %d", repo.ErrTakesNoFiles, c.home.Version)
 			}
+			addressed, err := c.address(w, from)
+			if err != nil {
+				return err
+			}
 			if err := w.send(&bring{branch, some}); err != nil {
 				return err
 			}
-			out, err = expect[*bringReply](c.serveObjects(ctx, w, from))
+			out, err = expect[*bringReply](c.serveObjects(ctx, w, addressed))
 			return err
 		})
 		if err == nil {

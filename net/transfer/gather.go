@@ -259,6 +259,12 @@ func (g *gatherer) expand(ctx context.Context, l link, data []byte) error {
 			g.bodies = append(g.bodies, l.hash)
 		}
 		return g.blobs(ctx, pieces)
+	case object.KindPrivate:
+		pieces, err := object.FileParts(data)
+		if err != nil {
+			return nil //nolint:nilerr // see above
+		}
+		return g.blobs(ctx, pieces)
 	case object.KindChunk:
 		values, err := object.NamedValues(data)
 		if err != nil {

@@ -73,6 +73,8 @@ const (
 	numberPrunedRefs = 25
 	numberManage     = 26
 	numberManaged    = 27
+	numberIdentify   = 28
+	numberIdentity   = 29
 )
 
 // message is one of the types below, in a pointer.
@@ -128,6 +130,10 @@ type keepAlive struct{}
 // kindOf returns an empty message of the number, nil if there is none.
 func kindOf(number uint64) message {
 	switch number {
+	case numberIdentify:
+		return &identify{}
+	case numberIdentity:
+		return &identity{}
 	case numberHello:
 		return &hello{}
 	case numberWelcome:

@@ -96,6 +96,8 @@ func samples() []message {
 		&create{Version: 7, Repository: "a", Empty: true},
 		&createReply{Failed: refusal{Code: CodeTaken, Text: "no"}},
 		&watch{Changes: 1 << 40},
+		&identify{},
+		&identity{Key: [32]byte{1}, Signature: [64]byte{2}},
 		&ancestor{Block: object.Hash{1}, Height: 1 << 40},
 		&prunedRefs{refs{repo.RemoteRefs{Head: ref.Head{Branch: "master"}, Boundary: []object.Hash{{1}, {2}}}}},
 		&manage{Action: renameBranch, Branch: "old", NewName: "new"},

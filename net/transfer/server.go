@@ -188,6 +188,8 @@ func (s *Server) converse(ctx context.Context, w *wire, peer string, report *Rep
 			if all, err = r.Refs(ctx); err == nil {
 				err = w.send(refsMessage(w.version, all))
 			}
+		case *identify:
+			err = s.identify(ctx, w, r)
 		case *attest:
 			err = s.attest(ctx, w, r, m)
 		case *watch:

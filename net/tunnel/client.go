@@ -144,7 +144,7 @@ func (c *Client) introduce(stream *Stream, protocol string) (answer reply, err e
 
 	hello := greeting{Protocol: protocol, Token: c.opts.Token}
 	if hello.Token == "" {
-		binding, err := stream.binding()
+		binding, err := stream.Binding()
 		if err != nil {
 			return reply{}, err
 		}

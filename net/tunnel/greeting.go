@@ -68,9 +68,9 @@ func (s *Stream) Reset() error {
 	return nil
 }
 
-// binding returns what a client signs. Both ends of one handshake have the same, and no other handshake has:
+// Binding returns what a client signs. Both ends of one handshake have the same, and no other handshake has:
 // a signature is of no use to an eavesdropper, or to a host that passes it on to another one.
-func (s *Stream) binding() (object.Hash, error) {
+func (s *Stream) Binding() (object.Hash, error) {
 	state := s.ConnectionState()
 	secret, err := state.ExportKeyingMaterial(string(domain), nil, object.HashSize)
 	if err != nil {

@@ -292,7 +292,7 @@ func (s *Server) identify(stream *Stream, hello greeting) (from key.Public, refu
 
 	from, badKey := key.ParsePublic(hello.Key)
 	signature, badSignature := key.SignatureFromBytes(hello.Signature)
-	binding, err := stream.binding()
+	binding, err := stream.Binding()
 	if cmp.Or(badKey, badSignature, err) != nil || key.Verify(from, domain, object.Hash{}, binding, signature) != nil {
 		return key.Public{}, refusedSignature
 	}

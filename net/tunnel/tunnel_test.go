@@ -249,7 +249,7 @@ func TestAProofHoldsForOneStream(t *testing.T) {
 		stream := &Stream{Conn: tls.Client(k.conn, innerClient()), raw: k.conn, leave: k.leave}
 		must.Do(t, stream.Handshake())
 		if signature == nil {
-			binding, err := stream.binding()
+			binding, err := stream.Binding()
 			must.Do(t, err)
 			made := ada.Sign(domain, object.Hash{}, binding)
 			signature = made[:]

@@ -11,6 +11,7 @@ import (
 	"aergo/internal/hint"
 	"aergo/ops/edit"
 	"aergo/ops/exchange"
+	"aergo/ops/governance"
 	"aergo/ops/plumbing"
 	"aergo/repo/editions"
 	"aergo/repo/object"
@@ -263,7 +264,12 @@ func CheckCanRead(ctx context.Context, r *plumbing.Repository, k directory.Key) 
 	if !d.MayRead(k, r.Now()) {
 		return plumbing.ErrNoRepository
 	}
-	return nil
+
+	mayReceive, err := governance.MayReceiveBlocks(ctx, r, d, k)
+	if err == nil && !mayReceive {
+		err = plumbing.ErrNoRepository
+	}
+	return err
 }
 
 // CheckCanPush returns nil if the holder of a key may push to a branch. Otherwise the error wraps

@@ -13,7 +13,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"slices"
 
 	"aergo/internal/problem"
@@ -26,6 +25,9 @@ import (
 // ErrNotHere says that a repository has the name of a file, but not its content.
 var ErrNotHere = problem.New("contents.not-here", "file contents are not in this repository")
 
+// ErrPrivate says that somebody may not have the content of a private file.
+var ErrPrivate = problem.New("contents.private", "the file is private")
+
 const (
 	cacheBytes = 16 << 20
 	// onceBytes is the amount after which a reader is expected to read the file to its end, once.
@@ -33,26 +35,6 @@ const (
 	// longBytes is the amount after which object stores are told to expect that.
 	longBytes = 32 << 20
 )
-
-// Copy writes length bytes of a file from an offset on, as far as it has them. The error wraps ErrNotHere if
-// they are not here.
-func Copy(ctx context.Context, r *plumbing.Repository, to io.Writer, ref object.FileRef, offset, length uint64) error {
-	disk, err := Open(r)
-	if err != nil {
-		return err
-	}
-	var from object.Getter = disk
-	if min(length, ref.SizeBytes) >= onceBytes {
-		ahead := newSequentialGetter(disk, length >= longBytes)
-		defer func() { _, _ = ahead.wait() }()
-		from = ahead
-	}
-	err = object.CopyFile(ctx, to, from, ref, offset, length)
-	if errors.Is(err, store.ErrNotFound) {
-		return fmt.Errorf("file %s: %w", ref.Hash.Short(), ErrNotHere)
-	}
-	return err
-}
 
 // PresenceFunc returns a function for many lookups, which says whether an object of a file is here now. If
 // the root of a file is here, all of it is. A volume that cannot be read counts as empty, if there is another
@@ -102,8 +84,23 @@ func walkParts(ctx context.Context, from object.Getter, ref object.BlobRef, done
 	return fn(ref.Hash)
 }
 
+// walkFile is walkParts for a whole file. The content of a private file belongs to it only if it is here.
+func (s *Volumes) walkFile(ctx context.Context, ref object.FileRef, done func(object.Hash) bool, fn func(object.Hash) error) error {
+	if err := walkParts(ctx, getterFunc(s.get), object.RootOf(ref), done, fn); err != nil {
+		return err
+	}
+	head, err := s.headOf(ctx, ref)
+	if head == nil {
+		return err
+	}
+	if top, err := s.topPieceOf(ctx, head); top == nil {
+		return err
+	}
+	return walkParts(ctx, getterFunc(s.get), object.RootOf(head.Content), done, fn)
+}
+
 // FindIncomplete returns the files of a set that are not complete here: true for those that are absent, false
-// for those that have lost a part.
+// for those that have lost a part. A private file is complete with its head alone.
 func FindIncomplete(ctx context.Context, r *plumbing.Repository, files Set) (map[object.FileRef]bool, error) {
 	disk, err := Open(r)
 	if err != nil {
@@ -123,7 +120,7 @@ func FindIncomplete(ctx context.Context, r *plumbing.Repository, files Set) (map
 			out[ref] = true
 			continue
 		}
-		err := walkParts(ctx, disk, object.RootOf(ref), func(h object.Hash) bool { return done[h] }, func(h object.Hash) error {
+		err := disk.walkFile(ctx, ref, func(h object.Hash) bool { return done[h] }, func(h object.Hash) error {
 			if !here(h) {
 				return store.ErrNotFound
 			}

@@ -235,7 +235,7 @@ func (s *Volumes) fill(ctx context.Context, v *volume, lock func(context.Context
 	var objects []piece
 	bytes := 0
 	for i, h := range missing {
-		data, err := s.Get(ctx, h)
+		data, err := s.get(ctx, h)
 		if err == nil {
 			objects, bytes = append(objects, piece{hash: h, data: data}), bytes+len(data)
 			copied++

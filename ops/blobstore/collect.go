@@ -74,7 +74,7 @@ func Collect(ctx context.Context, r *plumbing.Repository, live Set, others func(
 		return ok
 	}
 	for ref := range live {
-		err := walkParts(ctx, disk, object.RootOf(ref), kept, func(h object.Hash) error {
+		err := disk.walkFile(ctx, ref, kept, func(h object.Hash) error {
 			keep[h] = struct{}{}
 			return nil
 		})

@@ -64,7 +64,7 @@ func put(t *testing.T, r *plumbing.Repository, data []byte) object.FileRef {
 
 func read(t *testing.T, r *plumbing.Repository, ref object.FileRef) ([]byte, error) {
 	var out bytes.Buffer
-	err := blobstore.Copy(t.Context(), r, &out, ref, 0, ref.SizeBytes)
+	err := readerFor(t, r, "").Copy(t.Context(), &out, ref, 0, ref.SizeBytes)
 	return out.Bytes(), err
 }
 
@@ -104,7 +104,7 @@ func TestRangesEndWithTheFile(t *testing.T) {
 	ref := put(t, r, data)
 	for _, c := range [][2]uint64{{0, 1}, {5, severalPieces - 10}, {severalPieces - 3, 100}, {severalPieces, 1}} {
 		var got bytes.Buffer
-		must.Do(t, blobstore.Copy(t.Context(), r, &got, ref, c[0], c[1]))
+		must.Do(t, readerFor(t, r, "").Copy(t.Context(), &got, ref, c[0], c[1]))
 		if want := data[c[0]:min(c[0]+c[1], severalPieces)]; !bytes.Equal(got.Bytes(), want) {
 			t.Errorf("%d bytes from %d on: got %d, want %d", c[1], c[0], got.Len(), len(want))
 		}
@@ -271,4 +271,19 @@ func TestFetchRestoresALostPiece(t *testing.T) {
 	_, err = blobstore.Fetch(t.Context(), r, from, blobstore.SetOf(ref))
 	must.Do(t, err)
 	wantContent(t, r, ref, data)
+}
+
+func TestDeferredFilesKeepARepositoryIncomplete(t *testing.T) {
+	r := create(t, faultfs.New())
+	searched := blobstore.WithDeferred(r, nil)
+	must.Do(t, blobstore.Defer(r, []object.FileRef{{SizeBytes: 1}}))
+	must.Do(t, blobstore.Settle(r, searched))
+	if !blobstore.IsIncomplete(r) {
+		t.Error("a search that began before the file was deferred has completed the repository")
+	}
+
+	must.Do(t, blobstore.Settle(r, blobstore.WithDeferred(r, nil)))
+	if blobstore.IsIncomplete(r) {
+		t.Error("it is still incomplete")
+	}
 }

@@ -4,20 +4,48 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
+	"maps"
 	"slices"
 
 	"aergo/internal/problem"
 	"aergo/ops/exchange"
 	"aergo/ops/plumbing"
+	"aergo/repo/editions"
 	"aergo/repo/object"
 	"aergo/repo/store"
 )
 
 // Fetch gets the contents of files from another repository, and returns the files that it does not have. It
 // asks only for what is missing, so after an interruption the same call resumes. The caller does not hold the
-// lock.
+// lock. Of a private file it gets only the head.
 func Fetch(ctx context.Context, r *plumbing.Repository, from exchange.Source, files Set) (missing []object.FileRef, err error) {
+	return fetch(ctx, r, from, files, nil)
+}
+
+// FetchPrivate is Fetch for the contents of the private files in a set whose heads are here. The gate stands
+// for this repository. The other one decides for itself, and a content that it withholds counts as missing.
+func FetchPrivate(ctx context.Context, r *plumbing.Repository, from exchange.Source, files Set, gate Gate) ([]object.FileRef, error) {
+	lacking, err := FindLackingPrivate(ctx, r, files, gate)
+	if err != nil {
+		return nil, err
+	}
+	contents, heads := Set{}, map[object.FileRef]*object.PrivateHead{}
+	for _, head := range lacking {
+		contents[head.Content] = struct{}{}
+		heads[head.Content] = head
+	}
+
+	missing, err := fetch(ctx, r, from, contents, heads)
+	for i, content := range missing {
+		missing[i] = heads[content].Ref()
+	}
+	return missing, err
+}
+
+// fetch gets public files, or else the contents of private files, for which heads has the heads.
+func fetch(
+	ctx context.Context, r *plumbing.Repository, from exchange.Source, files Set, heads map[object.FileRef]*object.PrivateHead,
+) (missing []object.FileRef, err error) {
 	if len(files) == 0 {
 		return nil, nil
 	}
@@ -30,12 +58,12 @@ func Fetch(ctx context.Context, r *plumbing.Repository, from exchange.Source, fi
 		return nil, err
 	}
 	defer w.Close()
-	f := fetchJob{ctx: ctx, repo: r, from: from, writer: w, here: here, came: map[object.Hash]struct{}{}}
+	f := fetchJob{ctx: ctx, repo: r, from: from, writer: w, here: here, came: map[object.Hash]struct{}{}, heads: heads}
 	lacking, err := FindIncomplete(ctx, r, files)
 	if err != nil {
 		return nil, err
 	}
-	if err := checkQuota(r, lacking); err != nil {
+	if err := f.checkQuota(lacking); err != nil {
 		return nil, err
 	}
 	for ref, whole := range lacking {
@@ -52,18 +80,35 @@ func Fetch(ctx context.Context, r *plumbing.Repository, from exchange.Source, fi
 }
 
 // checkQuota fails if the files would exceed the repository's quota. It runs before any of them is
-// transferred.
-func checkQuota(r *plumbing.Repository, files map[object.FileRef]bool) error {
+// transferred. Only the root of a file shows that it is private, and so takes no more than its head: the roots
+// of large files are read before they are refused.
+func (f *fetchJob) checkQuota(files map[object.FileRef]bool) error {
 	if len(files) == 0 {
 		return nil
 	}
+	full := f.repo.CheckQuota(totalBytes(files))
+	if full == nil || !editions.Of(f.repo.Config().Edition).PrivateFiles {
+		return full
+	}
 
+	public := maps.Clone(files)
+	maps.DeleteFunc(public, func(ref object.FileRef, _ bool) bool {
+		if ref.SizeBytes <= object.MaxSizeBytes {
+			return false
+		}
+		root, err := f.from.Get(f.ctx, ref.Hash)
+		return err == nil && object.IsPrivateHead(root)
+	})
+	return f.repo.CheckQuota(totalBytes(public))
+}
+
+func totalBytes(files map[object.FileRef]bool) int64 {
 	const most = 1 << 61 // others have stated the sizes
 	var sum uint64
 	for ref := range files {
 		sum = min(sum+min(ref.SizeBytes, most), most)
 	}
-	return r.CheckQuota(int64(sum))
+	return int64(sum)
 }
 
 // groupBytes is how much is requested together.
@@ -81,6 +126,9 @@ type fetchJob struct {
 	total   uint64
 	missing []object.FileRef
 	deep    bool // some files have lost a part: that a node is here does not say that all below it is
+
+	heads   map[object.FileRef]*object.PrivateHead // by their contents; nil if the files are public
+	readers string                                 // of the content that is being fetched; empty if it is public
 }
 
 func (f *fetchJob) has(h object.Hash) bool {
@@ -102,6 +150,9 @@ func (f *fetchJob) fetchGroup() error {
 	}
 	return f.withPrefetch(small, func() error {
 		for _, ref := range group {
+			if head := f.heads[ref]; head != nil {
+				f.readers = head.Readers
+			}
 			err := f.fetchPart(object.RootOf(ref))
 			if errors.Is(err, store.ErrNotFound) || plumbing.IsLacking(err) {
 				f.missing = append(f.missing, ref)
@@ -148,6 +199,9 @@ func (f *fetchJob) fetchPart(ref object.BlobRef) error {
 	if err != nil {
 		return err
 	}
+	if readersOf(data) != f.readers { // somebody's row or head claims a piece that is not for this repository
+		return store.ErrNotFound
+	}
 	if err := f.fetchParts(children); err != nil {
 		return err
 	}
@@ -157,6 +211,18 @@ func (f *fetchJob) fetchPart(ref object.BlobRef) error {
 	}
 	f.came[ref.Hash] = struct{}{}
 	return f.writer.Put(ref.Hash, slices.Clone(data))
+}
+
+// readersOf returns the readers of a piece of a private file, and "" for any other object.
+func readersOf(data []byte) string {
+	if !object.IsPrivatePiece(data) {
+		return ""
+	}
+	p, err := object.DecodePrivatePiece(data)
+	if err != nil {
+		return ""
+	}
+	return p.Readers
 }
 
 // fetchParts takes what a node names, as much at a time as a group has.
@@ -185,29 +251,4 @@ func (f *fetchJob) fetchParts(children []object.BlobRef) error {
 		children = children[n:]
 	}
 	return nil
-}
-
-// incompleteFile exists while the repository names files whose contents have yet to be fetched, as after a
-// clone.
-const incompleteFile = plumbing.ContentsFolder + "/incomplete"
-
-// IsIncomplete reports whether file contents have yet to be fetched.
-func IsIncomplete(r *plumbing.Repository) bool {
-	_, err := r.FS.Stat(incompleteFile)
-	return err == nil
-}
-
-// SetIncomplete notes whether file contents have yet to be fetched.
-func SetIncomplete(r *plumbing.Repository, yes bool) error {
-	if !yes {
-		return plumbing.Ignore(r.FS.Remove(incompleteFile), os.ErrNotExist)
-	}
-	if err := r.FS.MkdirAll(plumbing.ContentsFolder, 0o755); err != nil {
-		return err
-	}
-	f, err := r.FS.Create(incompleteFile)
-	if err != nil {
-		return err
-	}
-	return f.Close()
 }

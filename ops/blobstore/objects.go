@@ -19,6 +19,9 @@ import (
 // objectStore holds the objects of a repository. All are in its packs, except long values that were moved to
 // the volumes: those are looked for there, and only when the packs lack them. Each, Prefix and the methods
 // that change the packs ignore the volumes.
+//
+// It never finds the objects of private files. Otherwise a writer could name a piece as a long value, and
+// have it sent to everybody.
 type objectStore struct {
 	*store.Disk
 	repo *plumbing.Repository // with settings of its own, since any process may change where values are kept
@@ -93,11 +96,18 @@ func (o *objectStore) volumes(fresh bool) (*searchedVolumes, error) {
 	next := &searchedVolumes{Volumes: found, locations: all}
 	for _, v := range found.all {
 		if has, err := v.disk.Holds(); err == nil { // else it is asked for each object
-			next.holds = append(next.holds, has)
+			next.holds = append(next.holds, func(h object.Hash) bool { return has(h) && isPublicIn(v.disk, h) })
 		}
 	}
 	o.now.Store(next)
 	return next, nil
+}
+
+// isPublicIn reports whether a store has an object that is not part of a private file. It reads only the
+// index.
+func isPublicIn(disk *store.Disk, h object.Hash) bool {
+	info, err := disk.Stat(context.Background(), h)
+	return err == nil && info.Kind != object.KindPrivate
 }
 
 // offline returns the locations of volumes that are not there.
@@ -119,7 +129,7 @@ func readWithFallback[T any](
 		return out, failed
 	}
 	known := o.hasCached(h)
-	if out, err = readFromVolumes(o, failed, sure, read); err == nil || !known || !errors.Is(err, store.ErrNotFound) {
+	if out, err = readFromVolumes(o, h, failed, sure, read); err == nil || !known || !errors.Is(err, store.ErrNotFound) {
 		return out, err
 	}
 	o.now.Store(nil) // another process has moved it back to the packs, whose files were not looked at
@@ -130,7 +140,7 @@ func readWithFallback[T any](
 }
 
 // readFromVolumes reads from the volumes what the packs lack. missing is their error.
-func readFromVolumes[T any](o *objectStore, missing error, sure bool, read func(disk *store.Disk) (T, error)) (T, error) {
+func readFromVolumes[T any](o *objectStore, h object.Hash, missing error, sure bool, read func(disk *store.Disk) (T, error)) (T, error) {
 	var none T
 	for fresh := o.now.Load() == nil; ; fresh = true {
 		in, err := o.volumes(fresh)
@@ -140,7 +150,13 @@ func readFromVolumes[T any](o *objectStore, missing error, sure bool, read func(
 		if in == nil {
 			return none, missing
 		}
-		out, err := readFirst(in.Volumes, read)
+		out, err := readFirst(in.Volumes, func(disk *store.Disk) (T, error) {
+			out, err := read(disk)
+			if err == nil && !isPublicIn(disk, h) {
+				return none, missing
+			}
+			return out, err
+		})
 		if err == nil {
 			return out, nil
 		}
@@ -259,7 +275,17 @@ func (o *objectStore) Frames(ctx context.Context, wanted func(object.Hash) bool,
 	for _, v := range in.online() {
 		var failed error
 		before := had
-		err := v.disk.Frames(ctx, func(h object.Hash) bool { return wanted(h) && !before(h) }, func(frame []byte) error {
+		private := map[object.Hash]bool{}
+		err := v.disk.Each(ctx, func(i store.Info) error {
+			if i.Kind == object.KindPrivate {
+				private[i.Hash] = true
+			}
+			return nil
+		})
+		if err != nil {
+			continue
+		}
+		err = v.disk.Frames(ctx, func(h object.Hash) bool { return wanted(h) && !before(h) && !private[h] }, func(frame []byte) error {
 			failed = fn(frame)
 			return failed
 		})

@@ -60,7 +60,7 @@ func (c *valueCopier) copyObject(h object.Hash) error {
 			return err
 		}
 	}
-	switch _, err := c.to.Get(c.ctx, h); {
+	switch _, err := c.to.get(c.ctx, h); {
 	case err == nil: // an earlier command was stopped, or a file holds the same
 		c.taken[h] = true
 		return nil

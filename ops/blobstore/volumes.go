@@ -241,8 +241,8 @@ func (v *volume) atomically(ctx context.Context, fn func() error) error {
 	return err
 }
 
-// Get implements object.Getter: what one volume lacks, or has damaged, another one may have.
-func (s *Volumes) Get(ctx context.Context, h object.Hash) ([]byte, error) {
+// get returns an object from any volume that has it intact. Other packages read through a Reader.
+func (s *Volumes) get(ctx context.Context, h object.Hash) ([]byte, error) {
 	return readFirst(s, func(disk *store.Disk) ([]byte, error) { return disk.Get(ctx, h) })
 }
 
@@ -371,7 +371,11 @@ func (v *volume) write(ctx context.Context, objects iter.Seq[piece]) error {
 	}
 	var last object.Hash
 	for o := range objects {
-		if err = to.Put(object.KindBlob, o.hash, o.data); err != nil {
+		kind := object.KindBlob
+		if object.IsPrivateHead(o.data) || object.IsPrivatePiece(o.data) {
+			kind = object.KindPrivate
+		}
+		if err = to.Put(kind, o.hash, o.data); err != nil {
 			break
 		}
 		last = o.hash

@@ -53,12 +53,19 @@ func (w *Writer) Put(h object.Hash, data []byte) error {
 
 // Store cuts a file and stores it.
 func (w *Writer) Store(from io.Reader) (object.FileRef, error) {
-	return w.cutter.Cut(from, func(h object.Hash, data []byte) error {
-		if err := w.repo.CheckQuota(int64(w.bytes + len(data))); err != nil {
-			return err
-		}
-		return w.Put(h, data)
-	})
+	return w.cutter.Cut(from, w.putWithinQuota)
+}
+
+// StorePrivate is Store for a private file.
+func (w *Writer) StorePrivate(from io.Reader, label object.Label) (object.FileRef, error) {
+	return w.cutter.CutPrivate(from, label, w.putWithinQuota)
+}
+
+func (w *Writer) putWithinQuota(h object.Hash, data []byte) error {
+	if err := w.repo.CheckQuota(int64(w.bytes + len(data))); err != nil {
+		return err
+	}
+	return w.Put(h, data)
 }
 
 // Flush returns when all that was put is durable.

@@ -36,6 +36,9 @@ type MergeRequest struct {
 	Strict  bool // fail with ErrConflict if a transaction that the merge brings stays unresolved
 	// IsPushed is set by package remote if another repository has pushed the source.
 	IsPushed bool `json:"-"`
+	// Orderer, if not nil, signs the order to merge in place of the key that seals the block. It must be
+	// allowed to write on every branch.
+	Orderer *branch.Signer `json:"-"`
 	// Approvals are the approvals of the source's head, which the merge block will carry. A protected branch
 	// requires them.
 	Approvals []approval.Approval `json:",omitempty"`
@@ -361,6 +364,7 @@ func (m *mergeJob) replay(ctx context.Context) (*merge.Result, error) {
 	}
 
 	order := merge.Request{Branch: m.target.ID, Mode: m.Mode, Message: m.Message, Signer: signer, Now: m.repo.Now()}
+	order.Orderer = m.Orderer
 	order.Extensions = approval.Extensions(m.Approvals)
 	order.Settled = m.resolvedFields
 	order.IsProtected = plumbing.CheckUnprotected(m.ledger.Directory, m.target) != nil

@@ -23,6 +23,9 @@ type PutRequest struct {
 	// Mirror, if not nil, is a folder, or "" for the whole table, whose files are removed unless the stream
 	// has them.
 	Mirror *string
+	// Readers makes the files private. It lists names, @TEAM and contract:NAME/TOPIC with commas, or is "anyone".
+	// If it is empty, each file gets the readers of the file that it replaces.
+	Readers string
 }
 
 // ChangeResult describes the result of a change to files.
@@ -31,6 +34,24 @@ type ChangeResult struct {
 	Files     uint64 // that came
 	SizeBytes uint64 // of them
 	Removed   uint64
+	Private   uint64 // of the files
+	Readers   string // of these, if all have the same
+}
+
+// count counts a file that came.
+func (c *ChangeResult) count(f *File) {
+	c.Files++
+	c.SizeBytes += f.SizeBytes
+	if f.Readers == "" {
+		return
+	}
+
+	c.Private++
+	if c.Private == 1 {
+		c.Readers = f.Readers
+	} else if c.Readers != f.Readers {
+		c.Readers = ""
+	}
 }
 
 // PutFiles stores the files of a stream written by a Packer, and adds a pending transaction for each that is
@@ -41,7 +62,7 @@ func (v Verbs) PutFiles(ctx context.Context, in io.Reader, req PutRequest) (Chan
 	if err != nil {
 		return out, err
 	}
-	w, err := blobstore.NewWriter(ctx, v.in)
+	w, err := newContentWriter(ctx, v.in, name, "", req.Readers)
 	if err != nil {
 		return out, err
 	}
@@ -56,15 +77,15 @@ func (v Verbs) PutFiles(ctx context.Context, in io.Reader, req PutRequest) (Chan
 			return fmt.Errorf("%w: %s is given twice", ErrPath, h.Path)
 		}
 		came[h.Path] = true
-		ref, err := w.Store(&progressReader{from: from, report: func(n uint64) {
+		f := &File{Path: h.Path, Type: h.Type, Executable: h.Executable}
+		err := w.store(ctx, f, &progressReader{from: from, report: func(n uint64) {
 			v.in.Opts.Progress(plumbing.Progress{Phase: "storing files", Done: (out.SizeBytes + n) >> 20})
 		}})
 		if err != nil {
 			return fmt.Errorf("%s: %w", h.Path, err)
 		}
-		out.Files++
-		out.SizeBytes += ref.SizeBytes
-		row, err := there.editFor(&File{Path: h.Path, SizeBytes: ref.SizeBytes, Hash: ref.Hash, Type: h.Type, Executable: h.Executable})
+		out.count(f)
+		row, err := there.editFor(f)
 		edits.rows = append(edits.rows, row)
 		return err
 	})
@@ -158,9 +179,12 @@ type CopyRequest struct {
 	From  string // a file, or a folder with all that is in it
 	To    string // the path that it gets; a file goes into it if it is a folder or ends in a slash
 	At    string // the revision to copy from; empty for what is pending
+	// Readers are those of the copies, as in a PutRequest. If it is empty, they have the originals' readers.
+	Readers string
 }
 
-// CopyFiles adds pending transactions that copy files. The copies share their content with the originals.
+// CopyFiles adds pending transactions that copy files. The copies share their content with the originals,
+// unless they get other readers.
 func (v Verbs) CopyFiles(ctx context.Context, req CopyRequest) (ChangeResult, error) {
 	var out ChangeResult
 	name, there, err := tableAt(ctx, v.in, req.Table, "")
@@ -181,27 +205,52 @@ func (v Verbs) CopyFiles(ctx context.Context, req CopyRequest) (ChangeResult, er
 			return out, err
 		}
 	}
-	edits := rowEdits{table: name}
+	var copies []File
 	err = eachFile(ctx, v.in, ListRequest{Table: name, Path: from, At: req.At}, nil, func(f File) error {
 		if into && f.Path == from {
 			f.Path = path.Join(to, path.Base(from))
 		} else {
 			f.Path = to + strings.TrimPrefix(f.Path, from)
 		}
-		if err := CheckPath(f.Path); err != nil {
-			return err
-		}
-		out.Files++
-		out.SizeBytes += f.SizeBytes
-		row, err := there.editFor(&f)
-		edits.rows = append(edits.rows, row)
-		return err
+		copies = append(copies, f)
+		return CheckPath(f.Path)
 	})
+	edits := rowEdits{table: name}
+	if err == nil && req.Readers != "" {
+		edits.check, err = v.storeForReaders(ctx, name, copies, req.Readers)
+	}
 	if err != nil {
 		return out, err
 	}
+
+	for i := range copies {
+		out.count(&copies[i])
+		row, err := there.editFor(&copies[i])
+		if err != nil {
+			return out, err
+		}
+		edits.rows = append(edits.rows, row)
+	}
 	out.Prepared, err = editRows(ctx, v.in, "file cp", edits)
 	return out, err
+}
+
+// storeForReaders stores the contents of files again for other readers, and updates the files. It returns
+// the writer's Check.
+func (v Verbs) storeForReaders(ctx context.Context, tableName string, files []File, typed string) (check func() error, err error) {
+	w, err := newContentWriter(ctx, v.in, tableName, "", typed)
+	if err != nil {
+		return nil, err
+	}
+	defer w.Close()
+
+	for i := range files {
+		f := &files[i]
+		if err := w.withContent(ctx, f.Ref(), func(from io.Reader) error { return w.store(ctx, f, from) }); err != nil {
+			return nil, fmt.Errorf("%s: %w", f.Path, err)
+		}
+	}
+	return w.Check, w.Flush()
 }
 
 // tableAt returns the name of a table, and the columns that it has at a revision or would be created with.

@@ -115,6 +115,12 @@ type File struct {
 	Type       string // media type; empty if it is not known
 	Executable bool
 	Here       bool // whether what it holds is here, as far as it was asked for
+
+	// The rest is set for a private file, if Here was asked for.
+
+	Readers  string // separated by commas
+	Withheld bool   // the caller may not read it, so Here is false
+	Salt     string // in hexadecimal digits, if Here is true; anybody who has it can check a copy against Hash
 }
 
 // Ref names what the file holds.

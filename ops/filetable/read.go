@@ -2,14 +2,17 @@ package filetable
 
 import (
 	"context"
+	"encoding/hex"
 	"errors"
 	"fmt"
 	"path"
 	"strings"
 
+	"aergo/internal/hint"
 	"aergo/ops/blobstore"
 	"aergo/ops/plumbing"
 	"aergo/ops/query"
+	"aergo/ops/readers"
 	"aergo/repo/object"
 	rowkey "aergo/repo/state/key"
 )
@@ -26,18 +29,37 @@ type ListRequest struct {
 // List calls fn for files in the order of their paths. It fails with ErrNoFile if req.Path is set and matches
 // none.
 func List(ctx context.Context, r *plumbing.Repository, req ListRequest, fn func(File) error) error {
-	here := func(object.Hash) bool { return false }
-	if req.Here {
-		var err error
-		if here, err = blobstore.PresenceFunc(r); err != nil {
-			return err
-		}
-	}
 	if req.Table == "" {
 		req.Table = DefaultTable
 	}
+	if !req.Here {
+		return eachNamed(ctx, r, req, fn)
+	}
+
+	here, err := blobstore.PresenceFunc(r)
+	if err != nil {
+		return err
+	}
+	stored, err := blobstore.NewReader(r, readers.CallerGate(ctx, r))
+	if err != nil {
+		return err
+	}
 	return eachNamed(ctx, r, req, func(f File) error {
 		f.Here = here(f.Hash)
+		if !f.Here {
+			return fn(f)
+		}
+
+		privacy, err := stored.Describe(ctx, f.Ref())
+		if err != nil {
+			return fmt.Errorf("%s: %w", f.Path, err)
+		}
+		f.Readers = privacy.Readers
+		f.Withheld = privacy.IsWithheld
+		f.Here = privacy.Readers == "" || privacy.IsHere
+		if privacy.IsHere {
+			f.Salt = hex.EncodeToString(privacy.Salt[:])
+		}
 		return fn(f)
 	})
 }
@@ -145,13 +167,26 @@ type ReadRequest struct {
 	Hash      object.Hash
 	From      uint64 // the first byte
 	Count     uint64 // of bytes; what the file does not have does not come
+	// PublicOnly refuses a private file, for a caller that passes the content on to others.
+	PublicOnly bool
 }
 
 // ReadFile calls fn with a file's content, in parts. The error wraps blobstore.ErrNotHere if this clone lacks
-// the content.
+// the content, and blobstore.ErrPrivate if the caller is not among its readers.
 func (v Verbs) ReadFile(ctx context.Context, req ReadRequest, fn func(part []byte) error) error {
 	ref := object.FileRef{SizeBytes: req.SizeBytes, Hash: req.Hash}
-	return blobstore.Copy(ctx, v.in, partWriter(fn), ref, req.From, req.Count)
+	gate := readers.CallerGate(ctx, v.in)
+	if req.PublicOnly {
+		gate = func(context.Context, blobstore.PrivateFile) error {
+			return hint.With(fmt.Errorf("file %s: %w", ref.Hash.Short(), blobstore.ErrPrivate),
+				"a private file cannot be copied to another ledger; remove it here with aergo file rm, and store it there with aergo file put")
+		}
+	}
+	stored, err := blobstore.NewReader(v.in, gate)
+	if err != nil {
+		return err
+	}
+	return stored.Copy(ctx, partWriter(fn), ref, req.From, req.Count)
 }
 
 // partWriter is a function as an io.Writer.

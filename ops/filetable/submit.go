@@ -2,6 +2,7 @@ package filetable
 
 import (
 	"context"
+	"io"
 
 	"aergo/ops/plumbing"
 	"aergo/ops/query"
@@ -13,6 +14,21 @@ type Placement struct {
 	File  File
 	Table string // empty for DefaultTable
 	IsNew bool   // it fails with table.ErrRowExists where there is a file of that path
+}
+
+// Store stores the content for the file's path as of a revision, and sets the file's hash, size and readers.
+// readers is as in a PutRequest.
+func (p *Placement) Store(ctx context.Context, r *plumbing.Repository, at, readers string, from io.Reader) error {
+	w, err := newContentWriter(ctx, r, p.Table, at, readers)
+	if err != nil {
+		return err
+	}
+	defer w.Close()
+
+	if err := w.store(ctx, &p.File, from); err != nil {
+		return err
+	}
+	return w.Flush()
 }
 
 // Transactions returns the transactions that put a file into a table as of a revision, for the caller to

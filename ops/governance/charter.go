@@ -1,6 +1,6 @@
 // Package governance computes the rules for a network's next block: who can be elected, who may extend the
-// default branch, whose submissions have priority, and which amendment is due. It reads them from the
-// Directory and from the contract that the Directory names as governor.
+// default branch, whose submissions have priority, which amendment is due, and who receives what. It reads
+// them from the Directory and from the contract that the Directory names as governor.
 //
 // The result depends only on two blocks, the heads of the Directory and of the default branch, so all nodes
 // agree on it whatever their consensus engine. If the contract fails to answer, the network continues as if
@@ -39,6 +39,8 @@ type Charter struct {
 	Unknown error
 	// Denied are the candidates whom the governor does not let be elected.
 	Denied []key.Public
+	// Excluded are the servers to which the governor lets no blocks be sent.
+	Excluded []key.Public
 	// Notices are warnings for people: the governor gives no answer, or an adopted amendment is held up.
 	Notices []string
 	// Producers names the delegates that may make the next block of the default branch; nil if all with a
@@ -105,7 +107,7 @@ func readCharter(ctx context.Context, r *plumbing.Repository, service, head obje
 
 // recordNoAnswer notes an error by which the governor gives no answer, and returns any other.
 func (c *Charter) recordNoAnswer(err error) error {
-	if !errors.Is(err, errNoAnswer) {
+	if !errors.Is(err, ErrNoAnswer) {
 		return err
 	}
 	notice := fmt.Sprintf("the governing contract %s failed, so the network continues without it: %v", c.Directory.Network().Governor, err)
@@ -136,6 +138,10 @@ func (c *Charter) askGovernor(ctx context.Context, height uint64) error {
 	}
 	if len(producers) < len(c.seated) {
 		c.Producers = namesOf(producers)
+	}
+
+	if err := c.findExcluded(ctx); err != nil {
+		return err
 	}
 
 	_, err = c.governor.priority(ctx, c.Directory.Owner.Name)
@@ -213,13 +219,13 @@ func (c *Charter) MayProduce(ctx context.Context, k directory.Key, height uint64
 	}
 	allowed, err := c.producers(ctx, height)
 	if err != nil {
-		return plumbing.Ignore(err, errNoAnswer)
+		return plumbing.Ignore(err, ErrNoAnswer)
 	}
 
 	// A delegate that is about to lose its seat, or has resigned, may still have a turn.
 	who, _ := c.Directory.Record(k)
 	if may, err := c.governor.callBool(ctx, mayProduce, encodeText(who.Identity), encodeUint(height)); may {
-		return plumbing.Ignore(err, errNoAnswer)
+		return plumbing.Ignore(err, ErrNoAnswer)
 	}
 	return deniedError{c.governor.name, who.Identity, height, namesOf(allowed)}
 }
@@ -257,7 +263,7 @@ func (c *Charter) Priorities(ctx context.Context, authors []directory.Key) (map[
 		}
 		var err error
 		if of[k], err = c.governor.priority(ctx, who.Identity); err != nil {
-			return nil, plumbing.Ignore(err, errNoAnswer)
+			return nil, plumbing.Ignore(err, ErrNoAnswer)
 		}
 	}
 	return of, nil

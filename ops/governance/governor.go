@@ -24,9 +24,12 @@ const (
 	mayProduce = "may_produce" // (name TEXT, height INTEGER) RETURNS BOOLEAN
 	mayChange  = "may_change"  // (setting TEXT, value TEXT) RETURNS BOOLEAN
 	priority   = "priority"    // (name TEXT) RETURNS INTEGER
+	mayReceive = "may_receive" // (name TEXT, what TEXT) RETURNS BOOLEAN
 )
 
-func governorFunctions() []string { return []string{maySit, mayProduce, priority, mayChange} }
+func governorFunctions() []string {
+	return []string{maySit, mayProduce, priority, mayChange, mayReceive}
+}
 
 // QuestionSteps bounds the work of one answer. It is part of the rules, since a function that takes more
 // gives none.
@@ -51,11 +54,12 @@ func (deniedError) Unwrap() error { return ErrDenied }
 // noAnswerError says why the governor gives no answer. It is the same on every node.
 type noAnswerError struct{ why string }
 
-var errNoAnswer = errors.New("no answer")
+// ErrNoAnswer says that a contract has not answered a question.
+var ErrNoAnswer = errors.New("no answer")
 
 func (e noAnswerError) Error() string { return e.why }
 
-func (noAnswerError) Unwrap() error { return errNoAnswer }
+func (noAnswerError) Unwrap() error { return ErrNoAnswer }
 
 // governor is the governing contract in one state.
 type governor struct {
@@ -68,6 +72,15 @@ type governor struct {
 // governorAt returns the contract of a name after a block. The error is a noAnswerError if there is none that
 // governs.
 func governorAt(ctx context.Context, r *plumbing.Repository, d *directory.Directory, head branch.Block, name string) (*governor, error) {
+	g, err := contractAt(ctx, r, d, head, name)
+	if err == nil && !slices.ContainsFunc(governorFunctions(), g.hasFunction) {
+		return nil, noAnswerError{"it has none of the functions " + strings.Join(governorFunctions(), ", ")}
+	}
+	return g, err
+}
+
+// contractAt is governorAt for a contract with any functions.
+func contractAt(ctx context.Context, r *plumbing.Repository, d *directory.Directory, head branch.Block, name string) (*governor, error) {
 	// No clock has a say: a function that asks for the time gets the earliest that the next block can have.
 	l := r.NewLedger(r.Store, d)
 	g := &governor{name: name, repo: r, state: query.Snapshot{Ledger: l, Tree: l.State(head), Next: branch.After(head, head.TimeMillis+1)}}
@@ -80,11 +93,8 @@ func governorAt(ctx context.Context, r *plumbing.Repository, d *directory.Direct
 		}
 	}
 
-	switch {
-	case g.contract == nil:
+	if g.contract == nil {
 		return nil, noAnswerError{"the default branch has no such contract"}
-	case !slices.ContainsFunc(governorFunctions(), g.hasFunction):
-		return nil, noAnswerError{"it has none of the functions " + strings.Join(governorFunctions(), ", ")}
 	}
 	return g, nil
 }

@@ -41,7 +41,7 @@ type FsckReport struct {
 	Pools          uint64 // files
 	Operations     uint64
 	Files          uint64 // that branches, tags and pools name
-	FilesElsewhere uint64 // of these, those that a clone without files only names
+	FilesElsewhere uint64 // of these, those that a clone without files only names, and private ones without content
 	Problems       []Problem
 }
 
@@ -345,6 +345,18 @@ func (f *fsck) checkFiles(ctx context.Context, files blobstore.Set) error {
 			continue
 		}
 		f.report("", &missingFileError{ref})
+	}
+
+	// No repository has to hold the content of a private file.
+	everything := func(context.Context, blobstore.PrivateFile) error { return nil }
+	private, err := blobstore.FindLackingPrivate(ctx, f.repo, files, everything)
+	if err != nil {
+		return err
+	}
+	for ref := range private {
+		if _, isDamaged := lacking[ref]; !isDamaged {
+			f.out.FilesElsewhere++
+		}
 	}
 	return ctx.Err()
 }

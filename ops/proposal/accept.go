@@ -195,7 +195,7 @@ func (a *acceptance) add(ctx context.Context) (ref.Branch, error) {
 	case e.Kind == Merge:
 		err = a.merge(ctx, p)
 	case e.Kind == Approve && p.tally.Weigh(e.By) == approval.Own:
-		err = refusedf(e.Number, "%s proposed it or wrote part of it, and so cannot approve it", e.Name)
+		err = refusedf(e.Number, "%s proposed it or wrote part of it, in person or as a program, and so cannot approve it", e.Name)
 	}
 
 	a.transactions = append(a.transactions, appendEventSpecs(e, len(p.events), p.From))

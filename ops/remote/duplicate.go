@@ -15,7 +15,7 @@ import (
 func Duplicate(
 	ctx context.Context, fs billy.Filesystem, opts plumbing.Options, of *plumbing.Repository,
 ) (*plumbing.Repository, CloneResult, error) {
-	from := localRemote{of}
+	from := localRemote{repo: of}
 	refs, err := from.Refs(ctx)
 	if err != nil {
 		return nil, CloneResult{}, err

@@ -16,6 +16,7 @@ import (
 	"aergo/ops/filetable"
 	"aergo/ops/plumbing"
 	"aergo/ops/query"
+	"aergo/ops/readers"
 	"aergo/ops/walk"
 	"aergo/repo/object"
 	"aergo/table"
@@ -71,7 +72,11 @@ func (v Files) FetchFiles(ctx context.Context, req FilesRequest) (FilesResult, e
 	if err != nil {
 		return out, err
 	}
-	left := blobstore.SetOf(slices.Collect(maps.Keys(lacking))...)
+	private, err := blobstore.FindLackingPrivate(ctx, v.repo, wanted, readers.NodeGate(ctx, v.repo))
+	if err != nil {
+		return out, err
+	}
+	left := blobstore.SetOf(slices.AppendSeq(slices.Collect(maps.Keys(lacking)), maps.Keys(private))...)
 	out.Files = uint64(len(left))
 
 	remotes := []string{req.Remote}
@@ -116,7 +121,8 @@ func (v Files) fetchFrom(ctx context.Context, name string, files blobstore.Set) 
 		return nil, err
 	}
 	defer other.Close()
-	return blobstore.Fetch(ctx, v.repo, other.Objects(), files)
+	missing, private, err := fetchContents(ctx, v.repo, other.Objects(), files)
+	return append(missing, private...), err
 }
 
 // wantedFiles returns the files whose contents Config.Files selects.
@@ -247,8 +253,8 @@ func (rc *Receiver) CheckFiles(r *plumbing.Repository) error {
 // they are fetched later.
 func (rc *Receiver) DeferFiles(r *plumbing.Repository) error {
 	err := rc.CheckFiles(r)
-	if errors.Is(err, blobstore.ErrNotHere) {
-		err = blobstore.SetIncomplete(baseRepository(r), true)
+	if absent := new(AbsentFilesError); errors.As(err, &absent) {
+		err = blobstore.Defer(baseRepository(r), absent.Files)
 	}
 	return err
 }
@@ -308,7 +314,7 @@ func fetchNewFiles(
 	if err != nil || len(files) == 0 {
 		return nil, nil, err
 	}
-	missing, err = blobstore.Fetch(ctx, home, from, files)
+	missing, _, err = fetchContents(ctx, home, from, files)
 	return files, missing, err
 }
 
@@ -355,9 +361,13 @@ func fetchRemainingFiles(ctx context.Context, r *plumbing.Repository, from excha
 // completeFiles fetches files, which must be all that r should have. If none is missing afterwards, it clears
 // the mark that r is incomplete.
 func completeFiles(ctx context.Context, r *plumbing.Repository, from exchange.Source, files blobstore.Set) (missing int, err error) {
-	left, err := blobstore.Fetch(ctx, r, from, files)
+	files = blobstore.WithDeferred(r, files)
+	left, private, err := fetchContents(ctx, r, from, files)
+	if r.Config().Network {
+		left = append(left, private...)
+	}
 	if err == nil && len(left) == 0 {
-		err = blobstore.SetIncomplete(r, false)
+		err = blobstore.Settle(r, files)
 	}
 	return len(left), err
 }

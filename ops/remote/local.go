@@ -17,7 +17,8 @@ import (
 )
 
 // Local returns an open repository as an exchange.Remote. Closing the result closes r.
-func Local(r *plumbing.Repository) exchange.Remote { return localRemote{r} }
+// It hands out no content of a private file; see PrivateSource.
+func Local(r *plumbing.Repository) exchange.Remote { return localRemote{repo: r} }
 
 // FolderOf returns the repository behind a result of Local, and nil for any other remote.
 func FolderOf(other exchange.Remote) *plumbing.Repository {
@@ -26,7 +27,7 @@ func FolderOf(other exchange.Remote) *plumbing.Repository {
 }
 
 // localRemote implements exchange.Remote for a repository on this machine.
-type localRemote struct{ repo *plumbing.Repository }
+type localRemote localSource
 
 var (
 	_ mempool.Submitter  = localRemote{}
@@ -53,14 +54,14 @@ func (l localRemote) Merge(ctx context.Context, from exchange.Source, req exchan
 		return exchange.RemoteMergeResult{}, err
 	}
 
-	out, err := Receive(ctx, l.repo, from, req)
+	out, err := Receive(ctx, l.repo, l.address(ctx, from), req)
 	out.Refused = append(out.Refused, refused...)
 	return out, err
 }
 
 // TakeFiles implements FileTaker.
 func (l localRemote) TakeFiles(ctx context.Context, from exchange.Source, _ ref.Name, files []object.FileRef) error {
-	missing, err := blobstore.Fetch(ctx, l.repo, from, blobstore.SetOf(files...))
+	missing, _, err := fetchContents(ctx, l.repo, l.address(ctx, from), blobstore.SetOf(files...))
 	if err == nil && len(missing) > 0 {
 		err = missingError(missing)
 	}
@@ -102,7 +103,10 @@ func (l localRemote) Submission(ctx context.Context, name ref.Name, batch object
 
 // localSource serves a repository's objects and file contents to another repository. It opens the store at
 // the first request.
-type localSource struct{ repo *plumbing.Repository }
+type localSource struct {
+	repo *plumbing.Repository
+	gate blobstore.Gate // stands for the recipient; nil for a stranger
+}
 
 // Get implements Source.
 func (o localSource) Get(ctx context.Context, h object.Hash) ([]byte, error) {
@@ -112,11 +116,12 @@ func (o localSource) Get(ctx context.Context, h object.Hash) ([]byte, error) {
 	}
 	data, err := l.Objects.Get(ctx, h)
 	if errors.Is(err, store.ErrNotFound) {
-		contents, openErr := blobstore.Open(o.repo)
+		contents, openErr := blobstore.NewReader(o.repo, o.recipient())
 		if openErr != nil {
 			return nil, openErr
 		}
-		if piece, getErr := contents.Get(ctx, h); !errors.Is(getErr, store.ErrNotFound) {
+		// A piece that is withheld counts as absent, so that the transfer goes on without it.
+		if piece, getErr := contents.Get(ctx, h); !errors.Is(getErr, store.ErrNotFound) && !errors.Is(getErr, blobstore.ErrPrivate) {
 			return piece, getErr
 		}
 	}

@@ -116,7 +116,7 @@ func Push(ctx context.Context, r *plumbing.Repository, req PushRequest) (PushRes
 		return out, err
 	}
 	// Do not hold the local lock here: two repositories may push to each other.
-	answer, err := other.Merge(ctx, localSource{r}, exchange.RemoteMerge{
+	answer, err := other.Merge(ctx, localSource{repo: r}, exchange.RemoteMerge{
 		Branch: req.Branch, Head: b.Head, Tags: tags, Mode: req.Mode, Strict: req.Strict, Message: req.Message,
 	})
 	if err == nil {

@@ -15,6 +15,7 @@ import (
 	"aergo/internal/problem"
 	"aergo/ops/exchange"
 	"aergo/ops/plumbing"
+	"aergo/ops/readers"
 	"aergo/ops/walk"
 	"aergo/repo/ref"
 )
@@ -188,6 +189,9 @@ func openRemote(ctx context.Context, opts plumbing.Options, url string) (exchang
 		if err != nil {
 			return nil, fmt.Errorf("%q: %w", url, err)
 		}
+		if direct, ok := other.(localRemote); ok { // in an object store
+			return localRemote{direct.repo, readers.CallerGate(ctx, direct.repo)}, nil
+		}
 		return other, nil
 	}
 	if opts.OpenPath == nil {
@@ -200,7 +204,7 @@ func openRemote(ctx context.Context, opts plumbing.Options, url string) (exchang
 	if err != nil {
 		return nil, fmt.Errorf("%q: %w", url, err)
 	}
-	return localRemote{other}, nil
+	return localRemote{other, readers.CallerGate(ctx, other)}, nil
 }
 
 // Home returns the Directory and lineage that identify r to another repository.

@@ -101,7 +101,7 @@ func sendFiles(ctx context.Context, r *plumbing.Repository, to mempool.Submitter
 	if err != nil || len(files) == 0 {
 		return err
 	}
-	err = taker.TakeFiles(ctx, localSource{r}, s.Branch, slices.Collect(maps.Keys(files)))
+	err = taker.TakeFiles(ctx, localSource{repo: r}, s.Branch, slices.Collect(maps.Keys(files)))
 	return plumbing.Ignore(err, exchange.ErrTakesNoFiles)
 }
 
@@ -132,7 +132,7 @@ func openSubmitTarget(
 ) (to mempool.Submitter, on mempool.BaseState, done func(), err error) {
 	if remote == "" {
 		on, err = mempool.BaseStateOf(ctx, r, name)
-		return localRemote{r}, on, func() {}, err
+		return localRemote{repo: r}, on, func() {}, err
 	}
 	tracked, _, err := lookUp(r, remote)
 	if err == nil && tracked == "" {
@@ -158,7 +158,7 @@ func openSubmitTarget(
 // dialSubmitter opens a remote that accepts submissions, or r itself if remote is empty.
 func dialSubmitter(ctx context.Context, r *plumbing.Repository, remote string) (mempool.Submitter, func(), error) {
 	if remote == "" {
-		return localRemote{r}, func() {}, nil
+		return localRemote{repo: r}, func() {}, nil
 	}
 	other, _, err := dial(ctx, r, remote)
 	if err != nil {

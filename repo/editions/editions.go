@@ -45,6 +45,9 @@ type Rules struct {
 	LongValues bool
 	// FileColumns allows columns of type file.
 	FileColumns bool
+	// PrivateFiles lets a file name its readers. No block depends on it, but programs that know only earlier
+	// editions cannot fetch such a file.
+	PrivateFiles bool
 	// ColumnMetadata lets a schema record more than a column's type and position: an ID that survives
 	// renaming, whether the type was inferred, and whether the column was dropped.
 	ColumnMetadata bool
@@ -163,6 +166,9 @@ type Rules struct {
 	Amendments bool
 	// ProtectedBranches lets the Directory require approvals for merges into a branch.
 	ProtectedBranches bool
+	// CountsHolders treats a program and the people who can sign as it as one person when approvals are
+	// counted.
+	CountsHolders bool
 	// WritersSeal lets every client who may write to all branches seal blocks, unless a network runs the
 	// repository. Without it, only the owner and delegates seal.
 	WritersSeal bool
@@ -279,6 +285,8 @@ var table = [Latest + 1]Rules{
 		SchemaCells:      true,
 		SchemaNotes:      true,
 		DerivedResults:   true,
+		PrivateFiles:     true,
+		CountsHolders:    true,
 
 		KeepsUnseenWrites: true,
 	},

@@ -24,6 +24,7 @@ var introduced = [Latest + 1][]string{
 	Edition3: {
 		"CountsConflicts", "KeepsCalls", "KeepsJoins", "ListMoves", "LogicByName", "MarkedReverts", "RivalRows", "SchemaCells", "SchemaNotes",
 		"DerivedResults", "IndexesWaiting", "KeepsUnseenWrites", "ListsOpaqueRows", "PlainDeletions", "Shortcuts", "WritesAfterCalls",
+		"CountsHolders", "PrivateFiles",
 	},
 }
 

@@ -90,12 +90,15 @@ func (u User) noteNewHost(hostPort string, id peer.ID) error {
 }
 
 func (t peerTransport) open(ctx context.Context, protocol string) (transfer.Stream, string, error) {
-	s, _, err := t.Open(ctx, t.to, protocol)
+	s, id, err := t.Open(ctx, t.to, protocol)
+	if err == nil {
+		return peer.Bind(s, id), t.to.Repository, nil
+	}
 
 	// The error is to name the file of known peers by its path.
 	var changed *peer.ChangedKeyError
 	if errors.As(err, &changed) && changed.File != "" {
 		changed.File = filepath.Join(t.home, changed.File)
 	}
-	return s, t.to.Repository, err
+	return nil, t.to.Repository, err
 }

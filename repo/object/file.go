@@ -60,7 +60,12 @@ func CutFile(from io.Reader, put PutBlob) (FileRef, error) { return NewFileCutte
 // Cut reads a file to its end, splits it into objects of KindBlob, and returns its reference. Unless put is
 // nil, it is called for each object, children before parents, and may retain the bytes.
 func (f *FileCutter) Cut(from io.Reader, put PutBlob) (FileRef, error) {
-	c := fileTree{put: put, memory: f.Memory}
+	return f.cut(from, fileTree{put: put}, maxFilePieceBytes)
+}
+
+// cut splits a file into the leaves of a tree, each with at most maxBytes.
+func (f *FileCutter) cut(from io.Reader, c fileTree, maxBytes int) (FileRef, error) {
+	c.memory = f.Memory
 	if c.memory == nil {
 		c.memory = func(sizeBytes int) []byte { return make([]byte, 0, sizeBytes) }
 	}
@@ -83,7 +88,7 @@ func (f *FileCutter) Cut(from io.Reader, put PutBlob) (FileRef, error) {
 				buffer = buffer[:copy(buffer, rest)]
 				break
 			}
-			n := f.gear.cutWithin(rest, minFilePieceBytes, maxFilePieceBytes, fileCutMask)
+			n := f.gear.cutWithin(rest, minFilePieceBytes, maxBytes, fileCutMask)
 			if err := c.addLeaf(rest[:n]); err != nil {
 				return FileRef{}, err
 			}
@@ -97,6 +102,7 @@ func (f *FileCutter) Cut(from io.Reader, put PutBlob) (FileRef, error) {
 type fileTree struct {
 	put       PutBlob
 	memory    func(sizeBytes int) []byte
+	wrapper   []byte      // precedes each object of a private file
 	pending   [][]BlobRef // by level: the objects that have no parent yet
 	hasParent []bool      // by level: whether any object already has a parent
 	bytes     uint64
@@ -107,7 +113,8 @@ func (c *fileTree) addLeaf(data []byte) error {
 	if c.bytes > MaxFileBytes {
 		return fmt.Errorf("file: %w: more than %d bytes", ErrMalformed, uint64(MaxFileBytes))
 	}
-	return c.add(BlobRef{SizeBytes: uint64(len(data))}, (&Blob{Data: data}).appendTo(c.memory(len(data)+blobHeadBytes)))
+	out := append(c.memory(len(c.wrapper)+len(data)+blobHeadBytes), c.wrapper...)
+	return c.add(BlobRef{SizeBytes: uint64(len(data))}, (&Blob{Data: data}).appendTo(out))
 }
 
 // add stores an object, and then its parent if the object completes that node.
@@ -139,7 +146,7 @@ func (c *fileTree) finishNode(level int) error {
 	}
 	c.hasParent[level] = true
 	c.pending[level] = children[:0]
-	return c.add(above, encodeBlobNode(children))
+	return c.add(above, slices.Concat(c.wrapper, encodeBlobNode(children)))
 }
 
 // finish completes the pending nodes of all levels and returns the root.
@@ -164,6 +171,13 @@ func (c *fileTree) finish() (FileRef, error) {
 
 // FileParts returns the children of an object of a file, and nil for a leaf.
 func FileParts(data []byte) ([]BlobRef, error) {
+	if IsPrivateHead(data) || IsPrivatePiece(data) {
+		return privateParts(data)
+	}
+	return blobParts(data)
+}
+
+func blobParts(data []byte) ([]BlobRef, error) {
 	if isBlobNode(data) {
 		return decodeBlobNode(data)
 	}

@@ -22,12 +22,14 @@ const (
 	KindPoolReceipt Kind = 11 // sent to submitters and held in pools, never in an object store
 
 	KindAccess Kind = 12
+
+	KindPrivate Kind = 13 // stored with the contents of files, never in a block
 )
 
 var kindNames = [...]string{
 	KindBatch: "batch", KindChunk: "chunk", KindHeader: "header", KindBody: "body", KindTag: "tag",
 	KindStateNode: "state node", KindBlob: "blob", KindOrder: "order", KindTree: "tree", KindReceipts: "receipts",
-	KindPoolReceipt: "pool receipt", KindAccess: "access lists",
+	KindPoolReceipt: "pool receipt", KindAccess: "access lists", KindPrivate: "private file",
 }
 
 // Valid reports whether k is a known kind.

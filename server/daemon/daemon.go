@@ -182,7 +182,9 @@ func (d *Daemon) start(ctx context.Context) error {
 	}
 
 	// Networks come before the ports and sockets, so that even the first request knows which have a node.
-	d.peers.Handle(transfer.Protocol, d.serveStream)
+	d.peers.Handle(transfer.Protocol, func(ctx context.Context, from peer.ID, stream peer.Stream) {
+		d.serveStream(ctx, from, peer.Bind(stream, d.peers.ID()))
+	})
 	if err := d.networks.start(); err != nil {
 		return err
 	}

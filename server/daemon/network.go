@@ -18,7 +18,9 @@ import (
 	"aergo/net/replica"
 	"aergo/net/statemachine"
 	"aergo/net/transfer"
+	"aergo/ops/admin"
 	"aergo/ops/backup"
+	"aergo/ops/governance"
 	"aergo/repo"
 	"aergo/repo/key"
 	"aergo/repo/object"
@@ -65,6 +67,7 @@ type peerLocation struct {
 	address    peer.Address
 	places     []string // of all its addresses
 	identity   string
+	key        key.Public // of the identity
 	repository string
 }
 
@@ -310,14 +313,26 @@ func (m *membership) renewHashChain(ctx context.Context, delegate string, anchor
 	return err
 }
 
-// loadMembers reads the members of the network from the Directory.
+// loadMembers reads the members of the network from the Directory. A server to which the governor lets no
+// blocks be sent is none.
 func (m *membership) loadMembers(ctx context.Context) error {
 	servers, err := m.repo.Servers(ctx)
 	if err != nil {
 		return err
 	}
+	d, err := admin.CurrentDirectory(ctx, m.repo.Inside())
+	if err != nil {
+		return err
+	}
 	members, owners := map[peer.ID]peerLocation{}, map[key.Public]peer.ID{}
 	for _, s := range servers {
+		mayReceive, err := governance.MayReceiveBlocks(ctx, m.repo.Inside(), d, s.Key)
+		if err != nil {
+			return err
+		}
+		if !mayReceive {
+			continue
+		}
 		for _, typed := range s.Addresses {
 			at, err := peer.ParseAddress(typed)
 			if err != nil || at.Peer == "" {
@@ -331,7 +346,7 @@ func (m *membership) loadMembers(ctx context.Context) error {
 			if at.HostPort != "" {
 				places = append(places, at.Place())
 			}
-			members[at.Peer] = peerLocation{address: at, places: places, identity: s.Name, repository: name}
+			members[at.Peer] = peerLocation{address: at, places: places, identity: s.Name, key: s.Key, repository: name}
 			owners[key.Public(s.Key)] = at.Peer
 		}
 	}
@@ -410,7 +425,11 @@ func (m *membership) openRemote(ctx context.Context, at peer.ID) (repo.Remote, e
 	}
 	// One more attempt, since the other node may have been started again since it was asked last.
 	return transfer.Open(ctx, func(ctx context.Context) (transfer.Stream, error) {
-		return m.net.Open(ctx, at, transfer.Protocol)
+		s, err := m.net.Open(ctx, at, transfer.Protocol)
+		if err != nil {
+			return nil, err
+		}
+		return peer.Bind(s, at), nil
 	}, there.repository, transfer.ClientOptions{Spool: files, Attempts: 1})
 }
 

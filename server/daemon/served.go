@@ -331,7 +331,7 @@ type objectSource struct{ servedRepo }
 
 // Get implements repo.Source.
 func (s objectSource) Get(ctx context.Context, h object.Hash) ([]byte, error) {
-	return withRepo(ctx, s.servedRepo, func(r *repo.Repo) ([]byte, error) { return repo.AsRemote(r).Objects().Get(ctx, h) })
+	return withRepo(ctx, s.servedRepo, func(r *repo.Repo) ([]byte, error) { return s.objectsForPeer(ctx, r).Get(ctx, h) })
 }
 
 // Stored implements repo.StoredSource.

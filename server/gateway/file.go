@@ -7,6 +7,7 @@ import (
 	"path"
 	"strings"
 
+	"aergo/ops/blobstore"
 	"aergo/ops/filetable"
 	"aergo/repo"
 	"aergo/repo/object"
@@ -26,6 +27,8 @@ func (v *visit) listFiles() (answer, error) {
 		return answer{}, errBadCursor
 	}
 	req := filetable.ListRequest{Table: v.query["table"], Path: strings.TrimSuffix(v.query["path"], "/"), At: at, After: string(after)}
+	// Only the volumes know the readers, but the rows can be listed without them.
+	req.Here = len(blobstore.OfflineVolumes(v.repo.Inside())) == 0
 	err = v.repo.ListFiles(v.ctx, req, func(f filetable.File) error {
 		return l.add(encodeLine(shape.OfFile(&f)), hex.EncodeToString([]byte(f.Path)))
 	})

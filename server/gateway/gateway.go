@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"aergo/ops/display"
+	"aergo/ops/readers"
 	"aergo/repo/object"
 	"aergo/server/gateway/cors"
 	"aergo/server/gateway/htmlform"
@@ -222,6 +223,8 @@ func (v *visit) answer(w http.ResponseWriter) (answer, error) {
 		return answer{}, err
 	}
 	v.who, v.bearer = who, bearer
+	v.ctx = readers.WithCaller(v.ctx, who.Key)
+	v.sending = readers.WithCaller(v.sending, who.Key)
 	if rt.repository {
 		if err := v.open(name); err != nil {
 			return answer{}, err

@@ -37,11 +37,12 @@ func (v *visit) putFile() (answer, error) {
 		return answer{}, err
 	}
 
-	stored, err := v.storeFile(v.req.Body)
-	if err != nil {
+	if err := v.checkBodyFits(); err != nil {
 		return answer{}, err
 	}
-	p.File.Hash, p.File.SizeBytes = stored.Hash, stored.SizeBytes
+	if err := p.Store(v.sending, v.repo.Inside(), string(branch), v.query["readers"], v.req.Body); err != nil {
+		return answer{}, err
+	}
 
 	ctx, cancel := context.WithTimeout(v.sending, v.g.opts.Timeout) // the body has had its own time
 	defer cancel()
@@ -61,7 +62,7 @@ func (v *visit) putFile() (answer, error) {
 			"someone may have changed it at the same time; check it, and send it again",
 		}
 	}
-	return answer{contentType: jsonType, body: encode(shape.OfFile(&p.File)), etag: `"` + stored.Hash.String() + `"`, transient: true}, nil
+	return answer{contentType: jsonType, body: encode(shape.OfFile(&p.File)), etag: `"` + p.File.Hash.String() + `"`, transient: true}, nil
 }
 
 // parsePutTarget reads where a file is to go. It refuses conditional and partial requests, which would

@@ -57,7 +57,7 @@ func apiRoutes() []route {
 	post := func(name string, handle handler, params ...string) route {
 		return route{name: name, repository: true, post: true, submission: true, handle: handle, params: params}
 	}
-	put := post("file", (*visit).putFile, "path", "table", "branch")
+	put := post("file", (*visit).putFile, "path", "table", "branch", "readers")
 	put.put = true
 
 	return []route{

@@ -33,14 +33,12 @@ func (v *visit) store(from io.Reader) (answer, error) {
 	if _, _, err := v.submitter(); err != nil {
 		return answer{}, err
 	}
-	ref, err := v.storeFile(from)
+	if err := v.checkBodyFits(); err != nil {
+		return answer{}, err
+	}
+	ref, err := v.repo.StoreFile(v.sending, from)
 	return answer{contentType: jsonType, body: encode(uploadedJSON{ref.Hash, ref.SizeBytes}), transient: true}, err
 }
 
-// storeFile stores what a file holds. A body that is known to be too much for the quota is not read.
-func (v *visit) storeFile(from io.Reader) (object.FileRef, error) {
-	if err := v.repo.Inside().CheckQuota(max(v.req.ContentLength, 0)); err != nil {
-		return object.FileRef{}, err
-	}
-	return v.repo.StoreFile(v.sending, from)
-}
+// checkBodyFits fails if the body is known to be too much for the quota, so that it is not read.
+func (v *visit) checkBodyFits() error { return v.repo.Inside().CheckQuota(max(v.req.ContentLength, 0)) }

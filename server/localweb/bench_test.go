@@ -30,7 +30,7 @@ func BenchmarkSheet(b *testing.B) {
 	repotest.Commit(b, r, "A million")
 
 	opts := repotest.Options(b)
-	s, err := Listen(Options{
+	s, err := Listen(b.Context(), Options{
 		Name: "shop", Owner: repotest.Identity("ada"), Open: func(context.Context) (*repo.Repo, error) { return repo.Open(disk, opts) },
 	})
 	must.Do(b, err)

@@ -1,6 +1,7 @@
 package localweb
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"net"
@@ -9,6 +10,10 @@ import (
 	"strings"
 	"unicode"
 
+	"aergo/consensus/directory"
+	"aergo/repo"
+	"aergo/repo/editions"
+	"aergo/repo/key"
 	"aergo/repo/object"
 )
 
@@ -23,15 +28,15 @@ type Guest struct {
 
 // guest has a secret, which is both the end of their address and their cookie.
 type guest struct {
-	who    object.Identity
-	secret string
+	who      object.Identity // its key signs nothing: it only names the draft, which so survives a restart
+	identity string          // name of the key in the owner's keyring, and in the Directory
+	secret   string
 }
 
 // maxGuestBytes bounds a guest's name.
 const maxGuestBytes = 64
 
-// newGuests gives each name an identity. Its key signs nothing: it only names the guest's draft, which
-// therefore survives a restart.
+// newGuests checks the names, and gives each a secret.
 func newGuests(names []string, owner string) ([]guest, error) {
 	var out []guest
 	for _, name := range names {
@@ -43,9 +48,71 @@ func newGuests(names []string, owner string) ([]guest, error) {
 		case strings.EqualFold(name, owner) || slices.ContainsFunc(out, isTaken):
 			return nil, fmt.Errorf("%w: two people are called %s; you and each guest need different names", ErrGuests, name)
 		}
-		out = append(out, guest{object.Identity{Name: name, Key: object.Sum([]byte("guest " + name))}, newSecret()})
+		out = append(out, guest{object.Identity{Name: name, Key: object.Sum([]byte("guest " + name))}, identityOf(name), newSecret()})
 	}
 	return out, nil
+}
+
+// identityOf returns the name of a guest's identity. It depends on nothing else, so a guest keeps the key
+// from one run to the next. Identities cannot differ in case alone.
+func identityOf(name string) string {
+	const prefix = "guest."
+	name = strings.ToLower(name)
+	if directory.CheckIdentity(prefix+name) != nil {
+		name = object.Sum([]byte(name)).String()[:16]
+	}
+	return prefix + name
+}
+
+// admitGuests gives each guest a key, which the owner's keyring keeps, and the right to write. So a guest's
+// changes never carry the owner's signature, or have an administrator's rights.
+func (s *Server) admitGuests(ctx context.Context) error {
+	r, err := s.opts.Open(ctx)
+	if err != nil {
+		return err
+	}
+	defer r.Close()
+	l, err := r.Inside().Ledger(ctx)
+	if err != nil {
+		return err
+	}
+
+	var changes []directory.Change
+	for _, g := range s.guests {
+		private, err := r.Inside().Opts.Keys.Load(ctx, g.identity)
+		if errors.Is(err, key.ErrNoKey) {
+			private, err = r.Inside().Opts.Keys.Create(ctx, g.identity, nil)
+		}
+		if err != nil {
+			return err
+		}
+
+		// An administrator may have limited or revoked a guest who is known.
+		if l.Directory.KeyState(private.Public()) == directory.Unknown {
+			who := &directory.Identity{Name: g.identity, Kind: directory.Client, Key: private.Public()}
+			changes = append(changes,
+				directory.Change{Add: who, Kept: editions.Of(l.Edition).AdditionalKeys},
+				directory.Change{Grant: &directory.Grant{Subject: g.identity, Pattern: "*", May: directory.Write}})
+		}
+	}
+	if len(changes) == 0 {
+		return nil
+	}
+
+	return s.opts.Edit(ctx, s.opts.Owner.Name, "", func(api repo.API) error {
+		if _, err := api.ChangeDirectory(ctx, repo.DirectoryChange{Changes: changes, Message: "Invite guests"}); err != nil {
+			return fmt.Errorf("cannot add the guests to the Directory: %w", err)
+		}
+		return nil
+	})
+}
+
+// signerOf returns the name of the identity that signs for a caller.
+func (s *Server) signerOf(who object.Identity) string {
+	if at := slices.IndexFunc(s.guests, func(g guest) bool { return g.who == who }); at >= 0 {
+		return s.guests[at].identity
+	}
+	return s.opts.Owner.Name
 }
 
 func isUnprintable(r rune) bool { return !unicode.IsPrint(r) || r == unicode.ReplacementChar }

@@ -5,8 +5,8 @@
 // it in a list of processes. The server listens on a loopback address, answers to no other host name, and
 // accepts forms only from its own pages. Other users of the machine see nothing.
 //
-// Guests use another address, each with a separate secret. They can read, and edit sheets; the owner's key
-// signs their commits, under their names. The owner's secrets are not valid at that address.
+// Guests use another address, each with a separate secret. They can read, and edit sheets; each signs with a
+// key that the owner keeps for them. The owner's secrets are not valid at that address.
 //
 // The pages are those of server/gateway. The package opens no repository itself.
 package localweb
@@ -42,9 +42,10 @@ type Options struct {
 	Owner object.Identity
 	// Open opens the repository for one answer. The server closes it.
 	Open func(ctx context.Context) (*repo.Repo, error)
-	// Edit opens it for a change. It is called for one change after the other. If command is not empty, all
-	// that fn does counts as one run of that command, which one undo takes back.
-	Edit func(ctx context.Context, command string, fn func(r repo.API) error) error
+	// Edit opens it for a change by an identity of the keyring that Open uses. It is called for one change
+	// after the other. If command is not empty, all that fn does counts as one run of that command, which one
+	// undo takes back.
+	Edit func(ctx context.Context, identity, command string, fn func(r repo.API) error) error
 	// Clone has the working files and the remotes.
 	Clone workspace.Clone
 	// Committed is called within Edit when a page has moved a branch or HEAD. It may be nil.
@@ -70,8 +71,8 @@ type Server struct {
 	session string // what the browser has shown since
 }
 
-// Listen starts to listen, on any free port.
-func Listen(opts Options) (*Server, error) {
+// Listen starts to listen, on any free port, and adds new guests to the Directory.
+func Listen(ctx context.Context, opts Options) (*Server, error) {
 	if err := ref.Name(opts.Name).CheckPart(); err != nil {
 		return nil, err
 	}
@@ -98,19 +99,22 @@ func Listen(opts Options) (*Server, error) {
 		if s.outside, err = listenForGuests(opts.GuestsAt); err != nil {
 			return nil, errors.Join(err, s.listener.Close())
 		}
+		if err := s.admitGuests(ctx); err != nil {
+			return nil, errors.Join(err, s.listener.Close(), s.outside.Close())
+		}
 	}
 	return s, nil
 }
 
 // edit is a gateway.Editor.
 func (s *Server) edit(ctx context.Context, _ string, fn func(r repo.API) error) error {
-	return s.run(ctx, "", fn)
+	return s.run(ctx, s.opts.Owner.Name, "", fn)
 }
 
-func (s *Server) run(ctx context.Context, command string, fn func(r repo.API) error) error {
+func (s *Server) run(ctx context.Context, identity, command string, fn func(r repo.API) error) error {
 	s.editing.Lock()
 	defer s.editing.Unlock()
-	return s.opts.Edit(ctx, command, fn)
+	return s.opts.Edit(ctx, identity, command, fn)
 }
 
 // listen listens on a loopback address. Where all of 127.0.0.0/8 is one, it takes any of them: browsers send

@@ -53,11 +53,11 @@ func serveWithAPI(t *testing.T, r *repo.Repo, api repo.API, guests ...string) *S
 	// process.
 	opts := repotest.Options(t)
 	opts.Lock, opts.Intake = r.Inside().Opts.Lock, r.Inside().Opts.MempoolLock
-	s, err := Listen(Options{
+	s, err := Listen(t.Context(), Options{
 		Guests: guests, GuestsAt: "127.0.0.1",
 		Name: "shop", Owner: repotest.Identity("ada"), Open: func(ctx context.Context) (*repo.Repo, error) { return r.As(ctx, opts) },
 		Clone: workspace.Clone{Folder: filepath.Join(t.TempDir(), ".aergo")},
-		Edit:  func(_ context.Context, _ string, fn func(repo.API) error) error { return fn(api) },
+		Edit:  func(_ context.Context, _, _ string, fn func(repo.API) error) error { return fn(api) },
 	})
 	must.Do(t, err)
 	ctx, stop := context.WithCancel(context.Background())

@@ -57,8 +57,8 @@ func TestPagesOfANode(t *testing.T) {
 	must.Do(t, plumbing.WriteConfig(folder, config))
 
 	opts.Guests, opts.GuestsAt = nil, ""
-	opts.Edit = func(ctx context.Context, command string, fn func(repo.API) error) error {
-		return ann.edit(ctx, command, func(r repo.API) error { return fn(nodeAPI{r}) })
+	opts.Edit = func(ctx context.Context, identity, command string, fn func(repo.API) error) error {
+		return ann.edit(ctx, identity, command, func(r repo.API) error { return fn(nodeAPI{r}) })
 	}
 	ann.listen(opts)
 	ann.signIn(ann.server.URL())

@@ -15,7 +15,7 @@ import (
 // parts are the pages that other packages bring, one on each line.
 func (s *Server) parts() []gateway.Part {
 	return []gateway.Part{
-		sheets.Part(sheets.Options{As: s.asOwner, Local: true}),
+		sheets.Part(sheets.Options{As: s.asCaller, Local: true}),
 		review.Part(s.review),
 		workspace.Part(workspace.Options{As: s.runCommand, Clone: &s.opts.Clone}),
 		networkpage.Part(s.network),
@@ -32,9 +32,12 @@ func (s *Server) network(v gateway.Visit) (n repo.NetworkInfo, err error) {
 	return n, err
 }
 
-// asOwner signs with the owner's key, also for a guest.
-func (s *Server) asOwner(v gateway.Visit, _ string, fn func(*plumbing.Repository, repo.API) error) error {
-	return s.runCommand(v, "", func(api repo.API) error { return fn(v.Repository().Inside(), api) })
+// asCaller signs with the key of the owner or of a guest.
+func (s *Server) asCaller(v gateway.Visit, _ string, fn func(*plumbing.Repository, repo.API) error) error {
+	r := v.Repository().Inside()
+	opts := r.Opts
+	opts.Identity = s.signerOf(v.Who())
+	return s.runCommand(v, "", func(api repo.API) error { return fn(r.WithOptions(opts, r.Config()), api) })
 }
 
 // review acts on a proposal. No guest signs such an act as the owner.
@@ -42,9 +45,9 @@ func (s *Server) review(v gateway.Visit, fn func(repo.API) error) error {
 	return v.Edit(s.thenWriteFiles(v, fn))
 }
 
-// runCommand makes a change with the owner's key. The caller has checked the rights.
+// runCommand makes a change with the visitor's key. The caller has checked the rights.
 func (s *Server) runCommand(v gateway.Visit, command string, fn func(repo.API) error) error {
-	return s.run(v.Context(), command, s.thenWriteFiles(v, fn))
+	return s.run(v.Context(), s.signerOf(v.Who()), command, s.thenWriteFiles(v, fn))
 }
 
 func (s *Server) thenWriteFiles(v gateway.Visit, fn func(repo.API) error) func(repo.API) error {

@@ -124,7 +124,7 @@ func TestTenPeopleLoseNoCell(t *testing.T) {
 			blamed, err := r.Blame(t.Context(), "prices", fmt.Sprint("r", row), "")
 			must.Do(t, err)
 			for _, b := range blamed {
-				if b.Field == name && (b.Author.Name != name || !strings.HasSuffix(string(b.Value), fmt.Sprint(name, " in ", row))) {
+				if b.Field == name && (b.Author.Name != name || !b.SignedByHost || !strings.HasSuffix(string(b.Value), fmt.Sprint(name, " in ", row))) {
 					t.Errorf("row %d has %q by %s in the column of %s", row, b.Value, b.Author.Name, name)
 				}
 			}
@@ -183,7 +183,7 @@ func TestGuestsNeedNamesAndOneAddress(t *testing.T) {
 		{Guests: []string{"Bo"}}, {Guests: []string{"Bo"}, GuestsAt: "here:80"},
 	} {
 		o.Name, o.Owner = "shop", repotest.Identity("ada")
-		if _, err := Listen(o); !errors.Is(err, ErrGuests) {
+		if _, err := Listen(t.Context(), o); !errors.Is(err, ErrGuests) {
 			t.Errorf("%q at %q: %v", o.Guests, o.GuestsAt, err)
 		}
 	}

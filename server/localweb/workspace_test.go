@@ -66,8 +66,9 @@ func newTeam(t *testing.T) (ann, ben *member) {
 	return ann, ben
 }
 
-func (m *member) edit(ctx context.Context, command string, fn func(repo.API) error) error {
+func (m *member) edit(ctx context.Context, identity, command string, fn func(repo.API) error) error {
 	user := m.user
+	user.Identity = identity
 	user.Verb, user.Whole = cmp.Or(command, "web"), command != ""
 	r, err := local.Open(ctx, m.folder, user)
 	if err != nil {
@@ -80,7 +81,7 @@ func (m *member) edit(ctx context.Context, command string, fn func(repo.API) err
 // terminal does something outside the browser.
 func (m *member) terminal(fn func(r repo.API) error) {
 	m.t.Helper()
-	must.Do(m.t, m.edit(m.t.Context(), "", fn))
+	must.Do(m.t, m.edit(m.t.Context(), m.user.Identity, "", fn))
 }
 
 func (m *member) serve() {
@@ -106,7 +107,7 @@ func (m *member) serve() {
 }
 
 func (m *member) listen(opts Options) {
-	server, err := Listen(opts)
+	server, err := Listen(m.t.Context(), opts)
 	must.Do(m.t, err)
 	m.server, m.host = server, server.host()
 
@@ -372,4 +373,26 @@ func TestUploadsInAnotherFormatAddToCounters(t *testing.T) {
 	ann.sync("Pushed")
 	ben.sync("Pushed")
 	ben.wantFile("stock.csv", "id;name;price\n2;Pen;28\n1;Ink;50\n")
+}
+
+func TestGuestsSignWithTheirOwnKeys(t *testing.T) {
+	t.Parallel()
+	ann, ben := teamWithStock(t)
+	ann.save("stock.csv", "id;name;price\n2;Pen;20\n1;Ink;51\n")
+	ben.save("stock.csv", "id;name;price\n2;Pen;20\n1;Ink;52\n")
+	ben.sync("Pushed")
+	ann.sync("unresolved conflict")
+
+	guest := (&member{t: t}).signIn(ann.server.Guests()[0].URL)
+	guest.page("conflicts", ann.shownConflict()+"&choice=theirs", http.StatusOK, "No conflicts")
+	ann.terminal(func(r repo.API) error {
+		err := r.Log(t.Context(), "", 1, func(b repo.Block) error {
+			if author := b.Batches[0].Author; author.Name != "guest.gus" || author.Key == b.Producer.Key {
+				t.Errorf("%s has signed the guest's choice", author.Name)
+			}
+			return nil
+		})
+		return err
+	})
+	ann.sync("Pushed")
 }

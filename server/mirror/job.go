@@ -11,6 +11,7 @@ import (
 	"aergo/net/peer"
 	"aergo/net/transfer"
 	"aergo/net/tunnel"
+	"aergo/repo/key"
 	"aergo/repo/ref"
 	"aergo/repo/store/backend"
 )
@@ -25,6 +26,7 @@ type job struct {
 	remote     string   // a remote's name, an address or a path; empty for a branch of the repository itself
 	source     ref.Name // the branch that is merged; empty for a mirror
 	every      time.Duration
+	person     string // for whom a merge runs; empty for the daemon
 }
 
 func (j job) isMirror() bool { return j.into == "" }
@@ -61,14 +63,22 @@ func parseMirror(line string) (job, error) {
 	return job{repository: name, remote: address, every: every}, checkAddress(address)
 }
 
-// parseMerge reads NAME:BRANCH from [REMOTE:]BRANCH every DURATION.
+// parseMerge reads NAME:BRANCH from [REMOTE:]BRANCH every DURATION [as PERSON].
 func parseMerge(line string) (job, error) {
+	person := ""
+	if words := strings.Fields(line); len(words) == 7 && words[5] == "as" {
+		line, person = strings.Join(words[:5], " "), words[6]
+		if err := key.CheckName(person); err != nil {
+			return job{}, err
+		}
+	}
+
 	target, source, every, err := splitSchedule(line)
 	if err != nil {
 		return job{}, err
 	}
 	name, into, named := strings.Cut(target, ":")
-	j := job{repository: name, into: ref.Name(into), source: ref.Name(source), every: every}
+	j := job{repository: name, into: ref.Name(into), source: ref.Name(source), every: every, person: person}
 	if at := strings.LastIndexByte(source, ':'); at >= 0 {
 		j.remote, j.source = source[:at], ref.Name(source[at+1:])
 	}

@@ -9,6 +9,7 @@ import (
 	"github.com/go-git/go-billy/v5"
 
 	"aergo/internal/problem"
+	"aergo/ops/admin"
 	"aergo/ops/edit"
 	"aergo/ops/explain"
 	"aergo/ops/plumbing"
@@ -16,6 +17,9 @@ import (
 	"aergo/repo"
 	"aergo/repo/object"
 	"aergo/repo/ref"
+	"aergo/server/daemon/service"
+	"aergo/server/people"
+	"aergo/server/people/signin"
 )
 
 // run runs a job once, and returns the branches that it has reached, which it may have in spite of an error.
@@ -28,7 +32,7 @@ func (s *Service) run(ctx context.Context, j job) (branches []Branch, err error)
 		return nil, err
 	}
 
-	err = s.use(ctx, j.repository, func(r *repo.Repo) error {
+	err = s.use(ctx, j, func(r *repo.Repo) error {
 		fetched, err := fetchSources(ctx, r, j)
 		if err != nil {
 			return err
@@ -59,14 +63,54 @@ func (s *Service) run(ctx context.Context, j job) (branches []Branch, err error)
 	return branches, err
 }
 
-// use runs fn with a repository whose log of operations says that a schedule is at work. A daemon whose own
-// identity has no key works as the repository's owner, under its command line.
-func (s *Service) use(ctx context.Context, repository string, fn func(*repo.Repo) error) error {
+// author is who a schedule is in the operation log and the audit, unless it runs as a person.
+const author = "schedule:host"
+
+// use runs fn with a repository that acts for the person of a job, or else for the daemon. A daemon whose own
+// identity has no key works with the key of the repository's owner.
+func (s *Service) use(ctx context.Context, j job, fn func(*repo.Repo) error) error {
+	if j.person != "" {
+		return s.useAsPerson(ctx, j, fn)
+	}
+
+	asSchedule := func(r *repo.Repo) error {
+		opts := r.Inside().Opts
+		opts.Who = author
+		return fn(repo.Over(r.Inside().WithOptions(opts, r.Inside().Config())))
+	}
 	own, err := s.host.Owner(ctx)
 	if err != nil {
-		return s.host.Use(ctx, repository, fn)
+		return s.host.Use(ctx, j.repository, asSchedule)
 	}
-	return s.host.UseAs(ctx, own, repository, "schedule", fn)
+	return s.host.UseAs(ctx, own, j.repository, "schedule", asSchedule)
+}
+
+// useAsPerson checks the person's rights at each run, so a schedule ends with them. Only somebody who may
+// write on every branch can sign the order to merge.
+func (s *Service) useAsPerson(ctx context.Context, j job, fn func(*repo.Repo) error) error {
+	p, err := service.Find[*signin.Service](s.host.Services()).Registry().ByName(j.person)
+	if err != nil {
+		return err
+	}
+	if p == nil {
+		return people.UnknownError(j.person)
+	}
+	refusal := problem.WithHint("run aergo directory grant "+p.Name+" write, or let the schedule run as somebody else",
+		fmt.Errorf("%s: %w: a schedule needs write access to all branches", p.Name, repo.ErrNotPermitted))
+	if !p.IsActive() {
+		return refusal
+	}
+
+	return s.host.UseAs(ctx, p.Identity(), j.repository, "schedule", func(r *repo.Repo) error {
+		d, err := admin.CurrentDirectory(ctx, r.Inside())
+		if err != nil {
+			return err
+		}
+		if !d.MayWrite(p.Key, r.Inside().Now()) {
+			return refusal
+		}
+		return fn(r)
+	})
 }
 
 // clone makes the repository of a mirror.
@@ -131,6 +175,13 @@ func merge(ctx context.Context, r *plumbing.Repository, j job, from repo.Fetched
 
 		// Everybody who reads the branch reads the message, so it names no address.
 		req := edit.MergeRequest{Message: fmt.Sprintf("Merge %s into %s, as scheduled", from.Name, into)}
+		if j.person != "" {
+			signer, err := r.Signer(ctx, r.Opts.Identity)
+			if err != nil {
+				return err
+			}
+			req.Orderer = &signer
+		}
 		merged, err := edit.MergeBlock(ctx, c, target, source, req, j.remote != "")
 		head = merged.Block
 		return err

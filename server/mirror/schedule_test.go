@@ -10,9 +10,10 @@ import (
 
 func TestRules(t *testing.T) {
 	for line, want := range map[string]job{
-		"a/b:ours from master every 1h":                         {"a/b", "ours", "", "master", time.Hour},
-		"a:ours from origin:team/x every 1s":                    {"a", "ours", "origin", "team/x", time.Second},
-		"a:master from https://up.test:8443/a:master every 10m": {"a", "master", "https://up.test:8443/a", "master", 10 * time.Minute},
+		"a/b:ours from master every 1h":                         {"a/b", "ours", "", "master", time.Hour, ""},
+		"a:ours from master every 1h as nightly":                {"a", "ours", "", "master", time.Hour, "nightly"},
+		"a:ours from origin:team/x every 1s":                    {"a", "ours", "origin", "team/x", time.Second, ""},
+		"a:master from https://up.test:8443/a:master every 10m": {"a", "master", "https://up.test:8443/a", "master", 10 * time.Minute, ""},
 	} {
 		if got, err := parseMerge(line); got != want || err != nil {
 			t.Errorf("%s: %+v, %v", line, got, err)
@@ -24,6 +25,8 @@ func TestRules(t *testing.T) {
 		{Merges: []string{"a:x from x every 1h"}},
 		{Merges: []string{"a:x from y every 999ms"}},
 		{Merges: []string{"a:x from y"}},
+		{Merges: []string{"a:x from y every 1h as a/b"}},
+		{Mirrors: []string{"a from https://up.test/a every 1h as ben"}},
 		{Merges: []string{"a:x from https://up.test:8443/a every 1h"}},
 		{Merges: []string{"a:x from https://up.test/a every 1h"}},
 		{Merges: []string{"a:x from y every 1h", "a:x from y every 2h"}},
@@ -38,7 +41,7 @@ func TestRules(t *testing.T) {
 
 func TestWhenAScheduleRunsNext(t *testing.T) {
 	now := time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC)
-	j := job{"a", "ours", "", "master", time.Hour}
+	j := job{"a", "ours", "", "master", time.Hour, ""}
 	for name, c := range map[string]struct {
 		ago      time.Duration
 		failures int
@@ -68,6 +71,9 @@ func FuzzRules(f *testing.F) {
 			return
 		}
 		written := j.repository + ":" + string(j.into) + " from " + j.from() + " every " + j.every.String()
+		if j.person != "" {
+			written += " as " + j.person
+		}
 		if again, err := parseMerge(written); again != j || err != nil {
 			t.Errorf("%q is read as %+v, and %q as %+v: %v", line, j, written, again, err)
 		}

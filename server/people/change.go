@@ -67,6 +67,12 @@ func (r *Registry) Do(ctx context.Context, by string, req Request) (Result, erro
 			return e, err
 		}
 
+		if req.Verb == AddToken || req.Verb == AddKey {
+			if err := r.checkHoldersFit(before, by); err != nil {
+				return e, err
+			}
+		}
+
 		e = Entry{Verb: req.Verb, Person: req.Person, Label: req.Label}
 		if before != nil {
 			e.Person = before.Name
@@ -84,6 +90,22 @@ func (r *Registry) Do(ctx context.Context, by string, req Request) (Result, erro
 
 	e.Hash = ""
 	return Result{e, secret}, err
+}
+
+// checkHoldersFit fails if a Directory could not record that somebody can sign as a person. Their approvals
+// of that person's work would count then.
+func (r *Registry) checkHoldersFit(p *Person, by string) error {
+	maker, err := r.ByName(by)
+	if err != nil {
+		return err
+	}
+	roles := (&Person{Holders: p.holdersWith(maker)}).HolderRoles()
+	isInvalid := func(role string) bool { return directory.CheckIdentity(role) != nil }
+	if slices.ContainsFunc(roles, isInvalid) || !fitsTeams(p.Joined, p.Groups, p.Provisioned, roles) {
+		return problem.WithHint("ask the operator to run aergo people token "+p.Name,
+			fmt.Errorf("%s: %w: it has too many teams, or the name %s is too long, to record who can sign as it", p.Name, repo.ErrTooLarge, by))
+	}
+	return nil
 }
 
 // checkPresence returns an error if a request does not fit whether its person is there.
@@ -251,7 +273,7 @@ func newTeams(p *Person, typed []string) ([]string, error) {
 		}
 	}
 
-	if !fitsTeams(p.Joined, p.Groups, p.Provisioned, teams) {
+	if !fitsTeams(p.Joined, p.Groups, p.Provisioned, p.HolderRoles(), teams) {
 		return nil, errTooMany(p.Name, "teams", MaxTeams, "aergo people leave "+p.Name+" TEAM")
 	}
 	return teams, nil

@@ -184,6 +184,9 @@ func (s *state) apply(e Entry) error {
 		return fmt.Errorf("this version of aergo does not support the action %q", e.Verb)
 	}
 
+	if e.Verb == AddToken || e.Verb == AddKey {
+		p.Holders = p.holdersWith(s.person(e.By))
+	}
 	if e.Verb == JoinGroup || e.Verb == LeaveGroup {
 		p.Provisioned = s.teamsOfGroups(p.Memberships)
 	}
@@ -255,7 +258,10 @@ func (p *Person) apply(e Entry) bool {
 	case SignOut:
 		p.Sessions = e.N
 	case Revoke:
-		*p = Person{Name: p.Name, Email: p.Email, Accounts: p.Accounts, Left: true, Former: with(p.Former, p.Keys()...), Sessions: e.N}
+		*p = Person{
+			Name: p.Name, Email: p.Email, Accounts: p.Accounts, Holders: p.Holders,
+			Left: true, Former: with(p.Former, p.Keys()...), Sessions: e.N,
+		}
 	case Restore:
 		p.Left, p.Key, p.Kept = false, e.Key, !e.Own
 		p.Former = without(p.Former, func(k key.Public) bool { return k == e.Key })

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"aergo/consensus/directory"
 	"aergo/repo/key"
 	"aergo/repo/object"
 )
@@ -42,6 +43,9 @@ type Person struct {
 	Machines []Machine
 	Former   []key.Public // keys that count no more
 	Tokens   []Token
+	// Holders are the other people who have ever added a token or key of this one, and their holders, ascending.
+	// Work that was signed meanwhile stays, so nobody leaves the list.
+	Holders []string
 
 	Joined []string // teams that an administrator has given, ascending
 	Groups []string // teams that the last sign-in has given, ascending
@@ -81,6 +85,24 @@ func (p *Person) Teams() []string {
 		return nil
 	}
 	return sortedSet(slices.Concat(p.Joined, p.Groups, p.Provisioned))
+}
+
+// HolderRoles returns the roles by which a Directory knows the holders.
+func (p *Person) HolderRoles() []string {
+	roles := make([]string, len(p.Holders))
+	for i, name := range p.Holders {
+		roles[i] = directory.HolderPrefix + name
+	}
+	return roles
+}
+
+// holdersWith returns the holders once somebody has added a token or key. maker is nil for the operator.
+func (p *Person) holdersWith(maker *Person) []string {
+	if maker == nil || maker.Name == p.Name {
+		return p.Holders
+	}
+	all := sortedSet(slices.Concat(p.Holders, maker.Holders, []string{maker.Name}))
+	return without(all, func(name string) bool { return name == p.Name })
 }
 
 // IsActive reports whether the person has neither left nor been suspended.

@@ -110,8 +110,8 @@ func (s *server) parseChoice(v gateway.Visit, name ref.Name, id conflictID) (req
 	return req, err
 }
 
-// signedMessage names the caller in a message, unless they own the clone. The owner's key signs for guests,
-// and a daemon's key signs the order that discards a change.
+// signedMessage names the caller in a message, unless they own the clone. The key that seals the block
+// signs the order that discards a change.
 func (s *server) signedMessage(v gateway.Visit, message string) string {
 	if s.isOwner(v) {
 		return message

@@ -1,4 +1,4 @@
-// Package files implements aergo file put, get, ls, rm and cp, which store files in tables.
+// Package files implements aergo file put, get, ls, rm, cp and check, which store files in tables.
 //
 // It never writes outside the destination folder, whatever paths a repository contains, and overwrites a file
 // with different content only with --force.
@@ -6,6 +6,7 @@ package files
 
 import (
 	"context"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -14,6 +15,7 @@ import (
 	"aergo/ops/filetable"
 	"aergo/repo"
 	"aergo/repo/shape"
+	"aergo/repo/words"
 )
 
 // Commands are the commands of this package, for one process.
@@ -28,6 +30,8 @@ type ChangedJSON struct {
 	Files   uint64 `json:"files"`
 	Bytes   uint64 `json:"bytes"`
 	Removed uint64 `json:"removed"`
+	Private uint64 `json:"private,omitempty"` // of the files
+	Readers string `json:"readers,omitempty"` // of these, if all have the same
 }
 
 // FileJSON is a file, and whether this repository has its content.
@@ -41,7 +45,8 @@ func (a Commands) File() *cobra.Command {
 	c := cli.NewGroup("file",
 		"Store documents and pictures beside the tables", `Store pictures, documents and other files in the same branches and commits as
 your tables. Each file is a row of the table files, with its path as the key.
-Contents are stored separately, and only once however many rows refer to them.`, a.put(), a.get(), a.ls(), a.rm(), a.cp())
+Contents are stored separately, and only once however many rows refer to them. A
+file can name its readers, and then only their nodes receive its content.`, a.put(), a.get(), a.ls(), a.rm(), a.cp(), a.check())
 	c.Example = "  aergo file put pictures\n  aergo commit -m \"Add pictures\"\n  aergo file ls pictures\n  aergo file get pictures --to /tmp/pictures"
 	return c
 }
@@ -51,13 +56,27 @@ func (a Commands) tableFlag(c *cobra.Command, table *string) {
 	_ = c.RegisterFlagCompletionFunc("table", a.Complete(cli.TableNames))
 }
 
+func readersFlag(c *cobra.Command, readers *string) {
+	c.Flags().StringVar(readers, "readers", "", "let only `NAMES` read the content, such as ben,@finance; anyone makes it public")
+}
+
+// checkReadersFlag refuses an empty --readers, which an unset variable in a script would turn into a public
+// file.
+func checkReadersFlag(c *cobra.Command, _ []string) error {
+	if f := c.Flags().Lookup("readers"); f.Changed && f.Value.String() == "" {
+		return cli.Usagef("give names such as --readers ben,@finance, or --readers anyone", "--readers is empty")
+	}
+	return nil
+}
+
 func (a Commands) ls() *cobra.Command {
 	var req filetable.ListRequest
 	c := &cobra.Command{
 		Use:   "ls [PATH]",
 		Short: "List stored files",
 		Long: `List all stored files, or those that match PATH: a file, a folder, or a pattern
-such as '*.png'. Files whose contents have not been downloaded are marked.`,
+such as '*.png'. Private files, and files whose contents have not been
+downloaded, are marked.`,
 		Example: "  aergo file ls\n  aergo file ls pictures --at v1\n  aergo file ls '*.pdf' --json",
 		Args:    cli.ExpectArgs(0, 1),
 		RunE: a.InRepository(func(ctx context.Context, r repo.API, args []string) error {
@@ -76,11 +95,14 @@ func (a Commands) list(ctx context.Context, r repo.API, req filetable.ListReques
 		found := false
 		err := r.ListFiles(ctx, req, func(f filetable.File) error {
 			found = true
-			mark := ""
-			if !f.Here {
-				mark = "not downloaded"
+			var marks []string
+			if f.Readers != "" {
+				marks = append(marks, "private to "+f.Readers)
 			}
-			out.Item(FileJSON{shape.OfFile(&f), f.Here}, cli.Number(f.SizeBytes), f.Type, f.Path, mark)
+			if !f.Here && !f.Withheld {
+				marks = append(marks, "not downloaded")
+			}
+			out.Item(FileJSON{shape.OfFile(&f), f.Here}, cli.Number(f.SizeBytes), f.Type, f.Path, strings.Join(marks, "; "))
 			return a.UI.Failed()
 		})
 		out.Close()
@@ -120,9 +142,11 @@ func (a Commands) cp() *cobra.Command {
 		Short: "Copy a file or a folder within the repository",
 		Long: `Copy a stored file or folder to another path, without storing its contents
 again. A file goes into TO if that is a folder or ends with a slash. With --at,
-copy an earlier version.`,
+copy an earlier version. With --readers, store the contents again for other
+readers; TO can then be FROM.`,
 		Example: "  aergo file cp pictures archive/pictures\n  aergo file cp report.pdf report.pdf --at v1",
 		Args:    cli.ExpectArgs(2, 2),
+		PreRunE: checkReadersFlag,
 		RunE: a.InRepository(func(ctx context.Context, r repo.API, args []string) error {
 			req.From, req.To = args[0], args[1]
 			done, err := r.CopyFiles(ctx, req)
@@ -134,12 +158,19 @@ copy an earlier version.`,
 	}
 	a.tableFlag(c, &req.Table)
 	a.RevisionFlag(c, &req.At, cli.AtUsage)
+	readersFlag(c, &req.Readers)
 	return c
 }
 
 // printChanged says what has become of files.
 func (a Commands) printChanged(done filetable.ChangeResult, what string) error {
-	out := ChangedJSON{shape.OfPendingSummary(done.Prepared), done.Files, done.SizeBytes, done.Removed}
+	out := ChangedJSON{shape.OfPendingSummary(done.Prepared), done.Files, done.SizeBytes, done.Removed, done.Private, done.Readers}
+	switch {
+	case done.Private == done.Files && done.Readers != "":
+		what += " for " + words.Clean(done.Readers)
+	case done.Private > 0:
+		what += " (" + cli.Number(done.Private) + " private)"
+	}
 	if done.Transactions == 0 {
 		return a.UI.Result(out, "%s, nothing changed\n", what)
 	}

@@ -9,6 +9,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -20,12 +21,12 @@ import (
 	"aergo/ops/filetable"
 	"aergo/ops/remote"
 	"aergo/repo"
-	"aergo/repo/object"
 )
 
 type getOptions struct {
 	req   filetable.ListRequest
 	to    string
+	from  string
 	force bool
 }
 
@@ -37,10 +38,14 @@ func (a Commands) get() *cobra.Command {
 		Long: `Write a stored file, a folder, or the files that match a pattern such as '*.png'
 to disk, under the current folder or --to. Identical files are skipped. If an
 existing file differs, nothing is written unless you give --force. Every byte is
-verified. --to - writes one file to standard output.`,
+verified. --to - writes one file to standard output.
+
+Contents that are not here are fetched from the remotes, or from --from. Private
+files of which you are no reader are skipped, unless no other file matches.`,
 		Example: `  aergo file get pictures
   aergo file get reports/2026.pdf --to report.pdf
   aergo file get pictures --at v1 --to /tmp/before
+  aergo file get offer.pdf --from aergo://ada.example.com/stock
   aergo file get dumps/sales.sql --to - | psql sales`,
 		Args: cli.ExpectArgs(1, 1),
 		RunE: a.InRepository(func(ctx context.Context, r repo.API, args []string) error {
@@ -55,6 +60,7 @@ verified. --to - writes one file to standard output.`,
 	a.tableFlag(c, &o.req.Table)
 	a.RevisionFlag(c, &o.req.At, cli.AtUsage)
 	c.Flags().StringVar(&o.to, "to", "", "write to `PATH`, which is a folder if it exists, ends with a slash, or gets several files")
+	c.Flags().StringVar(&o.from, "from", "", "fetch missing contents from `REMOTE`, a name, a path or an address")
 	c.Flags().BoolVar(&o.force, "force", false, "overwrite files that differ")
 	return c
 }
@@ -65,21 +71,27 @@ type target struct {
 	name string // below the root, as the system has it
 }
 
-func (a Commands) getAll(ctx context.Context, r repo.API, o getOptions) error {
+// listTargets returns the files that a request names.
+func listTargets(ctx context.Context, r repo.API, req filetable.ListRequest) ([]target, error) {
 	var all []target
 	var clashes filetable.PathConflictDetector
-	err := r.ListFiles(ctx, o.req, func(f filetable.File) error {
+	err := r.ListFiles(ctx, req, func(f filetable.File) error {
 		all = append(all, target{File: f})
 		clashes.Add(f.Path)
 		return nil
 	})
-	if err == nil {
-		err = clashes.Err()
+	if err != nil {
+		return nil, err
 	}
+	return all, clashes.Err()
+}
+
+func (a Commands) getAll(ctx context.Context, r repo.API, o getOptions) error {
+	all, err := listFetched(ctx, r, o)
 	if err != nil {
 		return err
 	}
-	if err := a.fetchMissing(ctx, r, all); err != nil {
+	if all, err = a.skipWithheld(all); err != nil {
 		return err
 	}
 	if o.to == "-" {
@@ -96,24 +108,55 @@ func (a Commands) getAll(ctx context.Context, r repo.API, o getOptions) error {
 	return a.writeAll(ctx, r, folder, all, o.force)
 }
 
-// fetchMissing takes from the remotes what is not here.
-func (a Commands) fetchMissing(ctx context.Context, r repo.API, all []target) error {
-	var req remote.FilesRequest
+// isMissing reports whether the content has to be fetched.
+func (t *target) isMissing() bool { return !t.Here && !t.Withheld }
+
+// listFetched fetches the contents that are not here, and returns the files. It lists them again afterwards,
+// since only the first object of a file shows that it is private.
+func listFetched(ctx context.Context, r repo.API, o getOptions) ([]target, error) {
+	all, err := listTargets(ctx, r, o.req)
+	req := remote.FilesRequest{Remote: o.from}
 	for i := range all {
-		if !all[i].Here {
+		if all[i].isMissing() {
 			req.Files = append(req.Files, all[i].Ref())
 		}
 	}
-	if len(req.Files) == 0 {
-		return nil
+	if err != nil || len(req.Files) == 0 {
+		return all, err
 	}
+
 	got, err := r.FetchFiles(ctx, req)
-	if err == nil && got.Missing > 0 {
-		err = hint.With(
+	if err != nil {
+		return nil, err
+	}
+	if all, err = listTargets(ctx, r, o.req); err != nil {
+		return nil, err
+	}
+	for i := range all {
+		if all[i].isMissing() && all[i].Readers != "" {
+			return nil, hint.With(fmt.Errorf("%s: %w, and no remote has given it out", all[i].Path, blobstore.ErrNotHere),
+				"only the nodes of its readers have it; name one with aergo file get PATH --from ADDRESS")
+		}
+	}
+	if got.Missing > 0 {
+		return nil, hint.With(
 			fmt.Errorf("%s of %d: %w, and no remote has it", cli.Count(got.Missing, "file", "files"), len(all), blobstore.ErrNotHere),
 			"ask someone who has the files to run aergo push, or store them again with aergo file put")
 	}
-	return err
+	return all, nil
+}
+
+// skipWithheld leaves out the private files of which the user is no reader. It fails if no others remain.
+func (a Commands) skipWithheld(all []target) ([]target, error) {
+	readable := slices.DeleteFunc(slices.Clone(all), func(t target) bool { return t.Withheld })
+	switch {
+	case len(readable) == len(all):
+	case len(readable) == 0:
+		return nil, fmt.Errorf("%s: %w: only %.200q may read it", all[0].Path, blobstore.ErrPrivate, all[0].Readers)
+	default:
+		a.UI.Note("skipped %s that you may not read", cli.Count(len(all)-len(readable), "private file", "private files"))
+	}
+	return readable, nil
 }
 
 // assignTargets returns the folder that files are written below, and gives each its name there.
@@ -200,8 +243,7 @@ func isUpToDate(root *os.Root, t *target) (bool, error) {
 		return false, err
 	}
 	defer f.Close()
-	ref, err := object.CutFile(f, nil)
-	return ref == t.Ref(), err
+	return hasContent(f, &t.File)
 }
 
 // writeFile writes a file, which appears whole or not at all.

@@ -17,8 +17,8 @@ import (
 )
 
 type putOptions struct {
-	table, to string
-	mirror    bool
+	table, to, readers string
+	mirror             bool
 }
 
 func (a Commands) put() *cobra.Command {
@@ -29,12 +29,18 @@ func (a Commands) put() *cobra.Command {
 		Long: `Store files and folders under the paths that you typed, or under --to. Unchanged
 files are skipped and contents are stored only once, so you can run an
 interrupted command again to resume. SOURCE can be - for standard input, which
-needs --to.`,
+needs --to.
+
+With --readers the files are private: commits hold only their hashes, and only
+the nodes of those people and teams receive the contents. You are a reader, too.
+Without --readers, a file keeps the readers of the one that it replaces.`,
 		Example: `  aergo file put pictures
   aergo file put /mnt/scans --to scans --mirror
   aergo file put report.pdf --to reports/2026.pdf
+  aergo file put salaries.xlsx --readers ben,@finance
   pg_dump sales | aergo file put - --to dumps/sales.sql`,
-		Args: cli.ExpectArgs(1, -1),
+		Args:    cli.ExpectArgs(1, -1),
+		PreRunE: checkReadersFlag,
 		RunE: func(c *cobra.Command, args []string) error {
 			sources, err := a.listSources(args, o)
 			if err != nil {
@@ -46,6 +52,7 @@ needs --to.`,
 	a.tableFlag(c, &o.table)
 	c.Flags().StringVar(&o.to, "to", "", "store as `PATH`, which is a folder if it ends with a slash or gets several files")
 	c.Flags().BoolVar(&o.mirror, "mirror", false, "remove stored files of the folder that SOURCE lacks")
+	readersFlag(c, &o.readers)
 	return c
 }
 
@@ -101,7 +108,7 @@ func (a Commands) listSources(args []string, o putOptions) ([]source, error) {
 
 func (a Commands) putAll(ctx context.Context, sources []source, o putOptions) error {
 	return a.WithRepository(ctx, func(r repo.API) error {
-		req := filetable.PutRequest{Table: o.table}
+		req := filetable.PutRequest{Table: o.table, Readers: o.readers}
 		if o.mirror {
 			req.Mirror = &sources[0].to
 		}

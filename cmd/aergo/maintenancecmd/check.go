@@ -193,7 +193,7 @@ func (a Commands) printFsck(f repo.FsckReport) error {
 		a.UI.Note("%s at the end of a file are left from an interrupted command, and do no harm", ui.Bytes(int64(f.TornBytes)))
 	}
 	if f.FilesElsewhere > 0 {
-		a.UI.Note("%s of %s not downloaded; aergo file get fetches them",
+		a.UI.Note("%s of %s not downloaded; aergo file get fetches those that you may read",
 			cli.Number(f.FilesElsewhere), cli.Count(f.Files, "file is", "files are"))
 	}
 	word := "No damage"

@@ -144,7 +144,8 @@ automatically; see aergo people.
 
 PERMISSION is read, propose, write or admin; none withdraws an earlier grant on
 the same branches. BRANCHES is a pattern with * and ?, and defaults to all
-branches. A grant on any branch lets its holder read all branches.`,
+branches. A grant on any branch lets its holder read all branches, so read takes
+no BRANCHES.`,
 		Example: "  aergo directory grant @finance write\n  aergo directory grant ben write 'release-*'\n  aergo directory grant anyone none",
 		Args:    cli.ExpectArgs(2, 3),
 		RunE: func(c *cobra.Command, args []string) error {
@@ -159,8 +160,6 @@ branches. A grant on any branch lets its holder read all branches.`,
 			done := g.Subject + " may " + g.May.String() + " on " + g.Pattern
 			if g.May == directory.None {
 				done = "Nothing is granted to " + g.Subject + " on " + g.Pattern + " any more"
-			} else if g.May == directory.Read && g.Pattern != "*" {
-				a.UI.Note("a right to read one branch shows all branches; keep data that must stay hidden in another repository")
 			}
 			return a.withDirectory(c.Context(), func(r directoryAPI) error {
 				if g.Subject, err = subjectOf(c.Context(), r, g.Subject); err != nil {

@@ -50,9 +50,9 @@ The printed address signs in the first person who opens it, so do not share it.
 Only this machine can reach it. Ctrl-C stops the server.
 
 With --guest and --listen, others can edit with you. Each guest gets a personal
-address, and can read the whole repository and edit its tables. Your key signs
-their commits, under their names. The connection is not encrypted, so use a
-trusted network or a VPN.`,
+address, and can read the whole repository and edit its tables. Each signs with a
+key that is kept among yours, and is added to the Directory as guest.NAME. The
+connection is not encrypted, so use a trusted network or a VPN.`,
 		Example: "  aergo web\n  aergo web --no-browser\n  aergo web --listen 192.168.1.20 --guest Bo --guest Cy",
 		Args:    cli.ExpectArgs(0, 0),
 		RunE:    func(c *cobra.Command, _ []string) error { return a.web(c.Context(), o) },
@@ -107,7 +107,7 @@ func (a Commands) web(ctx context.Context, o webOptions) error {
 	a.After = nil
 	a.Interactive = true
 
-	server, err := localweb.Listen(localweb.Options{
+	server, err := localweb.Listen(ctx, localweb.Options{
 		Name: name, Owner: object.Identity{Key: signer.Public(), Name: opts.Identity},
 		Open: func(context.Context) (*repo.Repo, error) {
 			files, err := a.RepositoryFiles(path)
@@ -145,8 +145,14 @@ func (a Commands) web(ctx context.Context, o webOptions) error {
 }
 
 // edit opens the repository for a change on a page. With a command, the change is recorded as one run of it.
-func (a Commands) edit(ctx context.Context, command string, fn func(repo.API) error) error {
+func (a Commands) edit(ctx context.Context, identity, command string, fn func(repo.API) error) error {
 	app := *a.App
+	app.Env.Getenv = func(name string) string {
+		if name == "AERGO_IDENTITY" {
+			return identity
+		}
+		return a.Env.Getenv(name)
+	}
 	if command != "" {
 		app.CommandName, app.Interactive = command, false
 	}

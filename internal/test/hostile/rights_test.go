@@ -205,7 +205,7 @@ func (g guests) try(t *testing.T, r *repo.Repo, name string, head object.Hash, w
 		}
 	}
 	_, err := r.ChangeDirectory(t.Context(), repo.DirectoryChange{As: who.name, Changes: []directory.Change{
-		{Grant: &directory.Grant{Subject: "role:" + who.name, Pattern: "x*", May: directory.Read}},
+		{Grant: &directory.Grant{Subject: "role:" + who.name, Pattern: "x*", May: directory.Propose}},
 	}})
 	denied("change the Directory", counts >= directory.Admin, err, repo.ErrNotPermitted)
 	_, err = r.Submit(t.Context(), g.submission(t, r, name, who))

@@ -59,8 +59,10 @@ func (w *world) committedView(s *site) *view {
 // verify executes the blocks of a site's branch again.
 func (w *world) verify(s *site) {
 	err := w.inspect(s, func(r *repo.Repo) error {
-		_, err := r.Verify(w.ctx, repo.VerifyRequest{})
-		return err
+		if _, err := r.Verify(w.ctx, repo.VerifyRequest{}); err != nil {
+			return err
+		}
+		return w.checkPrivateFiles(s, r)
 	})
 	if err == nil {
 		err = w.comparePaths(s)

@@ -72,5 +72,5 @@ func (a *actor) toggleProtection() bool {
 
 // grant changes a Directory, so that later blocks cite another version of it than earlier ones.
 func (a *actor) grant(where string) bool {
-	return a.run("directory grant anyone read " + a.newWord("b") + where)
+	return a.run("directory grant role:" + a.newWord("b") + " read" + where)
 }

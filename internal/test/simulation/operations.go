@@ -24,7 +24,7 @@ func families() []family {
 		peerFamily(), cloneFamily(), proposalFamily(), daemonFamily(),
 		maintenanceFamily(), upgradeFamily(), eraseFamily(), crashFamily(), rivalFamily(),
 		registryFamily(), formulaFamily(), workbookFamily(), uploadFamily(), definitionFamily(),
-		encryptionFamily(), pruneFamily(),
+		encryptionFamily(), pruneFamily(), privateFileFamily(),
 	}
 }
 

@@ -74,8 +74,31 @@ func (d *planner) next(p *people.Person) step {
 
 // admissionChange returns the change that makes a person known to a Directory.
 func admissionChange(p *people.Person) directory.Change {
-	roles := append(p.Teams(), people.Everyone)
-	return directory.Change{Add: &directory.Identity{Name: p.Name, Kind: directory.Client, Key: p.Key, Roles: roles}, Kept: p.Kept}
+	who := &directory.Identity{Name: p.Name, Kind: directory.Client, Key: p.Key, Roles: rolesOf(p, nil), Since: sinceOf(p, 0)}
+	return directory.Change{Add: who, Kept: p.Kept}
+}
+
+// rolesOf returns the roles of a person in a Directory that has given them some of its own, ascending.
+func rolesOf(p *people.Person, own []string) []string {
+	roles := slices.Concat(own, p.Teams(), p.HolderRoles())
+	if p.IsActive() {
+		roles = append(roles, people.Everyone)
+	}
+	slices.Sort(roles)
+	return slices.Compact(roles)
+}
+
+// suspensionMillis is 4,400 years. A suspension postpones the start of an identity's validity by that much, so
+// that no grant or approval counts for it, also in clones. Unlike a revocation this can be taken back, and
+// the start that an administrator has set is not lost.
+const suspensionMillis = 1 << 47
+
+// sinceOf returns the start of a person's validity in a Directory that has the given one.
+func sinceOf(p *people.Person, sinceMillis uint64) uint64 {
+	if p.IsActive() {
+		return sinceMillis &^ suspensionMillis
+	}
+	return sinceMillis | suspensionMillis
 }
 
 // addIfAllowed adds a change to a step, or why the Directory does not take it.
@@ -120,18 +143,17 @@ func (d *planner) isSame(p *people.Person) bool {
 	})
 }
 
-// update gives an identity the teams and keys of its person.
+// update gives an identity the teams, validity and keys of its person.
 func (d *planner) update(s step, p *people.Person, known directory.Identity) step {
 	if known.Kind != directory.Client {
 		return s
 	}
 
-	roles := slices.Concat(slices.DeleteFunc(slices.Clone(known.Roles), d.isTeam), p.Teams())
-	if p.IsActive() {
-		roles = append(roles, people.Everyone)
-	}
-	if slices.Sort(roles); !slices.Equal(roles, known.Roles) {
+	roles := rolesOf(p, slices.DeleteFunc(slices.Clone(known.Roles), d.isTeam))
+	since := sinceOf(p, known.Since)
+	if !slices.Equal(roles, known.Roles) || since != known.Since {
 		known.Roles = roles
+		known.Since = since
 		return d.addIfAllowed(s, directory.Change{Add: &known}) // by itself, so that no key which is refused holds it up
 	}
 

@@ -138,7 +138,7 @@ func (s *sweeper) affected(now people.Snapshot) ([]string, error) {
 }
 
 // changedTeams returns the teams, before and after, of those whose teams or keys have changed, and whether a
-// key has ended.
+// key has ended or has changed in another way that matters to grants by name.
 func changedTeams(before, now people.Snapshot) (teams map[string]bool, ended bool) {
 	earlier := map[string]*people.Person{}
 	for _, p := range before.People {
@@ -151,12 +151,12 @@ func changedTeams(before, now people.Snapshot) (teams map[string]bool, ended boo
 		if was == nil {
 			was = &people.Person{Left: true}
 		}
-		if was == p || was.IsActive() == p.IsActive() &&
+		if was == p || was.IsActive() == p.IsActive() && len(was.Holders) == len(p.Holders) &&
 			slices.Equal(was.Teams(), p.Teams()) && slices.Equal(was.Keys(), p.Keys()) && len(was.Former) == len(p.Former) {
 			continue
 		}
 
-		ended = ended || len(was.Former) != len(p.Former)
+		ended = ended || len(was.Former) != len(p.Former) || len(was.Holders) != len(p.Holders) || len(was.Suspensions) != len(p.Suspensions)
 		for _, team := range slices.Concat(was.Teams(), p.Teams(), []string{people.Everyone}) {
 			teams[team] = true
 		}

@@ -1,0 +1,80 @@
+package blobstore
+
+import (
+	"maps"
+	"os"
+	"sync"
+
+	"aergo/ops/plumbing"
+	"aergo/repo/object"
+)
+
+// incompleteFile exists while the repository names files whose contents have yet to be fetched, as after a
+// clone.
+const incompleteFile = plumbing.ContentsFolder + "/incomplete"
+
+// IsIncomplete reports whether file contents have yet to be fetched.
+func IsIncomplete(r *plumbing.Repository) bool {
+	_, err := r.FS.Stat(incompleteFile)
+	return err == nil
+}
+
+// SetIncomplete notes whether file contents have yet to be fetched. The note stays while files are deferred.
+func SetIncomplete(r *plumbing.Repository, yes bool) error {
+	d := deferredOf(r)
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if !yes && len(d.files) == 0 {
+		return plumbing.Ignore(r.FS.Remove(incompleteFile), os.ErrNotExist)
+	}
+	if err := r.FS.MkdirAll(plumbing.ContentsFolder, 0o755); err != nil {
+		return err
+	}
+	f, err := r.FS.Create(incompleteFile)
+	if err != nil {
+		return err
+	}
+	return f.Close()
+}
+
+// deferredFiles are the files that a node has put off fetching. It takes their block before a ref leads to
+// it, so a search for missing files in between would find none, and end the search for good.
+type deferredFiles struct {
+	mu    sync.Mutex
+	files Set
+}
+
+func deferredOf(r *plumbing.Repository) *deferredFiles {
+	return plumbing.Shared(r, func(*plumbing.Repository) *deferredFiles { return &deferredFiles{files: Set{}} })
+}
+
+// Defer marks a repository as incomplete until Settle is called with the files.
+func Defer(r *plumbing.Repository, files []object.FileRef) error {
+	d := deferredOf(r)
+	d.mu.Lock()
+	maps.Copy(d.files, SetOf(files...))
+	d.mu.Unlock()
+	return SetIncomplete(r, true)
+}
+
+// WithDeferred returns a set of files together with the deferred files.
+func WithDeferred(r *plumbing.Repository, files Set) Set {
+	d := deferredOf(r)
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	all := maps.Clone(d.files)
+	maps.Copy(all, files)
+	return all
+}
+
+// Settle notes that all files of a set have been fetched, and that the repository is complete unless others
+// have been deferred meanwhile.
+func Settle(r *plumbing.Repository, files Set) error {
+	d := deferredOf(r)
+	d.mu.Lock()
+	for ref := range files {
+		delete(d.files, ref)
+	}
+	d.mu.Unlock()
+	return SetIncomplete(r, false)
+}

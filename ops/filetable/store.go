@@ -1,0 +1,160 @@
+package filetable
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"io"
+
+	"aergo/internal/hint"
+	"aergo/ops/blobstore"
+	"aergo/ops/plumbing"
+	"aergo/ops/query"
+	"aergo/ops/readers"
+	"aergo/repo/editions"
+	"aergo/repo/object"
+	rowkey "aergo/repo/state/key"
+	"aergo/table"
+	"aergo/table/value"
+)
+
+// contentWriter stores the contents of files for the paths of a table, each for its readers.
+type contentWriter struct {
+	*blobstore.Writer
+	repo    *plumbing.Repository
+	stored  *blobstore.Reader // for the caller
+	state   query.Snapshot    // has the files that are replaced
+	tableID string
+	column  string
+
+	keepsReaders bool   // a file gets the readers of the file that it replaces
+	readers      string // of all files otherwise; empty for everybody
+}
+
+// newContentWriter returns a writer for a table as of a revision. typed is a list for readers.Resolve, or
+// empty to keep the readers of each path. The caller flushes and closes the writer.
+func newContentWriter(ctx context.Context, r *plumbing.Repository, tableName, at, typed string) (*contentWriter, error) {
+	name, columns, err := tableAt(ctx, r, tableName, at)
+	if err != nil {
+		return nil, err
+	}
+	w := &contentWriter{repo: r, column: columns.content, keepsReaders: typed == ""}
+	if w.readers, err = readers.Resolve(ctx, r, cmp.Or(typed, readers.Everybody)); err != nil {
+		return nil, err
+	}
+	if w.state, err = query.StateAt(ctx, r, at); err != nil {
+		return nil, err
+	}
+	if w.tableID, err = w.state.TableID(ctx, name); err != nil {
+		return nil, err
+	}
+	if w.stored, err = blobstore.NewReader(r, readers.CallerGate(ctx, r)); err != nil {
+		return nil, err
+	}
+	w.Writer, err = blobstore.NewWriter(ctx, r)
+	return w, err
+}
+
+// store stores a content for the path of f, and sets the hash, size and readers of f.
+//
+// A private file gets a new salt whenever it changes: someone who could read an earlier version must not be
+// able to confirm guesses of the next. The content is first cut with the old salt, though, since only that
+// shows whether it has changed.
+func (w *contentWriter) store(ctx context.Context, f *File, from io.Reader) (err error) {
+	oldRef, old, err := w.findReplaced(ctx, f.Path)
+	if err != nil {
+		return err
+	}
+	f.Readers = w.readers
+	if w.keepsReaders {
+		if f.Readers, err = w.inheritReaders(ctx, old); err != nil {
+			return err
+		}
+	}
+
+	var ref object.FileRef
+	switch {
+	case f.Readers == "":
+		ref, err = w.Store(from)
+	case old.IsHere && old.Readers == f.Readers:
+		ref, err = w.StorePrivate(from, old.Label)
+		if err == nil && ref != oldRef {
+			ref, err = w.resalt(ctx, ref, f.Readers)
+		}
+	default:
+		ref, err = w.storeSalted(from, f.Readers)
+	}
+	f.Hash, f.SizeBytes = ref.Hash, ref.SizeBytes
+	return err
+}
+
+// findReplaced returns the file that a path has, and zero if it has none or no file can be private.
+func (w *contentWriter) findReplaced(ctx context.Context, path string) (object.FileRef, blobstore.Privacy, error) {
+	k, err := rowkey.Row(w.tableID, rowkey.Text(path))
+	if err != nil || !editions.Of(w.state.Ledger.Edition).PrivateFiles {
+		return object.FileRef{}, blobstore.Privacy{}, err
+	}
+	row, _, err := w.state.Tree.Get(ctx, k)
+	enc, _ := table.Lookup(row, w.column)
+	ref, exists := value.AsFile(enc)
+	if err != nil || !exists {
+		return object.FileRef{}, blobstore.Privacy{}, err
+	}
+
+	if w.keepsReaders && (w.repo.Config().Files != "" || blobstore.IsIncomplete(w.repo)) {
+		if absent, err := blobstore.FindAbsent(w.repo, blobstore.SetOf(ref)); err == nil && len(absent) > 0 {
+			w.repo.Opts.Note(path + " was not downloaded, so its readers are unknown; everybody can read the new version unless you give --readers")
+		}
+	}
+	privacy, err := w.stored.Describe(ctx, ref)
+	return ref, privacy, err
+}
+
+// inheritReaders returns the readers of a file that replaces another one.
+func (w *contentWriter) inheritReaders(ctx context.Context, old blobstore.Privacy) (string, error) {
+	if old.Readers == "" {
+		return "", nil
+	}
+
+	f := blobstore.PrivateFile{Readers: old.Readers}
+	for _, gate := range []blobstore.Gate{readers.CallerGate(ctx, w.repo), readers.NodeGate(ctx, w.repo)} {
+		if err := gate(ctx, f); err != nil {
+			return "", hint.With(fmt.Errorf("cannot keep its readers: %w", err), "name the readers of the new version with --readers")
+		}
+	}
+	return old.Readers, nil
+}
+
+// storeSalted stores a private file with a new salt.
+func (w *contentWriter) storeSalted(from io.Reader, readers string) (object.FileRef, error) {
+	salt, err := w.repo.Nonce()
+	if err != nil {
+		return object.FileRef{}, err
+	}
+	return w.StorePrivate(from, object.Label{Readers: readers, Salt: salt})
+}
+
+// resalt stores a private file that was just stored once more, with a new salt.
+func (w *contentWriter) resalt(ctx context.Context, ref object.FileRef, readers string) (out object.FileRef, err error) {
+	if err := w.Flush(); err != nil {
+		return out, err
+	}
+	err = w.withContent(ctx, ref, func(from io.Reader) error {
+		out, err = w.storeSalted(from, readers)
+		return err
+	})
+	return out, err
+}
+
+// withContent calls fn with the content of a stored file.
+func (w *contentWriter) withContent(ctx context.Context, ref object.FileRef, fn func(io.Reader) error) error {
+	in, out := io.Pipe()
+	done := make(chan struct{})
+	go func() {
+		defer close(done)
+		out.CloseWithError(w.stored.Copy(ctx, out, ref, 0, ref.SizeBytes))
+	}()
+	defer func() { <-done }()
+	defer in.Close()
+	return fn(in)
+}

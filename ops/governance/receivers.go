@@ -1,0 +1,121 @@
+package governance
+
+import (
+	"context"
+	"slices"
+
+	"aergo/branch"
+	"aergo/consensus/directory"
+	"aergo/contract/vm"
+	"aergo/ops/plumbing"
+	"aergo/repo/key"
+	"aergo/repo/object"
+	"aergo/table/value"
+)
+
+// Contracts can say who receives data. The answers never make a block invalid: each node asks before it sends
+// something, in the state of its own final blocks.
+
+const (
+	// blocksTopic is what a governor's may_receive is asked about for the ledger as a whole.
+	blocksTopic = "blocks"
+	// mayRead is the function of a contract that a private file names among its readers:
+	// (name TEXT, topic TEXT) RETURNS BOOLEAN.
+	mayRead = "may_read"
+)
+
+// currentCharter returns the charter after the final blocks, and nil if there is no governor.
+func currentCharter(ctx context.Context, r *plumbing.Repository, d *directory.Directory) (*Charter, error) {
+	if n := d.Network(); n == nil || n.Governor == "" {
+		return nil, nil
+	}
+	governed, err := r.CurrentBranch(ctx)
+	if err != nil {
+		return nil, err
+	}
+	return At(ctx, r, d.ID, governed.Head)
+}
+
+// MayReceiveFile reports whether the governor, if there is one, lets a reader of a private file receive it.
+func MayReceiveFile(ctx context.Context, r *plumbing.Repository, d *directory.Directory, name string, file object.Hash) (bool, error) {
+	c, err := currentCharter(ctx, r, d)
+	if c == nil || c.governor == nil {
+		return err == nil, err
+	}
+	may, err := c.governor.callBool(ctx, mayReceive, encodeText(name), encodeText(file.String()))
+	return may, plumbing.Ignore(err, ErrNoAnswer)
+}
+
+// MayReceiveBlocks reports whether the governor, if there is one, lets the holder of a key read the ledger.
+func MayReceiveBlocks(ctx context.Context, r *plumbing.Repository, d *directory.Directory, who key.Public) (bool, error) {
+	c, err := currentCharter(ctx, r, d)
+	if c == nil || c.governor == nil {
+		return err == nil, err
+	}
+	may, err := c.mayReceiveBlocks(ctx, who)
+	return may, plumbing.Ignore(err, ErrNoAnswer)
+}
+
+// mayReceiveBlocks does not ask about candidates, without whom no block may become final, nor about
+// administrators, who have to be able to correct the governor. A stranger has the empty name.
+func (c *Charter) mayReceiveBlocks(ctx context.Context, who key.Public) (bool, error) {
+	record, _ := c.Directory.Record(who)
+	stands := slices.ContainsFunc(c.Directory.Candidates(), func(x directory.Candidate) bool { return x.Name == record.Identity && !x.Resigned })
+	if stands || c.Directory.Administers(who) {
+		return true, nil
+	}
+	return c.governor.callBool(ctx, mayReceive, encodeText(record.Identity), encodeText(blocksTopic))
+}
+
+// findExcluded finds the servers that receive no blocks.
+func (c *Charter) findExcluded(ctx context.Context) error {
+	if !c.governor.hasFunction(mayReceive) {
+		return nil
+	}
+	for _, who := range c.Directory.Identities() {
+		if who.Kind != directory.Server {
+			continue
+		}
+		may, err := c.mayReceiveBlocks(ctx, who.Key)
+		if c.recordNoAnswer(err) != nil {
+			return err
+		}
+		if !may {
+			c.Excluded = append(c.Excluded, who.Key)
+		}
+	}
+	return nil
+}
+
+// AskMayRead asks a contract on the checked-out branch whether a person may read the private files of a
+// topic. The error wraps ErrNoAnswer if the contract fails to answer, or if writers could change its answer.
+func AskMayRead(ctx context.Context, r *plumbing.Repository, d *directory.Directory, contract, name, topic string) (bool, error) {
+	current, err := r.CurrentBranch(ctx)
+	if err != nil {
+		return false, err
+	}
+	head, err := r.NewLedger(r.Store, d).Block(ctx, current.Head)
+	if err != nil {
+		return false, err
+	}
+	g, err := contractAt(ctx, r, d, head, contract)
+	if err != nil {
+		return false, err
+	}
+	if !g.hasFunction(mayRead) {
+		return false, noAnswerError{"it has no function " + mayRead}
+	}
+
+	runtime := g.state.Ledger.Runtime.(*vm.Runtime) // contractAt has found the contract through it
+	inputs, err := runtime.Inputs(branch.NewOverlay(ctx, runtime, g.state.Tree), contract, []string{mayRead})
+	if err != nil {
+		return false, err
+	}
+	if at := slices.IndexFunc(inputs, func(in vm.Input) bool { return in.IsOpen }); at >= 0 {
+		return false, noAnswerError{input{Input: inputs[at], governor: contract}.describeOpen()}
+	}
+
+	answer, err := g.call(ctx, mayRead, encodeText(name), encodeText(topic))
+	yes, _ := value.AsBool(answer)
+	return yes && err == nil, err
+}

@@ -1,0 +1,180 @@
+// Package readers decides who may have the content of a private file. Every path by which a content is read,
+// sent or stored takes its blobstore.Gate from here.
+//
+// A file names its readers: people, teams, and contracts that answer for them. The Directory of the
+// repository that holds the content says who bears these names now, and a network's governor can withhold a
+// file from a reader. Administrators have no right of their own to a private file, but they decide who bears
+// a name.
+package readers
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"sync"
+
+	"aergo/consensus/directory"
+	"aergo/internal/hint"
+	"aergo/ops/blobstore"
+	"aergo/ops/governance"
+	"aergo/ops/plumbing"
+	"aergo/repo/key"
+)
+
+const (
+	separator = ","
+	// contractPrefix begins a reader of the form contract:NAME/TOPIC.
+	contractPrefix = "contract:"
+)
+
+// GateFor returns the gate for the holder of a key. The zero key stands for a stranger.
+func GateFor(r *plumbing.Repository, who key.Public) blobstore.Gate {
+	return newGate(r, func() (key.Public, error) { return who, nil })
+}
+
+// CallerGate returns the gate for the caller of an operation; see CallerKey.
+func CallerGate(ctx context.Context, r *plumbing.Repository) blobstore.Gate {
+	return newGate(r, func() (key.Public, error) { return CallerKey(ctx, r) })
+}
+
+// NodeGate returns the gate that says which contents a repository may store; see NodeKey.
+func NodeGate(ctx context.Context, r *plumbing.Repository) blobstore.Gate {
+	return newGate(r, func() (key.Public, error) { return NodeKey(ctx, r) })
+}
+
+// newGate loads the key only when it meets a private file, as most repositories have none.
+func newGate(r *plumbing.Repository, load func() (key.Public, error)) blobstore.Gate {
+	load = sync.OnceValues(load)
+	return func(ctx context.Context, f blobstore.PrivateFile) error {
+		who, err := load()
+		if err != nil {
+			return err
+		}
+		return check(ctx, r, who, f)
+	}
+}
+
+type callerKey struct{}
+
+// WithCaller returns a context in which private files are read for the holder of a key. A server uses it for
+// each request, since its own identity opens the repository.
+func WithCaller(ctx context.Context, who key.Public) context.Context {
+	return context.WithValue(ctx, callerKey{}, who)
+}
+
+// CallerKey returns the key that WithCaller has set, or else that of the identity which has opened the
+// repository. A daemon that names no caller counts as a stranger.
+func CallerKey(ctx context.Context, r *plumbing.Repository) (key.Public, error) {
+	if who, ok := ctx.Value(callerKey{}).(key.Public); ok || r.Opts.Daemon {
+		return who, nil
+	}
+	s, err := r.Signer(ctx, r.Opts.Identity)
+	return s.Identity.Key, plumbing.Ignore(err, key.ErrNoKey)
+}
+
+// NodeKey returns the key of the person whose node a repository is: its owner, or in a network the server
+// that runs this copy. It is zero for a shared folder, whose files everybody reads.
+func NodeKey(ctx context.Context, r *plumbing.Repository) (key.Public, error) {
+	d, err := currentDirectory(ctx, r)
+	switch {
+	case err != nil || r.Config().Shared:
+		return key.Public{}, err
+	case d.Network() == nil:
+		return d.Owner.Key, nil
+	}
+	s, err := r.Signer(ctx, r.Config().Owner)
+	return s.Identity.Key, plumbing.Ignore(err, key.ErrNoKey)
+}
+
+func currentDirectory(ctx context.Context, r *plumbing.Repository) (*directory.Directory, error) {
+	if err := r.RefreshConfig(); err != nil {
+		return nil, err
+	}
+	l, err := r.Ledger(ctx)
+	if err != nil {
+		return nil, err
+	}
+	return l.Directory, nil
+}
+
+// check fails with blobstore.ErrPrivate unless the holder of a key may have the content of a file.
+func check(ctx context.Context, r *plumbing.Repository, who key.Public, f blobstore.PrivateFile) error {
+	d, err := currentDirectory(ctx, r)
+	if err != nil {
+		return err
+	}
+	person, isReader := personOf(d, who, r.Now())
+	if isReader {
+		isReader, err = includes(ctx, r, d, strings.Split(f.Readers, separator), person)
+	}
+	if err != nil {
+		return err
+	}
+	if !isReader {
+		return fmt.Errorf("%w: only %.200q may read it", blobstore.ErrPrivate, f.Readers)
+	}
+	if f.Hash.IsZero() {
+		return nil
+	}
+
+	mayReceive, err := governance.MayReceiveFile(ctx, r, d, person.Name, f.Hash)
+	if err == nil && !mayReceive {
+		err = hint.With(fmt.Errorf("%w: the contract %s withholds it from %s", blobstore.ErrPrivate, d.Network().Governor, person.Name),
+			"ask an administrator of the network; aergo network settings names the governing contract")
+	}
+	return err
+}
+
+// personOf returns the person for whom a key stands now. Contracts still know a key that was revoked or
+// replaced by its old name, but such a key reads nothing.
+func personOf(d *directory.Directory, who key.Public, nowMillis uint64) (directory.Person, bool) {
+	for at := d; at != nil; at = at.Source() {
+		if state := at.KeyState(who); state == directory.Revoked || state == directory.Rotated {
+			return directory.Person{}, false
+		}
+	}
+	person, known := d.Person(d.Bearer(who).Name)
+	if !known {
+		return person, false
+	}
+	_, isValid := person.At(nowMillis)
+	return person, isValid
+}
+
+// includes reports whether a person is among the readers. It asks contracts last, and one that gives no
+// answer admits nobody.
+func includes(ctx context.Context, r *plumbing.Repository, d *directory.Directory, all []string, person directory.Person) (bool, error) {
+	if namesPerson(all, person) {
+		return true, nil
+	}
+	for _, reader := range all {
+		contract, topic, ok := cutContract(reader)
+		if !ok {
+			continue
+		}
+		admits, err := governance.AskMayRead(ctx, r, d, contract, person.Name, topic)
+		if admits || err != nil && !errors.Is(err, governance.ErrNoAnswer) {
+			return admits, err
+		}
+	}
+	return false, nil
+}
+
+// namesPerson reports whether the readers have a person's name, or one of the person's teams.
+func namesPerson(all []string, person directory.Person) bool {
+	return slices.ContainsFunc(all, func(reader string) bool {
+		if role, isTeam := strings.CutPrefix(reader, directory.RolePrefix); isTeam {
+			return slices.Contains(person.Roles, role)
+		}
+		return reader == person.Name
+	})
+}
+
+// cutContract splits a reader of the form contract:NAME/TOPIC, and reports whether it has that prefix.
+func cutContract(reader string) (contract, topic string, ok bool) {
+	rest, ok := strings.CutPrefix(reader, contractPrefix)
+	contract, topic, _ = strings.Cut(rest, "/")
+	return contract, topic, ok
+}

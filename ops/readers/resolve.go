@@ -1,0 +1,119 @@
+package readers
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"unicode"
+	"unicode/utf8"
+
+	"aergo/branch"
+	"aergo/consensus/directory"
+	"aergo/internal/hint"
+	"aergo/internal/problem"
+	"aergo/ops/governance"
+	"aergo/ops/plumbing"
+	"aergo/repo/editions"
+	"aergo/repo/key"
+	"aergo/repo/object"
+)
+
+// Everybody stands for the readers of a file that is not private.
+const Everybody = directory.Anyone
+
+// maxContracts bounds the contracts among the readers that Resolve accepts.
+const maxContracts = 4
+
+// ErrInvalid says that a list of readers cannot be used.
+var ErrInvalid = problem.New("readers.invalid", "invalid readers")
+
+// Resolve checks a list of readers as the caller has typed it, and returns it as a file stores it: sorted,
+// and with role:NAME for @NAME. It adds the caller and the repository's node unless the list covers them,
+// since both have the content anyway. It returns "" for Everybody.
+func Resolve(ctx context.Context, r *plumbing.Repository, typed string) (string, error) {
+	if typed == Everybody {
+		return "", nil
+	}
+	d, err := currentDirectory(ctx, r)
+	if err != nil {
+		return "", err
+	}
+	if err := checkSupported(ctx, r); err != nil {
+		return "", err
+	}
+
+	var all []string
+	for word := range strings.SplitSeq(typed, separator) {
+		reader, err := resolveOne(ctx, r, d, strings.TrimSpace(word))
+		if err != nil {
+			return "", err
+		}
+		all = append(all, reader)
+	}
+
+	for _, load := range []func(context.Context, *plumbing.Repository) (key.Public, error){CallerKey, NodeKey} {
+		who, err := load(ctx, r)
+		if err != nil {
+			return "", err
+		}
+		person, known := personOf(d, who, r.Now())
+		if !known {
+			return "", hint.With(fmt.Errorf("%w: the key %s, which would hold the file, has no name in the Directory", ErrInvalid, who.Short()),
+				"send the output of aergo directory key to an administrator, and run aergo pull once you are added")
+		}
+		if !namesPerson(all, person) {
+			all = append(all, person.Name)
+		}
+	}
+
+	slices.Sort(all)
+	text := strings.Join(slices.Compact(all), separator)
+	if len(text) > object.MaxReadersBytes || strings.Count(text, contractPrefix) > maxContracts {
+		return "", hint.With(fmt.Errorf("%w: the limit is %d bytes, with %d contracts", ErrInvalid, object.MaxReadersBytes, maxContracts),
+			"name a team instead of its members: --readers @TEAM")
+	}
+	return text, nil
+}
+
+// checkSupported fails if a repository cannot hold private files.
+func checkSupported(ctx context.Context, r *plumbing.Repository) error {
+	l, err := r.Ledger(ctx)
+	switch {
+	case err != nil:
+		return err
+	case !editions.Of(l.Edition).PrivateFiles:
+		return hint.With(fmt.Errorf("%w: private files need edition %d", branch.ErrUpgrade, editions.Edition3), "run aergo upgrade")
+	case r.Config().Shared:
+		return hint.With(fmt.Errorf("%w: everybody can read the files of a shared folder", ErrInvalid),
+			"store the file in your own clone, and let its readers fetch it from there with aergo file get --from")
+	}
+	return nil
+}
+
+// resolveOne checks one reader, and returns it as a file stores it.
+func resolveOne(ctx context.Context, r *plumbing.Repository, d *directory.Directory, word string) (string, error) {
+	if _, known := d.Person(word); known {
+		return word, nil
+	}
+
+	if contract, topic, ok := cutContract(word); ok {
+		if !utf8.ValidString(topic) || strings.ContainsFunc(topic, unicode.IsControl) {
+			return "", fmt.Errorf("%w: the topic %.60q has control characters", ErrInvalid, topic)
+		}
+		_, err := governance.AskMayRead(ctx, r, d, contract, "", topic)
+		if errors.Is(err, governance.ErrNoAnswer) {
+			err = hint.With(fmt.Errorf("%w: contract %.60q: %w", ErrInvalid, contract, err),
+				"commit a closed contract with a function may_read(name TEXT, topic TEXT) RETURNS BOOLEAN; the template locks has one")
+		}
+		return word, err
+	}
+
+	for _, prefix := range []string{"@", directory.RolePrefix} {
+		if team, ok := strings.CutPrefix(word, prefix); ok && directory.CheckIdentity(team) == nil {
+			return directory.RolePrefix + team, nil
+		}
+	}
+	return "", fmt.Errorf("%w: the Directory has nobody called %.60q", ErrInvalid, word)
+}

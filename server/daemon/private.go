@@ -1,0 +1,66 @@
+package daemon
+
+import (
+	"context"
+	"errors"
+
+	"aergo/net/peer"
+	"aergo/net/transfer"
+	"aergo/ops/plumbing"
+	"aergo/ops/readers"
+	"aergo/ops/remote"
+	"aergo/repo"
+	"aergo/repo/key"
+	"aergo/repo/object"
+)
+
+var _ transfer.Identifier = servedRepo{}
+
+// NodeSigner implements transfer.Identifier.
+func (s servedRepo) NodeSigner(ctx context.Context) (key.Private, error) {
+	return withRepo(ctx, s, func(r *repo.Repo) (key.Private, error) {
+		node, err := readers.NodeKey(ctx, r.Inside())
+		if err != nil {
+			return key.Private{}, err
+		}
+		signer, err := r.Inside().Signer(ctx, r.Inside().Config().Owner)
+		if err != nil || signer.Identity.Key != node {
+			return key.Private{}, plumbing.Ignore(err, key.ErrNoKey)
+		}
+		return signer.Private, nil
+	})
+}
+
+// objectsForPeer returns the objects that the peer of a conversation may have. Another node of the network
+// stands for its server.
+func (s servedRepo) objectsForPeer(ctx context.Context, r *repo.Repo) repo.Source {
+	objects := repo.AsRemote(r).Objects()
+	who, isServer := s.d.networks.lookup(s.name).serverKeyOf(peerOf(ctx))
+	if !isServer {
+		var err error
+		if who, err = keyOf(ctx, peerOf(ctx)); err != nil {
+			return objects
+		}
+	}
+	return objects.(remote.PrivateSource).For(who)
+}
+
+// serverKeyOf returns the key of the server whose node a peer is, and false if the peer is no member.
+func (m *membership) serverKeyOf(id peer.ID) (key.Public, bool) {
+	if m == nil {
+		return key.Public{}, false
+	}
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	at, isMember := m.members[id]
+	return at.key, isMember
+}
+
+// Binding implements transfer.BoundStream.
+func (w *trackedStream) Binding() (object.Hash, error) {
+	bound, ok := w.Stream.(transfer.BoundStream)
+	if !ok {
+		return object.Hash{}, errors.ErrUnsupported
+	}
+	return bound.Binding()
+}
