@@ -149,6 +149,12 @@ func (c *Client) CreateTag(ctx context.Context, name ref.Name, at string, messag
 	return out, err
 }
 
+// DataKeys implements repo.API.
+func (c *Client) DataKeys(ctx context.Context) (out []byte, err error) {
+	err = c.do(ctx, request{verb: "DataKeys", out: []any{&out}})
+	return out, err
+}
+
 // Decide implements repo.API.
 func (c *Client) Decide(ctx context.Context, req repo.ResolveRequest) (out repo.Decision, err error) {
 	err = c.do(ctx, request{verb: "Decide", args: []any{req}, out: []any{&out}})
@@ -158,12 +164,6 @@ func (c *Client) Decide(ctx context.Context, req repo.ResolveRequest) (out repo.
 // Deepen implements repo.API.
 func (c *Client) Deepen(ctx context.Context, req repo.DeepenRequest) (out repo.FetchResult, err error) {
 	err = c.do(ctx, request{verb: "Deepen", args: []any{req}, out: []any{&out}})
-	return out, err
-}
-
-// DataKeys implements repo.API.
-func (c *Client) DataKeys(ctx context.Context) (out []byte, err error) {
-	err = c.do(ctx, request{verb: "DataKeys", out: []any{&out}})
 	return out, err
 }
 
