@@ -73,6 +73,8 @@ type Reconciliation struct {
 	HorizonMillis uint64
 	// Adoption is set if the maker of the block need not run Spans; see Executor.Adopt.
 	Adoption *Adoption
+	// SourceRow is passed on to the merged transactions; see execution.MergeContext.
+	SourceRow execution.RowReader
 
 	// Only in edition 1:
 

@@ -140,6 +140,9 @@ func (s *Span) mergeContext(index uint64, m *execution.MergeContext) *execution.
 		return nil
 	}
 	*m = execution.MergeContext{IsMoved: isMoved, Ruling: s.ruling(index), Settled: s.Settled, TimeMillis: s.Batch.TimeMillis}
+	if s.Reconciled != nil {
+		m.SourceRow = s.Reconciled.SourceRow
+	}
 	r := s.Resolving
 	if r != nil {
 		m.Resolver = r.Logic

@@ -142,6 +142,10 @@ func newPlanner(ctx context.Context, l *branch.Ledger, rules editions.Rules, m b
 		clashes: map[branch.TxID]*execution.Ruling{}, revertedTables: map[string]bool{}, revertedCalls: map[cellmerge.Tx]bool{},
 	}
 	p.ours, p.theirs = p.view(m.Target.ID), p.view(m.Source.ID)
+	if rules.KeepsEthereumFailures {
+		source := p.theirs.state
+		p.found.SourceRow = func(k []byte) ([]byte, bool, error) { return source.Get(ctx, k) }
+	}
 	var err error
 	p.common, p.sourceOnly, err = ancestry.Common(ctx, l.Node, ancestry.Head{Block: m.Target.Node()}, ancestry.Head{Block: m.Source.Node()})
 	if p.fail(err) {

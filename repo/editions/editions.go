@@ -151,6 +151,30 @@ type Rules struct {
 	// Handovers lets a table hand rows over to another ledger, and keeps a schema change from bringing them
 	// back.
 	Handovers bool
+	// KeepsEthereumFailures keeps an Ethereum transaction that failed on the source of a merge from running
+	// again on the target.
+	KeepsEthereumFailures bool
+	// BankQueries answers all queries of CosmWasm's bank, not only those for one balance and for the supply.
+	BankQueries bool
+
+	// Links to other ledgers.
+
+	// CompleteQuotes adds proofs of ranges of keys, and refuses a search of a quoted table that no such proof
+	// covers.
+	CompleteQuotes bool
+	// ContinuousHeads makes a link refuse a block unless it is on one chain with the link's block.
+	ContinuousHeads bool
+	// SignedRows lets a link accept rows that the owner or the delegates have signed, in place of a Merkle
+	// proof.
+	SignedRows bool
+	// GuardedReferences refuses a new reference to a quoted row that a function could not read.
+	GuardedReferences bool
+	// LinksTrustWriters lets a link trust the writers whom the other ledger's Directory lets seal, and the
+	// block at which it was added.
+	LinksTrustWriters bool
+	// WitnessedChains adds links to Ethereum chains, and lets Bitcoin's witnesses state which outputs are
+	// unspent.
+	WitnessedChains bool
 
 	// The Directory.
 
@@ -289,6 +313,15 @@ var table = [Latest + 1]Rules{
 		CountsHolders:    true,
 
 		KeepsUnseenWrites: true,
+
+		KeepsEthereumFailures: true,
+		BankQueries:           true,
+		CompleteQuotes:        true,
+		ContinuousHeads:       true,
+		SignedRows:            true,
+		GuardedReferences:     true,
+		LinksTrustWriters:     true,
+		WitnessedChains:       true,
 	},
 }
 

@@ -24,7 +24,8 @@ var introduced = [Latest + 1][]string{
 	Edition3: {
 		"CountsConflicts", "KeepsCalls", "KeepsJoins", "ListMoves", "LogicByName", "MarkedReverts", "RivalRows", "SchemaCells", "SchemaNotes",
 		"DerivedResults", "IndexesWaiting", "KeepsUnseenWrites", "ListsOpaqueRows", "PlainDeletions", "Shortcuts", "WritesAfterCalls",
-		"CountsHolders", "PrivateFiles",
+		"CountsHolders", "PrivateFiles", "KeepsEthereumFailures", "BankQueries", "CompleteQuotes", "ContinuousHeads", "SignedRows",
+		"GuardedReferences", "LinksTrustWriters", "WitnessedChains",
 	},
 }
 

@@ -16,6 +16,8 @@ var ErrResolver = problem.New("contract.resolver", "merge logic")
 type MergeContext struct {
 	// IsMoved is set if a merge or replay brought the transaction from the block that first decided it.
 	IsMoved bool
+	// SourceRow reads the state of the merge's source. It is nil if the edition does not let calls look there.
+	SourceRow RowReader
 	// Ruling, if not nil, replaces the transaction's operations with precomputed effects.
 	Ruling  *Ruling
 	Settled *Settlement
@@ -26,6 +28,9 @@ type MergeContext struct {
 	Author     Author
 	TimeMillis uint64 // of the transaction
 }
+
+// RowReader returns the row of a state key, or false if it is absent. It is safe for concurrent use.
+type RowReader func(key []byte) (row []byte, ok bool, err error)
 
 // Side describes a row on the source of a merge.
 type Side struct {
