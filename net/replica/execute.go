@@ -15,7 +15,6 @@ import (
 	"aergo/internal/backoff"
 	"aergo/internal/hint"
 	"aergo/net/peer"
-	"aergo/repo"
 	"aergo/repo/object"
 )
 
@@ -160,7 +159,7 @@ func (n *Node) followErasures(ctx context.Context, from []peer.ID) {
 		}
 		var followed atomic.Bool // the worker goes on if ctx ends
 		err = n.runOnWorker(ctx, func(ctx context.Context) error {
-			did, err := n.opts.Repo.FollowErasures(ctx, other)
+			did, err := n.opts.Repo.FollowErasures(ctx, other.remote)
 			followed.Store(did)
 			return err
 		})
@@ -243,7 +242,7 @@ func (n *Node) executeFromPeer(
 			if err != nil {
 				return err
 			}
-			source := &timeLimitedSource{Source: other.Objects(), left: max(2*n.slotDuration(), time.Second)}
+			source := &timeLimitedSource{Source: other.remote.Objects(), left: max(2*n.slotDuration(), time.Second)}
 			if err := process(sandbox, ctx, next.tree, b.Producer, source); err != nil {
 				return err
 			}
@@ -264,7 +263,7 @@ func (n *Node) executeFromPeer(
 // the state after the block.
 func (n *Node) prefetch(
 	ctx context.Context, b *consensus.Block, parent *blockState, from peer.ID, wait time.Duration, onProgress func(),
-) (repo.Remote, *blockState, error) {
+) (*connection, *blockState, error) {
 	ctx, cancel := context.WithTimeout(ctx, wait)
 	defer cancel()
 	next, err := n.fetchState(ctx, b, parent, from)
@@ -284,7 +283,7 @@ func (n *Node) prefetch(
 			n.runInLoop(func() { n.pacemaker.pauseForFetch(b.Producer, now, n.slotDuration()) })
 		}
 	}
-	if err := n.opts.Repo.PrefetchProposal(ctx, parent.tree, next.tree, other.Objects(), extendPause); err != nil {
+	if err := n.opts.Repo.PrefetchProposal(ctx, parent.tree, next.tree, other.remote.Objects(), extendPause); err != nil {
 		n.remotes.evict(from, other)
 		return nil, nil, fmt.Errorf("%s: %s", from, err) //nolint:errorlint // not wrapped: a peer's error must not make the block invalid
 	}

@@ -16,11 +16,14 @@ import (
 // concurrent use.
 type remoteCache struct {
 	mu    sync.Mutex
-	known map[peer.ID]repo.Remote
+	known map[peer.ID]*connection
 }
 
+// connection gives a remote an identity, since values of an interface may not be comparable.
+type connection struct{ remote repo.Remote }
+
 // open returns the cached connection to a peer, dialing it if necessary.
-func (r *remoteCache) open(ctx context.Context, at peer.ID, dial func(context.Context, peer.ID) (repo.Remote, error)) (repo.Remote, error) {
+func (r *remoteCache) open(ctx context.Context, at peer.ID, dial func(context.Context, peer.ID) (repo.Remote, error)) (*connection, error) {
 	r.mu.Lock()
 	other := r.known[at]
 	r.mu.Unlock()
@@ -39,15 +42,15 @@ func (r *remoteCache) open(ctx context.Context, at peer.ID, dial func(context.Co
 		return other, nil
 	}
 	if r.known == nil {
-		r.known = map[peer.ID]repo.Remote{}
+		r.known = map[peer.ID]*connection{}
 	}
-	r.known[at] = fresh
-	return fresh, nil
+	r.known[at] = &connection{fresh}
+	return r.known[at], nil
 }
 
 // evict closes a connection and removes it from the cache, unless it has been replaced already. The next open
 // dials again.
-func (r *remoteCache) evict(at peer.ID, other repo.Remote) {
+func (r *remoteCache) evict(at peer.ID, other *connection) {
 	r.mu.Lock()
 	current := r.known[at] == other
 	if current {
@@ -55,7 +58,7 @@ func (r *remoteCache) evict(at peer.ID, other repo.Remote) {
 	}
 	r.mu.Unlock()
 	if current {
-		_ = other.Close()
+		_ = other.remote.Close()
 	}
 }
 
@@ -64,7 +67,7 @@ func (r *remoteCache) close() {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	for at, other := range r.known {
-		_ = other.Close()
+		_ = other.remote.Close()
 		delete(r.known, at)
 	}
 }

@@ -144,20 +144,20 @@ func TestMessagesSurvive(t *testing.T) {
 
 // TestFormatIsFixed fails when the bytes of a message change: other versions are out there.
 func TestFormatIsFixed(t *testing.T) {
-	var earlier, creating, watching, managing []byte
+	var earlier, creating, watching, version9 []byte
 	for _, m := range samples() {
 		switch m.(type) {
 		case *create, *createReply:
 			creating = m.append(creating)
 		case *watch, *ancestor:
 			watching = m.append(watching)
-		case *prunedRefs, *manage, *manageReply:
-			managing = m.append(managing)
+		case *prunedRefs, *manage, *manageReply, *identify, *identity:
+			version9 = m.append(version9)
 		default:
 			earlier = m.append(earlier)
 		}
 	}
-	for want, all := range map[string][]byte{"91b1377c": earlier, "b1810121": creating, "aa2c7e15": watching, "88bce3f4": managing} {
+	for want, all := range map[string][]byte{"91b1377c": earlier, "b1810121": creating, "aa2c7e15": watching, "8c6ced17": version9} {
 		if got := object.Sum(all).Short(); got != want {
 			t.Errorf("the samples have the hash %s, want %s", got, want)
 		}
