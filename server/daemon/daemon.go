@@ -24,8 +24,10 @@ import (
 	"aergo/repo/crypt"
 	"aergo/repo/durable"
 	"aergo/repo/gather"
+	"aergo/repo/key"
 	"aergo/repo/lock"
 	"aergo/server/daemon/service"
+	"aergo/server/hostcrypt"
 	"aergo/server/people/signin"
 	"aergo/server/quota"
 )
@@ -156,7 +158,7 @@ func (d *Daemon) start(ctx context.Context) error {
 		return err
 	}
 	folder := durable.Disk(own)
-	identity, err := peer.LoadIdentity(folder, identityFile)
+	identity, err := peer.LoadIdentity(d.cipher.WrapMixed(folder), identityFile)
 	if err != nil {
 		return err
 	}
@@ -249,16 +251,19 @@ func (d *Daemon) optionsByName(repository string, args ...string) (repo.Options,
 func IdentityPath(root string) string { return filepath.Join(root, ownFolder, identityFile) }
 
 // IdentityOf returns the name of the key of the daemon that serves a root, or is going to. The key
-// is made if there is none.
-func IdentityOf(root string) (peer.ID, error) {
+// is made if there is none. keys are needed only for an encrypted host.
+func IdentityOf(root string, keys *key.Keyring) (peer.ID, error) {
 	if _, err := os.Stat(root); err != nil {
 		return "", err
 	}
-	own := filepath.Join(root, ownFolder)
-	if err := os.MkdirAll(own, 0o700); err != nil {
+	if err := os.MkdirAll(filepath.Join(root, ownFolder), 0o700); err != nil {
 		return "", err
 	}
-	identity, err := peer.LoadIdentity(durable.Disk(own), identityFile)
+	own, err := hostcrypt.Files(root, keys)
+	if err != nil {
+		return "", err
+	}
+	identity, err := peer.LoadIdentity(own, identityFile)
 	return identity.ID(), err
 }
 

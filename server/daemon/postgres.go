@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"aergo/internal/problem"
+	"aergo/repo/crypt"
 	"aergo/repo/durable"
 	"aergo/server/postgres"
 )
@@ -35,7 +36,7 @@ type postgresListener struct {
 // startPostgres starts to answer clients of Postgres. own is the folder of the daemon's files.
 func (d *Daemon) startPostgres(at, own string) (*postgresListener, error) {
 	settings := d.opts.Settings
-	config, err := postgresTLS(settings, own)
+	config, err := postgresTLS(settings, own, d.cipher)
 	if err != nil {
 		return nil, err
 	}
@@ -58,11 +59,11 @@ func (d *Daemon) startPostgres(at, own string) (*postgresListener, error) {
 }
 
 // postgresTLS reads the operator's certificate, or else the daemon's own, which it makes if there is none.
-func postgresTLS(settings Settings, own string) (*tls.Config, error) {
+func postgresTLS(settings Settings, own string, cipher *crypt.Cipher) (*tls.Config, error) {
 	certificatePath, keyPath := settings.PostgresCertificate, settings.PostgresKey
 	if certificatePath == "" {
 		certificatePath, keyPath = filepath.Join(own, certificateFile), filepath.Join(own, certificateKeyFile)
-		if err := ensureCertificate(own); err != nil {
+		if err := ensureCertificate(own, cipher); err != nil {
 			return nil, err
 		}
 	}
@@ -72,6 +73,9 @@ func postgresTLS(settings Settings, own string) (*tls.Config, error) {
 		return nil, err
 	}
 	key, err := os.ReadFile(keyPath)
+	if err == nil {
+		key, err = cipher.Decrypt(key)
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -82,7 +86,7 @@ func postgresTLS(settings Settings, own string) (*tls.Config, error) {
 	return config, nil
 }
 
-func ensureCertificate(own string) error {
+func ensureCertificate(own string, cipher *crypt.Cipher) error {
 	if _, err := os.Stat(filepath.Join(own, certificateFile)); !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
@@ -91,7 +95,7 @@ func ensureCertificate(own string) error {
 	if err != nil {
 		return err
 	}
-	if err := durable.Replace(durable.Disk(own), certificateKeyFile, key, 0o600); err != nil {
+	if err := durable.Replace(durable.Disk(own), certificateKeyFile, cipher.Encrypt(key), 0o600); err != nil {
 		return err
 	}
 	// The certificate comes last, so that it never exists without its key.

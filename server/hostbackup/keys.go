@@ -81,7 +81,7 @@ type keySet struct {
 }
 
 // readKeys checks the files in a host's archive, and returns the keys that a restored host would find.
-func readKeys(ctx context.Context, held *archive.Folder) (keySet, error) {
+func (c *backupJob) readKeys(ctx context.Context, held *archive.Folder) (keySet, error) {
 	ofDaemon, ofHome, err := unpack(held)
 	if err != nil {
 		return keySet{}, err
@@ -96,7 +96,7 @@ func readKeys(ctx context.Context, held *archive.Folder) (keySet, error) {
 	}
 
 	set := keySet{home: map[string]key.Public{}}
-	_, set.peerErr = peer.ReadIdentity(daemonKeys, peerKeyFile)
+	_, set.peerErr = peer.ReadIdentity(c.cipher.WrapMixed(daemonKeys), peerKeyFile)
 	ring := key.NewKeyring(homeKeys)
 	names, err := ring.List(ctx)
 	for _, name := range names {

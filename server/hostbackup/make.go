@@ -75,7 +75,7 @@ func Make(ctx context.Context, h Host, into string, keep int, now time.Time) (Ba
 		return Backup{}, err
 	}
 	c.index = index{Identity: cmp.Or(c.daemon.Identity, h.Identity), Settings: map[string]string{}, KeysChecked: true}
-	earlier, err := readNewestKeys(ctx, into)
+	earlier, err := c.readNewestKeys(ctx, into)
 	if err != nil {
 		return Backup{}, err
 	}
@@ -114,7 +114,7 @@ func (c *backupJob) check(ctx context.Context, earlier keySet) error {
 	if err != nil {
 		return err
 	}
-	if c.keys, err = readKeys(ctx, held); err != nil {
+	if c.keys, err = c.readKeys(ctx, held); err != nil {
 		return err
 	}
 	return c.checkKeys(c.keys, earlier)
@@ -122,7 +122,7 @@ func (c *backupJob) check(ctx context.Context, earlier keySet) error {
 
 // readNewestKeys returns the keys of the newest backup in a folder that can be read, and none if there is no
 // such backup.
-func readNewestKeys(ctx context.Context, folder string) (keySet, error) {
+func (c *backupJob) readNewestKeys(ctx context.Context, folder string) (keySet, error) {
 	numbers, err := archive.SeriesNumbers(durable.Disk(folder))
 	if err != nil {
 		return keySet{}, err
@@ -131,7 +131,7 @@ func readNewestKeys(ctx context.Context, folder string) (keySet, error) {
 		var keys keySet
 		held, _, err := openArchive(folder, archive.SeriesName(n))
 		if err == nil {
-			keys, err = readKeys(ctx, held)
+			keys, err = c.readKeys(ctx, held)
 		}
 		if !archive.IsBroken(err) {
 			return keys, err

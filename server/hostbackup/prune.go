@@ -56,7 +56,7 @@ func (c *backupJob) isRestorable(ctx context.Context, name string, verifier *arc
 	if err != nil || all.Incomplete {
 		return false, ignoreBroken(err)
 	}
-	keys, err := readKeys(ctx, held)
+	keys, err := c.readKeys(ctx, held)
 	if err != nil {
 		return false, ignoreBroken(err)
 	}

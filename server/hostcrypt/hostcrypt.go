@@ -1,5 +1,5 @@
 // Package hostcrypt encrypts a whole host: its repositories, and those of the daemon's own files that hold
-// data of repositories or keys of people.
+// data of repositories or private keys.
 //
 // The host has a data key of its own, in a key file among the daemon's files. That file marks the host as
 // encrypted, and new repositories get its recipients.
@@ -37,6 +37,12 @@ func ownFiles(root string) billy.Filesystem { return durable.Disk(filepath.Join(
 func Load(root string, keys *key.Keyring) (*crypt.Cipher, error) {
 	c, _, err := load(root, keys)
 	return c, err
+}
+
+// Files returns the daemon's own folder, for its private keys: they are stored encrypted if the host is.
+func Files(root string, keys *key.Keyring) (billy.Filesystem, error) {
+	c, err := Load(root, keys)
+	return c.WrapMixed(ownFiles(root)), err
 }
 
 func load(root string, keys *key.Keyring) (*crypt.Cipher, crypt.State, error) {
@@ -174,8 +180,8 @@ func (h Host) rewriteOwn(ctx context.Context, c *crypt.Cipher, state crypt.State
 	}
 
 	w := crypt.Rewriter{Cipher: c, Skip: func(name string) bool { return path.Base(name) == "lock" }}
-	for _, folder := range [...]string{"news", "people/keys"} {
-		if err := w.Rewrite(ctx, own, folder); err != nil {
+	for _, name := range [...]string{"news", "people/keys", "people/sessions.key", "identity", "postgres.key"} {
+		if err := w.Rewrite(ctx, own, name); err != nil {
 			return err
 		}
 	}

@@ -49,6 +49,10 @@ type Node struct {
 
 func (n *Node) home() string { return filepath.Join(n.Root, nodeHome) }
 
+func (n *Node) keys() *key.Keyring {
+	return key.NewKeyring(rpc.Folder(filepath.Join(n.home(), rpc.KeysFolder)))
+}
+
 // Path returns the folder that holds the node's repository.
 func (n *Node) Path() string { return filepath.Join(n.Root, Repository) }
 
@@ -73,7 +77,7 @@ func (n *Node) initialize(ctx context.Context) error {
 	if err := os.MkdirAll(filepath.Join(n.home(), rpc.KeysFolder), 0o700); err != nil {
 		return err
 	}
-	if _, err := key.NewKeyring(rpc.Folder(filepath.Join(n.home(), rpc.KeysFolder))).Create(ctx, n.Name, nil); err != nil {
+	if _, err := n.keys().Create(ctx, n.Name, nil); err != nil {
 		return err
 	}
 	for name, text := range map[string]string{local.IdentityFile: n.Name + "\n", settingsFile: fmt.Sprintf("listen = [%q]\n", n.listen)} {
@@ -82,7 +86,7 @@ func (n *Node) initialize(ctx context.Context) error {
 		}
 	}
 	var err error
-	n.peer, err = daemon.IdentityOf(n.Root)
+	n.peer, err = daemon.IdentityOf(n.Root, n.keys())
 	return err
 }
 
@@ -127,7 +131,7 @@ func Read(dir string) ([]*Node, error) {
 				"add an address to that setting, or start again in a new folder")
 		}
 		n.listen = settings.Listen[0]
-		if n.peer, err = daemon.IdentityOf(n.Root); err != nil {
+		if n.peer, err = daemon.IdentityOf(n.Root, n.keys()); err != nil {
 			return nil, err
 		}
 		nodes = append(nodes, n)

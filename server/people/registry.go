@@ -14,6 +14,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"aergo/repo/crypt"
 	"aergo/repo/durable"
 	"aergo/repo/key"
 	"aergo/repo/lock"
@@ -147,9 +148,12 @@ func (r *Registry) PrivateKey(ctx context.Context, p *Person) (key.Private, erro
 	return kept.Load(ctx, p.Key.String())
 }
 
+// Cipher returns the cipher of the host's own files, or nil if the host is not encrypted.
+func (r *Registry) Cipher() (*crypt.Cipher, error) { return hostcrypt.Load(r.root, r.opts.Own) }
+
 // keptKeys returns the keys that the host keeps for people. Their names are the public keys, in hex.
 func (r *Registry) keptKeys() (*key.Keyring, error) {
-	cipher, err := hostcrypt.Load(r.root, r.opts.Own)
+	cipher, err := r.Cipher()
 	return key.NewKeyring(cipher.WrapMixed(durable.Disk(filepath.Join(r.folder, "keys")))), err
 }
 

@@ -17,6 +17,7 @@ import (
 	"aergo/cmd/aergo/cli"
 	"aergo/cmd/aergo/hostcmd"
 	"aergo/internal/atomicfile"
+	"aergo/net/peer"
 	"aergo/repo"
 	"aergo/repo/local"
 	"aergo/repo/store/backend"
@@ -208,9 +209,18 @@ func (a Commands) recordForBackups(ctx context.Context, settings daemon.Settings
 	return hostbackup.RecordDaemon(ctx, hostbackup.Host{Root: settings.Root, Home: user.Home, Identity: user.Identity, Settings: files})
 }
 
+// daemonPeer returns the name of the key that the daemon of a root has, and makes the key if there is none.
+func (a Commands) daemonPeer(root string) (peer.ID, error) {
+	user, err := a.SilentUser()
+	if err != nil {
+		return "", err
+	}
+	return daemon.IdentityOf(root, user.Keys())
+}
+
 // showPeer prints the name of the key that the daemon of a root has.
 func (a Commands) showPeer(root string) error {
-	id, err := daemon.IdentityOf(root)
+	id, err := a.daemonPeer(root)
 	if err != nil {
 		return err
 	}

@@ -14,8 +14,10 @@ import (
 	"aergo/cmd/aergo/cli"
 	"aergo/internal/atomicfile"
 	"aergo/net/rpc"
+	"aergo/repo/crypt"
 	"aergo/repo/key"
 	"aergo/server/daemon"
+	"aergo/server/hostcrypt"
 )
 
 // maxKeyFileBytes bounds a key file that is copied.
@@ -64,6 +66,11 @@ func (a Commands) initDaemon(ctx context.Context, root, signingFile, peerFile st
 		return err
 	}
 
+	cipher, err := hostcrypt.Load(root, user.Keys())
+	if err != nil {
+		return err
+	}
+
 	// Reading a key is what checks it, so a copy is taken back if anything fails.
 	var copies []string
 	defer func() {
@@ -74,13 +81,13 @@ func (a Commands) initDaemon(ctx context.Context, root, signingFile, peerFile st
 		}
 	}()
 	signingPath := filepath.Join(user.Home, rpc.KeysFolder, user.Identity+".key")
-	for _, file := range [][2]string{{signingFile, signingPath}, {peerFile, daemon.IdentityPath(root)}} {
-		copied, err := a.installKey(file[0], file[1])
+	for _, file := range []keyCopy{{signingFile, signingPath, nil}, {peerFile, daemon.IdentityPath(root), cipher}} {
+		copied, err := a.installKey(file)
 		if err != nil {
 			return err
 		}
 		if copied {
-			copies = append(copies, file[1])
+			copies = append(copies, file.to)
 		}
 	}
 
@@ -88,7 +95,7 @@ func (a Commands) initDaemon(ctx context.Context, root, signingFile, peerFile st
 	if err != nil {
 		return err
 	}
-	id, err := daemon.IdentityOf(root)
+	id, err := daemon.IdentityOf(root, user.Keys())
 	if err != nil {
 		return err
 	}
@@ -97,9 +104,16 @@ func (a Commands) initDaemon(ctx context.Context, root, signingFile, peerFile st
 		"The daemon of %s is %s, and signs as %s (key %s)\n", root, id, user.Identity, private.Public().Short())
 }
 
+// keyCopy is a key file to install.
+type keyCopy struct {
+	from, to string
+	cipher   *crypt.Cipher // of the copy; may be nil
+}
+
 // installKey copies a key file to a path that only its owner may read, unless from is empty or the same key
 // is there.
-func (a Commands) installKey(from, to string) (copied bool, err error) {
+func (a Commands) installKey(file keyCopy) (copied bool, err error) {
+	from, to := file.from, file.to
 	if from == "" {
 		return false, nil
 	}
@@ -109,6 +123,9 @@ func (a Commands) installKey(from, to string) (copied bool, err error) {
 	}
 
 	there, err := os.ReadFile(to)
+	if err == nil {
+		there, err = file.cipher.Decrypt(there)
+	}
 	if err == nil && !bytes.Equal(there, text) {
 		return false, cli.WithHint("omit the option to keep that key, or move the file away first",
 			fmt.Errorf("%s: %w, and differs from %s", to, key.ErrExists, from))
@@ -124,7 +141,7 @@ func (a Commands) installKey(from, to string) (copied bool, err error) {
 	if err != nil {
 		return false, err
 	}
-	_, err = temp.Write(text)
+	_, err = temp.Write(file.cipher.Encrypt(text))
 	err = atomicfile.Commit(atomicfile.OS{}, temp.Name(), to, errors.Join(err, temp.Sync(), temp.Close()))
 	return err == nil, err
 }

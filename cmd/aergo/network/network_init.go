@@ -149,7 +149,7 @@ func (a Commands) completeAddresses(req *foundOptions, dir string) (err error) {
 		}
 		req.Delegates = append(req.Delegates, t)
 	}
-	req.Addresses, err = req.reach.nodeAddresses(req.root, filepath.ToSlash(name))
+	req.Addresses, err = a.nodeAddresses(req.reach, req.root, filepath.ToSlash(name))
 	if err != nil {
 		return err
 	}

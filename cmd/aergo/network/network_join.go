@@ -16,7 +16,6 @@ import (
 	"aergo/net/peer"
 	"aergo/repo"
 	"aergo/repo/object"
-	"aergo/server/daemon"
 )
 
 func newNetworkJoin(a Commands) *cobra.Command {
@@ -135,7 +134,7 @@ func (a Commands) printJoined(path string, self member) error {
 	}
 
 	root := filepath.Dir(filepath.Dir(path))
-	id, err := daemon.IdentityOf(root)
+	id, err := a.daemonPeer(root)
 	if err != nil {
 		return err
 	}
@@ -156,7 +155,7 @@ func (a Commands) printDelegate(dir string, at peer.Address, addresses []string)
 	name := filepath.FromSlash(cmp.Or(at.Repository, filepath.Base(dir)))
 	root, named := strings.CutSuffix(dir, string(filepath.Separator)+name)
 	if named {
-		id, err := daemon.IdentityOf(root)
+		id, err := a.daemonPeer(root)
 		if err != nil {
 			return err
 		}

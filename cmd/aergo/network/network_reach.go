@@ -12,7 +12,6 @@ import (
 	"aergo/cmd/aergo/cli"
 	"aergo/net/peer"
 	"aergo/repo/local"
-	"aergo/server/daemon"
 )
 
 // reachFlags say how the other nodes of a network reach this machine's daemon.
@@ -64,7 +63,7 @@ func (r reachFlags) parse() (all []peer.Address, err error) {
 // nodeAddresses returns the addresses by which others find a repository at the daemon of a root. A whole
 // address stays as it is. The others get the daemon's key, which is made if there is none, and the name,
 // which may be empty.
-func (r reachFlags) nodeAddresses(root, name string) ([]string, error) {
+func (a Commands) nodeAddresses(r reachFlags, root, name string) ([]string, error) {
 	all, err := r.parse()
 	if err != nil {
 		return nil, err
@@ -75,7 +74,7 @@ func (r reachFlags) nodeAddresses(root, name string) ([]string, error) {
 		if at.Peer == "" {
 			err := os.MkdirAll(root, 0o777)
 			if err == nil {
-				at.Peer, err = daemon.IdentityOf(root)
+				at.Peer, err = a.daemonPeer(root)
 			}
 			if err != nil {
 				return nil, err

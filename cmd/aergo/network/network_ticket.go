@@ -65,7 +65,7 @@ func (a Commands) ticket(ctx context.Context, name, root string, reach reachFlag
 	if err != nil {
 		return err
 	}
-	addresses, err := reach.nodeAddresses(root, "")
+	addresses, err := a.nodeAddresses(reach, root, "")
 	if err != nil {
 		return err
 	}

@@ -14,6 +14,7 @@ import (
 	"strings"
 	"time"
 
+	"aergo/repo/crypt"
 	"aergo/server/people"
 )
 
@@ -33,13 +34,16 @@ type cookieCodec struct {
 	now    func() time.Time
 }
 
-// openCookies reads the secret in a folder, or makes it.
-func openCookies(folder, publicURL string) (*cookieCodec, error) {
+// openCookies reads the secret in a folder, or makes it. cipher is nil unless the host is encrypted.
+func openCookies(folder, publicURL string, cipher *crypt.Cipher) (*cookieCodec, error) {
 	c := &cookieCodec{secure: strings.HasPrefix(strings.ToLower(publicURL), "https:"), now: time.Now}
 	path := filepath.Join(folder, secretFile)
 
 	var err error
 	c.secret, err = os.ReadFile(path)
+	if err == nil {
+		c.secret, err = cipher.Decrypt(c.secret)
+	}
 	if err != nil && !errors.Is(err, fs.ErrNotExist) || len(c.secret) == secretBytes {
 		return c, err
 	}
@@ -49,7 +53,7 @@ func openCookies(folder, publicURL string) (*cookieCodec, error) {
 	if err := os.MkdirAll(folder, 0o700); err != nil {
 		return nil, err
 	}
-	return c, os.WriteFile(path, c.secret, 0o600)
+	return c, os.WriteFile(path, cipher.Encrypt(c.secret), 0o600)
 }
 
 // cookiePayload is the content of a cookie.

@@ -75,7 +75,11 @@ func (s *Service) startSignIn() (err error) {
 		s.provider = oidc.New(s.OIDC)
 	}
 
-	if s.cookies, err = openCookies(s.registry.Folder(), s.URL); err != nil {
+	cipher, err := s.registry.Cipher()
+	if err != nil {
+		return err
+	}
+	if s.cookies, err = openCookies(s.registry.Folder(), s.URL, cipher); err != nil {
 		return err
 	}
 	s.host.Show(gateway.Part{Routes: s.signInRoutes()})
