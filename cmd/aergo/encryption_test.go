@@ -98,6 +98,11 @@ func TestEncryptedStore(t *testing.T) {
 		}
 	}
 	d.must("-C", "one", "gc")
+	if out := d.must("-C", "one", "gc", "--keep", "1"); !strings.HasPrefix(out, "Pruned 3 commits") {
+		t.Errorf("pruning: %q", out)
+	}
+	d.must("-C", "two", "put", "t", "3", "word="+cell)
+	d.must("-C", "two", "commit", "-m", "After pruning")
 	d.must("-C", "one", "fsck")
 	d.must("clone", store, "three", "--no-files")
 
