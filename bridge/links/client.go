@@ -34,6 +34,9 @@ type Client struct {
 	Kinds   map[string]Opener
 	// Branch is the one that is read and changed; empty for the one that is checked out.
 	Branch ref.Name
+	// Remote, if it is not empty, makes the client read Branch as Fetch has last brought it from that remote,
+	// and submit its calls there.
+	Remote string
 	// Pending makes the client read pending changes, and add its calls to them. Otherwise they get a block of
 	// their own.
 	Pending bool
@@ -141,7 +144,9 @@ func (c *Client) submitAfter(ctx context.Context, message string, edits [][]tabl
 			return err
 		}
 	}
-	req := repo.SubmitRequest{Branch: c.Branch, Message: message, Transactions: edits, Wait: repo.UntilFinal, Patience: time.Minute}
+	req := repo.SubmitRequest{
+		Remote: c.Remote, Branch: c.Branch, Message: message, Transactions: edits, Wait: repo.UntilFinal, Patience: time.Minute,
+	}
 	for _, call := range calls {
 		encoded, err := call.Encode()
 		if err == nil && c.Pending {
@@ -165,5 +170,5 @@ func (c *Client) submitAfter(ctx context.Context, message string, edits [][]tabl
 	case len(excluded) > 0:
 		return fmt.Errorf("%w: %s", repo.ErrRefused, cmp.Or(excluded[0].Words, excluded[0].Reason.String()))
 	}
-	return nil
+	return c.Fetch(ctx)
 }

@@ -16,7 +16,27 @@ func (c *Client) Revision() string {
 	if c.Pending {
 		return ""
 	}
+	if c.Remote != "" {
+		return c.Remote + "/" + string(c.Branch)
+	}
 	return cmp.Or(string(c.Branch), "HEAD")
+}
+
+// Fetch brings the client's branch from its remote, if it has one. Without a Branch, it first chooses the
+// branch that is checked out.
+func (c *Client) Fetch(ctx context.Context) error {
+	if c.Remote == "" {
+		return nil
+	}
+	if c.Branch == "" {
+		status, err := c.API.Status(ctx)
+		if err != nil {
+			return err
+		}
+		c.Branch = status.Branch
+	}
+	_, err := c.API.Fetch(ctx, c.Remote, c.Branch)
+	return err
 }
 
 // Record returns a row of a table of this repository; nil if there is none, or no such table.

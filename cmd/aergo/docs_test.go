@@ -1,6 +1,7 @@
 package main
 
 import (
+	"aergo/bridge/linkcheck"
 	"aergo/cmd/aergo/cli"
 	"aergo/cmd/aergo/commands"
 	"aergo/cmd/aergo/contracts"
@@ -176,10 +177,12 @@ func shapes() map[string]any {
 		"people, people list, people show": &people.PersonJSON{},
 		"people teams":                     &people.TeamJSON{},
 		"people log, and the commands of people that change something": &people.Result{},
-		"link witness":  &ledgers.StatementJSON{},
-		"split":         &ledgers.SplitJSON{},
-		"people revoke": &peoplecmd.RevokedJSON{},
-		"people prove":  &peoplecmd.ProofJSON{},
+		"link witness":          &ledgers.StatementJSON{},
+		"link witness in a hub": &ledgers.VoteJSON{},
+		"link check":            &linkcheck.Finding{},
+		"split":                 &ledgers.SplitJSON{},
+		"people revoke":         &peoplecmd.RevokedJSON{},
+		"people prove":          &peoplecmd.ProofJSON{},
 	}
 }
 

@@ -4,33 +4,20 @@
 
 {{token}}
 
--- The other ledgers, by their routes. The difference is what has come from one, less what has arrived there.
-CREATE TABLE {{table}}_peers (
-  route      TEXT PRIMARY KEY,
-  most       INTEGER NOT NULL CHECK (most >= 0),
-  fee        INTEGER NOT NULL CHECK (fee >= 0),
-  difference INTEGER NOT NULL,
-  away       INTEGER NOT NULL CHECK (away >= 0)
+{{peers}}
+
+-- The named payments that have arrived, or that a guarantor has paid in advance. All terms are in the key, so a guarantee
+-- with other terms neither blocks a payment nor gets it.
+CREATE TABLE {{table}}_payments (
+  route     TEXT,
+  paid_by   TEXT,
+  id        TEXT,
+  paid_to   TEXT,
+  worth     INTEGER,
+  guarantor TEXT,
+  arrived   BOOLEAN NOT NULL,
+  PRIMARY KEY (route, paid_by, id, paid_to, worth)
 ) CLOSED;
-
--- given: trust('acme', 50, 0) by ada
-
--- Lets tokens move to and from the ledger of a route, such as acme or hub/acme. It may bring in so many more than it has
--- been given, which is all that its minter can cost this ledger. Each hub on the way is offered the fee.
--- case: trust('acme', 10, 2) by ada
--- has: {{table}}_peers {"route":"acme","most":10,"fee":2}
--- case: trust('acme', 10, 0) by ben  refuses only the minter
-CREATE FUNCTION trust(ledger TEXT, credit INTEGER, offer INTEGER) AS
-  REQUIRE caller() = (SELECT minter FROM {{table}}_about WHERE id = 1) ELSE 'only the minter says whom to trust';
-  REQUIRE ledger <> '' AND ledger NOT IN ('contract', 'key') ELSE 'a ledger has a route';
-  REQUIRE credit >= 0 AND offer >= 0 ELSE 'a credit and a fee are zero or more';
-
-  IF EXISTS (SELECT 1 FROM {{table}}_peers WHERE route = ledger) THEN
-    UPDATE {{table}}_peers SET most = credit, fee = offer WHERE route = ledger;
-  ELSE
-    INSERT INTO {{table}}_peers (route, most, fee, difference, away) VALUES (ledger, credit, offer, 0, 0);
-  END IF;
-END;
 
 -- Moves tokens of the caller to a receiver in another ledger. They come back unless they arrive within an hour.
 -- case: move('acme', 'ben', 30) by ada
@@ -43,12 +30,8 @@ END;
 -- then: balanceOf('ada')  answers 100
 -- case: move('bank', 'ben', 30) by ada  refuses bank is not trusted
 CREATE FUNCTION move(ledger TEXT, receiver TEXT, amount INTEGER) AS
-  LET offer = (SELECT fee FROM {{table}}_peers WHERE route = ledger);
-  REQUIRE offer IS NOT NULL ELSE ledger || ' is not trusted here';
-  REQUIRE receiver <> '' ELSE 'a receiver has a name';
-
   CALL burn(amount);
-  UPDATE {{table}}_peers SET away = away + amount WHERE route = ledger;
+  LET offer = CALL depart(ledger, receiver, amount);
   LET peer = CALL name();
   SEND ledger.peer.receive(receiver, amount) WITHIN 1 HOUR FEE offer
     ON ANSWER moved(ledger, amount)
@@ -61,16 +44,73 @@ END;
 -- then: balanceOf('ben')  answers 5
 -- then: receive('ben', 46) from acme  refuses acme may bring in only 45 more
 CREATE FUNCTION receive(receiver TEXT, amount INTEGER) RETURNS BOOLEAN AS
-  LET peer = CALL name();
-  LET ledger = substr(caller(), 1, instr(caller() || ':', ':') - 1);
-  LET room = (SELECT most - difference FROM {{table}}_peers WHERE route = ledger);
-  REQUIRE room IS NOT NULL AND caller() = ledger || ':' || peer ELSE caller() || ' is not trusted here';
-  REQUIRE amount > 0 ELSE 'an amount is above zero';
-  REQUIRE amount <= room ELSE ledger || ' may bring in only ' || greatest(room, 0) || ' more';
-
-  UPDATE {{table}}_peers SET difference = difference + amount WHERE route = ledger;
+  LET ledger = CALL origin();
+  CALL useCredit(ledger, amount);
   CALL make(receiver, amount);
   RETURN TRUE;
+END;
+
+-- Moves tokens as a payment with a name, which a guarantor in the other ledger can pay in advance. It has a week to arrive.
+-- case: pay('acme', 'rent', 'ben', 30) by ada
+-- emits: send('acme', 'receivePayment', 'ada', 'rent', 'ben', 30)
+-- then: totalSupply()  answers 70
+CREATE FUNCTION pay(ledger TEXT, payment TEXT, receiver TEXT, amount INTEGER) AS
+  REQUIRE payment <> '' ELSE 'a payment has a name';
+
+  CALL burn(amount);
+  LET offer = CALL depart(ledger, receiver, amount);
+  LET peer = CALL name();
+  SEND ledger.peer.receivePayment(caller(), payment, receiver, amount) WITHIN 7 DAYS FEE offer
+    ON ANSWER moved(ledger, amount)
+    ON TIMEOUT returned(ledger, caller(), amount);
+END;
+
+-- Gives the receiver of a payment that has not arrived its amount, from the caller's tokens. The receiver can spend them at
+-- once. The payment is then the caller's, however late it comes, and if it never does, the loss is.
+-- case: guarantee('acme', 'eve', 'rent', 'ben', 30) by ada
+-- emits: Guaranteed('acme', 'eve', 'rent', 'ada')
+-- then: transfer('cy', 30) by ben
+-- then: guarantee('acme', 'eve', 'rent', 'ben', 30) by cy  refuses that payment has arrived, or has a guarantor
+-- then: receivePayment('eve', 'rent', 'ben', 30) from acme
+-- then: balanceOf('ada')  answers 100
+-- then: balanceOf('ben')  answers 0
+-- case: guarantee('bank', 'eve', 'rent', 'ben', 30) by ada  refuses bank is not trusted
+CREATE FUNCTION guarantee(ledger TEXT, payer TEXT, payment TEXT, receiver TEXT, amount INTEGER) AS
+  REQUIRE payer <> '' AND payment <> '' ELSE 'a payment and its payer have names';
+  REQUIRE EXISTS (SELECT 1 FROM {{table}}_peers WHERE route = ledger) ELSE ledger || ' is not trusted here';
+  REQUIRE NOT EXISTS (SELECT 1 FROM {{table}}_payments
+      WHERE route = ledger AND paid_by = payer AND id = payment AND paid_to = receiver AND worth = amount)
+    ELSE 'that payment has arrived, or has a guarantor';
+
+  CALL transfer(receiver, amount);
+  INSERT INTO {{table}}_payments (route, paid_by, id, paid_to, worth, guarantor, arrived)
+    VALUES (ledger, payer, payment, receiver, amount, caller(), FALSE);
+  EMIT Guaranteed(ledger, payer, payment, caller());
+END;
+
+-- Takes a payment that this contract sends from a trusted ledger, and answers with who gets it.
+-- case: receivePayment('eve', 'rent', 'ben', 30) from acme  answers "ben"
+-- then: guarantee('acme', 'eve', 'rent', 'ben', 30) by ada  refuses that payment has arrived
+-- then: receivePayment('eve', 'rent', 'ben', 30) from acme  refuses rent has been paid already
+-- case: guarantee('acme', 'eve', 'rent', 'ben', 1) by ada
+-- then: receivePayment('eve', 'rent', 'ben', 30) from acme  answers "ben"
+-- case: receivePayment('eve', 'rent', 'ben', 51) from acme  refuses acme may bring in only 50 more
+-- case: receivePayment('eve', 'rent', 'ben', 30) by eve  refuses eve is not trusted
+CREATE FUNCTION receivePayment(payer TEXT, payment TEXT, receiver TEXT, amount INTEGER) RETURNS TEXT AS
+  LET ledger = CALL origin();
+  LET advanced_by = NULL;
+  FOR p IN (SELECT * FROM {{table}}_payments
+            WHERE route = ledger AND paid_by = payer AND id = payment AND paid_to = receiver AND worth = amount) LOOP
+    REQUIRE NOT p.arrived ELSE payment || ' has been paid already';
+    LET advanced_by = p.guarantor;
+  END LOOP;
+
+  CALL useCredit(ledger, amount);
+  DELETE FROM {{table}}_payments WHERE route = ledger AND paid_by = payer AND id = payment AND paid_to = receiver AND worth = amount;
+  INSERT INTO {{table}}_payments (route, paid_by, id, paid_to, worth, guarantor, arrived)
+    VALUES (ledger, payer, payment, receiver, amount, advanced_by, TRUE);
+  CALL make(coalesce(advanced_by, receiver), amount);
+  RETURN coalesce(advanced_by, receiver);
 END;
 
 -- Neither handler can refuse, so no tokens stay away for ever.

@@ -1,5 +1,6 @@
 -- {{name}}: a hub, which forwards messages between the ledgers that this one links, for a fee and by the votes of its keepers.
 -- It has to be set as hub. Whoever sets it is its owner. Without a price and keepers it forwards everything at once.
+-- Each direction can have keepers of its own: the witnesses of a bridge in a registry from the template bridges.
 
 CREATE TABLE {{table}}_about (
   id       INTEGER PRIMARY KEY CHECK (id = 1),
@@ -10,6 +11,28 @@ CREATE TABLE {{table}}_about (
 
 CREATE TABLE {{table}}_keepers (keeper TEXT PRIMARY KEY, weight INTEGER NOT NULL CHECK (weight > 0)) CLOSED;
 
+-- The directions whose keepers are the witnesses of a bridge. Source and target are links of this ledger.
+CREATE TABLE {{table}}_directions (
+  comes_by  TEXT,
+  leaves_by TEXT,
+  listed_in TEXT NOT NULL,
+  listed_as TEXT NOT NULL,
+  PRIMARY KEY (comes_by, leaves_by)
+) CLOSED;
+
+-- How the price is shared from a time on, in percent. The owner gets the rest. A change waits for the days of notice.
+CREATE TABLE {{table}}_shares (
+  since        INTEGER PRIMARY KEY,
+  for_carriers INTEGER NOT NULL CHECK (for_carriers >= 0),
+  for_keepers  INTEGER NOT NULL CHECK (for_keepers >= 0),
+  is_equal     BOOLEAN NOT NULL,
+  notice       INTEGER NOT NULL CHECK (notice BETWEEN 0 AND 365),
+  CONSTRAINT "the shares are at most 100 percent together" CHECK (for_carriers + for_keepers <= 100)
+) CLOSED;
+
+-- The amounts that senders have stated in place of the price and its shares.
+CREATE TABLE {{table}}_splits (sender TEXT PRIMARY KEY, amounts LIST NOT NULL) CLOSED;
+
 -- What sponsors have paid in for the messages of a sender, such as shop:coin.
 CREATE TABLE {{table}}_credits (
   sender  TEXT,
@@ -18,14 +41,31 @@ CREATE TABLE {{table}}_credits (
   PRIMARY KEY (sender, sponsor)
 ) CLOSED;
 
--- The messages that have not ended, with the fees that are locked for them.
+-- The messages that have not ended, with the fees that are locked for them. The panel is that of when one is forwarded.
 CREATE TABLE {{table}}_open (
-  message    TEXT PRIMARY KEY,
-  sender     TEXT NOT NULL,
-  sponsor    TEXT,
-  locked     INTEGER NOT NULL CHECK (locked >= 0),
-  brought_by TEXT NOT NULL,
-  forwarded  BOOLEAN NOT NULL
+  message      TEXT PRIMARY KEY,
+  sender       TEXT NOT NULL,
+  comes_by     TEXT NOT NULL,
+  leaves_by    TEXT NOT NULL,
+  sponsor      TEXT,
+  locked       INTEGER NOT NULL CHECK (locked >= 0),
+  for_carriers INTEGER NOT NULL,
+  for_keepers  INTEGER NOT NULL,
+  is_equal     BOOLEAN NOT NULL,
+  brought_by   TEXT NOT NULL,
+  arrived_at   INTEGER NOT NULL,
+  forwarded    BOOLEAN NOT NULL,
+  panel        LIST NOT NULL
+) CLOSED;
+
+-- What has become of the messages to each link, so that senders can compare hubs. The milliseconds are those from arrival
+-- to answer, added up.
+CREATE TABLE {{table}}_record (
+  target   TEXT PRIMARY KEY,
+  answered INTEGER NOT NULL DEFAULT 0,
+  refused  INTEGER NOT NULL DEFAULT 0,
+  expired  INTEGER NOT NULL DEFAULT 0,
+  millis   INTEGER NOT NULL DEFAULT 0
 ) CLOSED;
 
 -- Who has decided what, and when. The rows stay.
@@ -33,7 +73,6 @@ CREATE TABLE {{table}}_votes (
   message  TEXT,
   keeper   TEXT,
   agrees   BOOLEAN NOT NULL,
-  weight   INTEGER NOT NULL,
   voted_at INTEGER NOT NULL,
   PRIMARY KEY (message, keeper)
 ) CLOSED;
@@ -45,9 +84,11 @@ CREATE TABLE {{table}}_votes (
 -- given: cash.approve(self(), 100) by sam
 -- case: arrived('m', 'shop:coin', 'acme', 0, 'rita') by aergo.links
 -- emits: forward('m', NULL)
+-- then: vote('m', TRUE) by ada  refuses only keepers vote
 -- then: ended('m', 'answered', 'rob') by aergo.links
 CREATE UPGRADE FUNCTION setup() AS
   INSERT INTO {{table}}_about (id, owner, price) VALUES (1, caller(), 0);
+  INSERT INTO {{table}}_shares (since, for_carriers, for_keepers, is_equal, notice) VALUES (0, 50, 25, FALSE, 0);
 END;
 
 -- given: charge('cash', 10) by ada
@@ -67,7 +108,54 @@ CREATE FUNCTION charge(token TEXT, amount INTEGER) AS
   UPDATE {{table}}_about SET currency = token, price = amount WHERE id = 1;
 END;
 
--- Gives a keeper a weight; zero dismisses the keeper. Votes that are cast keep theirs.
+-- Says how the price is shared: so many percent for the two carriers of a message, and so many for its keepers, equally or
+-- by weight. That begins after the notice that holds now, and the next change needs the new notice, in days.
+-- case: agree(20, 60, TRUE, 7) by ada
+-- then: agree(0, 0, FALSE, 0) by ada
+-- then: arrived('m', 'shop:coin', 'acme', 10, 'rita') by aergo.links after 6 days
+-- has: {{table}}_open {"message":"m","for_carriers":2,"for_keepers":6,"is_equal":true}
+-- then: arrived('n', 'shop:coin', 'acme', 10, 'rita') by aergo.links after 1 day
+-- has: {{table}}_open {"message":"n","for_carriers":0,"for_keepers":0}
+-- case: agree(20, 60, TRUE, 7) by ada
+-- then: agree(0, 0, FALSE, 0) by ada
+-- then: agree(10, 10, FALSE, 0) by ada after 6 days
+-- then: arrived('m', 'shop:coin', 'acme', 10, 'rita') by aergo.links after 6 days
+-- has: {{table}}_open {"message":"m","for_keepers":6}
+-- case: agree(50, 51, TRUE, 7) by ada  refuses at most 100 percent
+-- case: agree(20, 60, TRUE, 7) by kim  refuses only the owner
+CREATE FUNCTION agree(carriers INTEGER, keepers INTEGER, equally BOOLEAN, days INTEGER) AS
+  CALL onlyOwner();
+  LET now = block_time();
+  LET begins = now + 86400000 * (SELECT notice FROM {{table}}_shares WHERE since <= now ORDER BY since DESC LIMIT 1);
+
+  DELETE FROM {{table}}_shares WHERE since > now OR since = begins;
+  INSERT INTO {{table}}_shares (since, for_carriers, for_keepers, is_equal, notice) VALUES (begins, carriers, keepers, equally, days);
+  EMIT Agreed(begins, carriers, keepers, equally);
+END;
+
+-- A sender calls this by a message, to state what each of its messages pays the carriers, the keepers and the owner. The
+-- last two get at least their share of the price, or the message is refused. Three zeros end that.
+-- case: split(0, 7, 3) by shop:coin
+-- then: arrived('m', 'shop:coin', 'acme', 10, 'rita') by aergo.links
+-- has: {{table}}_open {"message":"m","locked":10,"for_carriers":0,"for_keepers":7}
+-- case: split(1, 7, 3) by shop:coin
+-- then: arrived('m', 'shop:coin', 'acme', 10, 'rita') by aergo.links  refuses the hub charges 11, and the message offers 10
+-- case: split(6, 1, 3) by shop:coin
+-- then: arrived('m', 'shop:coin', 'acme', 10, 'rita') by aergo.links  refuses at least 2 for its keepers and 3 for its owner
+-- then: split(0, 8, 2) by shop:coin
+-- then: arrived('m', 'shop:coin', 'acme', 10, 'rita') by aergo.links  refuses at least 2 for its keepers and 3 for its owner
+-- then: split(0, 0, 0) by shop:coin
+-- then: arrived('m', 'shop:coin', 'acme', 10, 'rita') by aergo.links
+-- case: split(-1, 8, 3) by shop:coin  refuses amounts are zero or more
+CREATE FUNCTION split(carriers INTEGER, keepers INTEGER, owner INTEGER) AS
+  REQUIRE carriers >= 0 AND keepers >= 0 AND owner >= 0 ELSE 'amounts are zero or more';
+  DELETE FROM {{table}}_splits WHERE sender = caller();
+  IF carriers + keepers + owner > 0 THEN
+    INSERT INTO {{table}}_splits (sender, amounts) VALUES (caller(), [carriers, keepers, owner]);
+  END IF;
+END;
+
+-- Gives a keeper a weight; zero dismisses the keeper. Votes count by the weights of the present keepers.
 -- case: appoint('lee', 4) by ada
 -- then: appoint('kim', 0) by ada
 -- lacks: {{table}}_keepers {"keeper":"kim"}
@@ -78,6 +166,49 @@ CREATE FUNCTION appoint(name TEXT, votes INTEGER) AS
   IF votes > 0 THEN
     INSERT INTO {{table}}_keepers (keeper, weight) VALUES (name, votes);
   END IF;
+END;
+
+-- Has the witnesses of a bridge decide about the messages from one link to another, in place of the appointed keepers.
+-- An empty bridge ends that.
+-- given: contract stakes from bridges
+-- given: stakes_bridges {"id":"north","founder":"ada","currency":"cash","least":1,"most":9,"term":9,"panel":[["wen",50],["xia",30],["yan",10]]}
+-- case: entrust('shop', 'acme', 'stakes', 'north') by ada
+-- then: keepersOf('acme', 'shop')  answers [["kim",2],["lee",1]]
+-- then: arrived('m', 'shop:coin', 'acme/bank', 10, 'rita') by aergo.links
+-- then: vote('m', TRUE) by kim  refuses only keepers vote
+-- then: vote('m', TRUE) by wen
+-- then: vote('m', TRUE) by xia
+-- emits: forward('m', 'wen, xia')
+-- case: entrust('shop', 'acme', 'stakes', 'south') by ada
+-- then: arrived('m', 'shop:coin', 'acme', 10, 'rita') by aergo.links  refuses the bridge from shop to acme has no witnesses
+-- then: entrust('shop', 'acme', 'stakes', '') by ada
+-- then: keepersOf('shop', 'acme')  answers [["kim",2],["lee",1]]
+-- case: entrust('shop', 'acme', 'cash', 'north') by ada  refuses witnesses
+-- case: entrust('shop', 'acme', 'stakes', 'north') by wen  refuses only the owner
+CREATE FUNCTION entrust(source TEXT, target TEXT, registry TEXT, bridge TEXT) AS
+  CALL onlyOwner();
+  REQUIRE source <> '' AND target <> '' AND registry <> '' AND bridge IS NOT NULL ELSE 'name two links, a registry and a bridge';
+
+  DELETE FROM {{table}}_directions WHERE comes_by = source AND leaves_by = target;
+  IF bridge <> '' THEN
+    INSERT INTO {{table}}_directions (comes_by, leaves_by, listed_in, listed_as) VALUES (source, target, registry, bridge);
+    CALL registry.witnesses(bridge);
+  END IF;
+END;
+
+-- Who decides about the messages from one link to another, each with a weight. NULL if they pass without a vote.
+CREATE FUNCTION keepersOf(source TEXT, target TEXT) RETURNS LIST AS
+  FOR d IN (SELECT * FROM {{table}}_directions WHERE comes_by = source AND leaves_by = target) LOOP
+    LET registry = d.listed_in;
+    LET seated = CALL registry.witnesses(d.listed_as);
+    RETURN seated;
+  END LOOP;
+
+  LET appointed = [];
+  FOR k IN (SELECT * FROM {{table}}_keepers) LOOP
+    LET appointed = appointed || [[k.keeper, k.weight]];
+  END LOOP;
+  RETURN nullif(appointed, []);
 END;
 
 -- Takes tokens of the caller, who has approved them, to pay for the messages of a sender.
@@ -106,28 +237,86 @@ CREATE FUNCTION reclaim(whose TEXT) AS
   CALL pay(caller(), amount);
 END;
 
--- Locks the fee of a message, and forwards it unless there are keepers.
+-- Locks the fee of a message, and forwards it unless it still needs votes.
 -- case: arrived('m', 'shop:coin', 'acme', 9, 'rita') by aergo.links  refuses the hub charges 10, and the message offers 9
 -- case: arrived('m', 'bank:coin', 'acme', 10, 'rita') by aergo.links  refuses nobody has paid for bank:coin
 CREATE PRIVATE FUNCTION arrived(id TEXT, whose TEXT, route TEXT, offer INTEGER, carrier TEXT) AS
-  LET fee = (SELECT a.price FROM {{table}}_about a WHERE a.id = 1);
+  LET amounts = CALL amountsFor(whose);
+  LET fee = amounts[1] + amounts[2] + amounts[3];
   LET payer = (SELECT sponsor FROM {{table}}_credits WHERE sender = whose AND credit >= fee LIMIT 1);
   REQUIRE offer >= fee ELSE 'the hub charges ' || fee || ', and the message offers ' || offer;
   REQUIRE fee = 0 OR payer IS NOT NULL ELSE 'nobody has paid for ' || whose;
 
+  LET source = substr(whose, 1, instr(replace(whose, '/', ':'), ':') - 1);
+  LET target = substr(route, 1, instr(route || '/', '/') - 1);
+  LET seated = CALL keepersOf(source, target);
+  REQUIRE seated IS NULL OR seated <> [] ELSE 'the bridge from ' || source || ' to ' || target || ' has no witnesses';
+
+  LET now = block_time();
+  LET equally = (SELECT is_equal FROM {{table}}_shares WHERE since <= now ORDER BY since DESC LIMIT 1);
   UPDATE {{table}}_credits SET credit = credit - fee WHERE sender = whose AND sponsor = payer;
-  LET isFree = NOT EXISTS (SELECT 1 FROM {{table}}_keepers);
-  INSERT INTO {{table}}_open (message, sender, sponsor, locked, brought_by, forwarded)
-    VALUES (id, whose, payer, fee, carrier, isFree);
+  INSERT INTO {{table}}_open (message, sender, comes_by, leaves_by, sponsor, locked, for_carriers, for_keepers, is_equal, brought_by,
+      arrived_at, forwarded, panel)
+    VALUES (id, whose, source, target, payer, fee, amounts[1], amounts[2], equally, carrier, now, seated IS NULL, []);
   EMIT Arrived(id, whose, route, fee);
-  IF isFree THEN
+
+  IF seated IS NULL THEN
     CALL "aergo.links".forward(id, NULL);
+  ELSE
+    CALL tally(id, seated, TRUE);
   END IF;
+END;
+
+-- What a message of a sender pays the carriers, the keepers and the owner.
+CREATE PRIVATE FUNCTION amountsFor(whose TEXT) RETURNS LIST AS
+  LET now = block_time();
+  LET fee = (SELECT price FROM {{table}}_about WHERE id = 1);
+  LET carriers = CALL part(fee, (SELECT for_carriers FROM {{table}}_shares WHERE since <= now ORDER BY since DESC LIMIT 1), 100);
+  LET keepers = CALL part(fee, (SELECT for_keepers FROM {{table}}_shares WHERE since <= now ORDER BY since DESC LIMIT 1), 100);
+  LET owner = fee - carriers - keepers;
+
+  LET amounts = coalesce((SELECT s.amounts FROM {{table}}_splits s WHERE s.sender = whose), [carriers, keepers, owner]);
+  REQUIRE amounts[2] >= keepers AND amounts[3] >= owner
+    ELSE 'the hub asks at least ' || keepers || ' for its keepers and ' || owner || ' for its owner';
+  RETURN amounts;
+END;
+
+-- A keeper's yes to a message that they have seen in the outbox of its source, as aergo link witness says it. The message
+-- need not have arrived, so no keeper waits for anybody. Answers whether the vote is new.
+-- case: attest('m', 'shop', 'acme') by kim  answers true
+-- then: attest('m', 'shop', 'acme') by kim  answers false
+-- then: attest('m', 'shop', 'acme') by lee
+-- then: arrived('m', 'shop:coin', 'acme', 10, 'rita') by aergo.links
+-- emits: forward('m', 'kim, lee')
+-- case: attest('m', 'shop', 'acme') by kim
+-- then: arrived('m', 'shop:coin', 'acme', 10, 'rita') by aergo.links
+-- then: attest('m', 'shop', 'acme') by lee
+-- emits: forward('m', 'kim, lee')
+-- case: entrust('acme', 'shop', 'stakes', 'north') by ada
+-- then: attest('m', 'acme', 'shop') by wen
+-- then: attest('m', 'acme', 'shop') by xia
+-- then: arrived('m', 'shop:coin', 'acme', 10, 'rita') by aergo.links
+-- has: {{table}}_open {"message":"m","forwarded":false}
+-- case: attest('m', 'shop', 'acme') by sam  refuses only keepers vote
+CREATE FUNCTION attest(id TEXT, source TEXT, target TEXT) RETURNS BOOLEAN AS
+  REQUIRE id <> '' AND source <> '' AND target <> '' ELSE 'name a message and two links';
+  IF EXISTS (SELECT 1 FROM {{table}}_votes WHERE message = id AND keeper = caller()) THEN
+    RETURN FALSE;
+  END IF;
+
+  IF EXISTS (SELECT 1 FROM {{table}}_open WHERE message = id) THEN
+    CALL vote(id, TRUE);
+  ELSE
+    LET seated = CALL keepersOf(source, target);
+    CALL recordVote(id, seated, TRUE);
+  END IF;
+  RETURN TRUE;
 END;
 
 -- given: arrived('m', 'shop:coin', 'acme', 12, 'rita') by aergo.links
 
 -- A keeper's vote. More than two thirds of all weight forward the message; it is refused once they cannot be had.
+-- A yes after that still earns a share, until the message ends.
 -- case: vote('m', TRUE) by kim
 -- emits: nothing
 -- then: vote('m', TRUE) by kim  refuses you have voted
@@ -138,23 +327,67 @@ END;
 -- has: {{table}}_credits {"sender":"shop:coin","credit":25}
 -- then: vote('m', TRUE) by kim  refuses no such message waits
 -- case: vote('m', TRUE) by sam  refuses only keepers vote
+-- case: vote('m', TRUE) by kim
+-- then: appoint('kim', 0) by ada
+-- then: appoint('max', 1) by ada
+-- then: vote('m', TRUE) by lee
+-- emits: nothing
 CREATE FUNCTION vote(id TEXT, yes BOOLEAN) AS
-  LET mine = (SELECT weight FROM {{table}}_keepers WHERE keeper = caller());
-  REQUIRE mine IS NOT NULL AND yes IS NOT NULL ELSE 'only keepers vote, with true or false';
-  REQUIRE EXISTS (SELECT 1 FROM {{table}}_open WHERE message = id AND NOT forwarded) ELSE 'no such message waits for votes';
-  REQUIRE NOT EXISTS (SELECT 1 FROM {{table}}_votes WHERE message = id AND keeper = caller()) ELSE 'you have voted';
-  INSERT INTO {{table}}_votes (message, keeper, agrees, weight, voted_at) VALUES (id, caller(), yes, mine, block_time());
+  FOR m IN (SELECT * FROM {{table}}_open WHERE message = id) LOOP
+    IF m.forwarded THEN
+      CALL recordVote(id, m.panel, yes);
+      RETURN;
+    END IF;
 
-  LET total = (SELECT sum(weight) FROM {{table}}_keepers);
-  LET side = 0;
+    LET seated = CALL keepersOf(m.comes_by, m.leaves_by);
+    CALL recordVote(id, seated, yes);
+    CALL tally(id, seated, yes);
+    RETURN;
+  END LOOP;
+  REQUIRE FALSE ELSE 'no such message waits for votes';
+END;
+
+CREATE PRIVATE FUNCTION recordVote(id TEXT, seated LIST, yes BOOLEAN) AS
+  LET is_seated = FALSE;
+  FOR seat IN coalesce(seated, []) LOOP
+    LET is_seated = is_seated OR seat[1] = caller();
+  END LOOP;
+  REQUIRE is_seated AND yes IS NOT NULL ELSE 'only keepers vote, with true or false';
+  REQUIRE NOT EXISTS (SELECT 1 FROM {{table}}_votes WHERE message = id AND keeper = caller()) ELSE 'you have voted';
+  INSERT INTO {{table}}_votes (message, keeper, agrees, voted_at) VALUES (id, caller(), yes, block_time());
+END;
+
+-- The seats of a panel whose holders have voted one way.
+CREATE PRIVATE FUNCTION votersOf(id TEXT, seated LIST, yes BOOLEAN) RETURNS LIST AS
+  LET voters = [];
+  FOR seat IN seated LOOP
+    IF yes = (SELECT agrees FROM {{table}}_votes WHERE message = id AND keeper = seat[1]) THEN
+      LET voters = voters || [seat];
+    END IF;
+  END LOOP;
+  RETURN voters;
+END;
+
+CREATE PRIVATE FUNCTION weightOf(seats LIST) RETURNS INTEGER AS
+  LET total = 0;
+  FOR seat IN seats LOOP
+    LET total = total + seat[2];
+  END LOOP;
+  RETURN total;
+END;
+
+-- Forwards or refuses a message if one side has enough votes.
+CREATE PRIVATE FUNCTION tally(id TEXT, seated LIST, yes BOOLEAN) AS
+  LET voters = CALL votersOf(id, seated, yes);
+  LET side = CALL weightOf(voters);
+  LET total = CALL weightOf(seated);
   LET names = NULL;
-  FOR v IN (SELECT keeper, weight FROM {{table}}_votes WHERE message = id AND agrees = yes) LOOP
-    LET side = side + v.weight;
-    LET names = coalesce(names || ', ', '') || v.keeper;
+  FOR seat IN voters LOOP
+    LET names = coalesce(names || ', ', '') || seat[1];
   END LOOP;
 
   IF yes AND side * 3 > total * 2 THEN
-    UPDATE {{table}}_open SET forwarded = TRUE WHERE message = id;
+    UPDATE {{table}}_open SET forwarded = TRUE, panel = seated WHERE message = id;
     CALL "aergo.links".forward(id, names);
   ELSEIF NOT yes AND side * 3 >= total THEN
     CALL ended(id, 'refused', NULL);
@@ -162,39 +395,66 @@ CREATE FUNCTION vote(id TEXT, yes BOOLEAN) AS
   END IF;
 END;
 
--- Pays the fee of a message that is answered: a quarter to each of the two who have carried it and its answer here, a
--- quarter by weight to the keepers who were for it, and the rest to the owner. Any other outcome costs nothing.
+-- Pays the fee of a message that is answered: to the two who have carried it and its answer here, and to the keepers who
+-- were for it. Every amount is rounded down, and the owner gets the rest. Any other outcome costs nothing.
 -- case: vote('m', TRUE) by kim
 -- then: vote('m', TRUE) by lee
--- then: ended('m', 'answered', 'rob') by aergo.links
+-- then: ended('m', 'answered', 'rob') by aergo.links after 3 seconds
 -- then: owed('rita', 'cash')  answers 2
 -- then: owed('rob', 'cash')  answers 2
 -- then: owed('kim', 'cash')  answers 1
 -- then: owed('ada', 'cash')  answers 5
 -- then: ended('m', 'answered', 'rob') by aergo.links
 -- then: owed('ada', 'cash')  answers 5
+-- has: {{table}}_record {"target":"acme","answered":1,"refused":0,"expired":0,"millis":3000}
 -- case: ended('m', 'timed out', 'rob') by aergo.links
 -- has: {{table}}_credits {"sender":"shop:coin","credit":25}
+-- has: {{table}}_record {"target":"acme","answered":0,"refused":0,"expired":1}
+-- case: entrust('shop', 'acme', 'stakes', 'north') by ada
+-- then: agree(0, 80, TRUE, 0) by ada
+-- then: arrived('n', 'shop:coin', 'acme', 10, 'rita') by aergo.links
+-- then: vote('n', TRUE) by wen
+-- then: vote('n', TRUE) by xia
+-- then: vote('n', TRUE) by yan
+-- then: ended('n', 'answered', 'rob') by aergo.links
+-- then: owed('wen', 'cash')  answers 2
+-- then: owed('yan', 'cash')  answers 2
+-- then: owed('ada', 'cash')  answers 4
 CREATE PRIVATE FUNCTION ended(id TEXT, state TEXT, carrier TEXT) AS
   FOR m IN (SELECT * FROM {{table}}_open WHERE message = id) LOOP
     DELETE FROM {{table}}_open WHERE message = id;
+    CALL recordOutcome(m.leaves_by, state, block_time() - m.arrived_at);
     IF state <> 'answered' THEN
       UPDATE {{table}}_credits SET credit = credit + m.locked WHERE sender = m.sender AND sponsor = m.sponsor;
       RETURN;
     END IF;
 
-    LET quarter = CALL part(m.locked, 1, 4);
-    LET rest = m.locked - 2 * quarter;
-    LET total = (SELECT sum(weight) FROM {{table}}_votes WHERE message = id AND agrees);
-    CALL pay(m.brought_by, quarter);
-    CALL pay(carrier, quarter);
-    FOR v IN (SELECT keeper, weight FROM {{table}}_votes WHERE message = id AND agrees) LOOP
-      LET share = CALL part(quarter, v.weight, total);
+    LET half = CALL part(m.for_carriers, 1, 2);
+    LET rest = m.locked - 2 * half;
+    CALL pay(m.brought_by, half);
+    CALL pay(carrier, half);
+
+    LET voters = CALL votersOf(id, m.panel, TRUE);
+    LET total = CALL weightOf(voters);
+    FOR seat IN voters LOOP
+      LET share = CALL part(m.for_keepers, iif(m.is_equal, 1, seat[2]), iif(m.is_equal, length(voters), total));
       LET rest = rest - share;
-      CALL pay(v.keeper, share);
+      CALL pay(seat[1], share);
     END LOOP;
     CALL pay((SELECT a.owner FROM {{table}}_about a WHERE a.id = 1), rest);
   END LOOP;
+END;
+
+CREATE PRIVATE FUNCTION recordOutcome(link TEXT, state TEXT, took INTEGER) AS
+  IF NOT EXISTS (SELECT 1 FROM {{table}}_record WHERE target = link) THEN
+    INSERT INTO {{table}}_record (target) VALUES (link);
+  END IF;
+  UPDATE {{table}}_record SET
+    answered = answered + iif(state = 'answered', 1, 0),
+    refused = refused + iif(state = 'refused', 1, 0),
+    expired = expired + iif(state IN ('answered', 'refused'), 0, 1),
+    millis = millis + iif(state = 'answered', took, 0)
+    WHERE target = link;
 END;
 
 -- Rounds down, and exactly: a quotient has six digits, which may round up.

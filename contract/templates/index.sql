@@ -21,7 +21,7 @@ CREATE TABLE {{table}}_votes (about TEXT, what TEXT, voter TEXT, PRIMARY KEY (ab
 CREATE TABLE {{table}}_invited (name TEXT PRIMARY KEY) CLOSED;
 
 -- A ledger is applying, listed, refused, left or dropped. Its row stays, so that no vote is taken for one about another
--- ledger of that name.
+-- ledger of that name. Locked tokens are still its operator's. Issued ones back the tokens that circulate in the ledger.
 CREATE TABLE {{table}}_members (
   name     TEXT PRIMARY KEY,
   operator TEXT NOT NULL,
@@ -29,7 +29,8 @@ CREATE TABLE {{table}}_members (
   currency TEXT,
   deposit  INTEGER NOT NULL,
   fee      INTEGER NOT NULL,
-  locked   INTEGER NOT NULL
+  locked   INTEGER NOT NULL,
+  issued   INTEGER NOT NULL DEFAULT 0 CHECK (issued >= 0)
 ) CLOSED;
 
 -- given: member ada {"may":"admin"}
@@ -81,8 +82,7 @@ CREATE FUNCTION apply(ledger TEXT, kind TEXT, address TEXT, lineage TEXT, branch
   END LOOP;
 END;
 
--- Locks tokens of the operator for as long as the ledger is applying or listed. That ledger can quote its row here, and
--- count on them.
+-- Locks tokens of the operator for as long as the ledger is applying or listed. Once it is listed, issue sends them there.
 -- case: lock('eu', 30) by eve
 -- has: {{table}}_members {"name":"eu","locked":30}
 -- case: lock('eu', 30) by ben  refuses you run no ledger eu
@@ -93,6 +93,61 @@ CREATE FUNCTION lock(ledger TEXT, amount INTEGER) AS
 
   UPDATE {{table}}_members SET locked = locked + amount WHERE name = ledger;
   CALL collect(token, amount);
+END;
+
+-- Lets a receiver in the caller's ledger spend all that is locked for it. That ledger needs a contract from the template
+-- coin, which has the name of this one and trusts this ledger.
+-- case: vote('admit', 'eu') by ada
+-- then: lock('eu', 30) by eve
+-- then: issue('eu', 'ben') by ben  refuses you run no ledger eu
+-- then: issue('eu', 'ben') by eve
+-- emits: send('eu', 'receive', 'ben', 30)
+-- has: {{table}}_members {"name":"eu","locked":0,"issued":30}
+-- then: issue('eu', 'ben') by eve  refuses there are no tokens to send
+-- then: leave('eu') by eve  refuses 30 tokens still circulate in eu
+-- then: returned('eu', 'eve', 30, 'the deadline has passed') by aergo.links
+-- then: owed('eve', 'coin')  answers 30
+-- then: leave('eu') by eve
+-- case: lock('eu', 30) by eve
+-- then: issue('eu', 'ben') by eve  refuses eu is not listed
+CREATE FUNCTION issue(ledger TEXT, receiver TEXT) AS
+  CALL checkOperator(ledger);
+  CALL sendTokens(ledger, caller(), receiver, (SELECT locked FROM {{table}}_members WHERE name = ledger));
+  UPDATE {{table}}_members SET locked = 0 WHERE name = ledger;
+END;
+
+-- Locks tokens of the caller, and lets a receiver in a listed ledger spend them. Anybody may.
+-- case: vote('admit', 'eu') by ada
+-- then: move('eu', 'ben', 30) by eve
+-- then: coin.balanceOf('eve')  answers 45
+-- has: {{table}}_members {"name":"eu","issued":30}
+CREATE FUNCTION move(ledger TEXT, receiver TEXT, amount INTEGER) AS
+  CALL sendTokens(ledger, caller(), receiver, amount);
+  CALL collect((SELECT currency FROM {{table}}_members WHERE name = ledger), amount);
+END;
+
+-- Releases tokens that a listed ledger moves back, so that their receiver can withdraw them. No ledger brings back more
+-- than was issued to it.
+-- case: vote('admit', 'eu') by ada
+-- then: move('eu', 'ben', 30) by eve
+-- then: receive('cy', 20) from eu  answers true
+-- then: withdraw('coin') by cy  answers 20
+-- then: receive('cy', 11) from eu  refuses eu may bring back only 10
+-- then: receive('cy', 1) from us  refuses is not the coin of a listed ledger
+-- then: receive('cy', 1) by eu  refuses is not the coin of a listed ledger
+-- then: returned('eu', 'eve', 30, 'refused, although it has brought some back') by aergo.links
+-- then: owed('eve', 'coin')  answers 10
+CREATE FUNCTION receive(receiver TEXT, amount INTEGER) RETURNS BOOLEAN AS
+  LET peer = substr(self(), length('contract:') + 1);
+  LET ledger = substr(caller(), 1, instr(caller() || ':', ':') - 1);
+  LET backing = (SELECT issued FROM {{table}}_members WHERE name = ledger AND standing = 'listed');
+  REQUIRE backing IS NOT NULL AND caller() = ledger || ':' || peer ELSE caller() || ' is not the coin of a listed ledger';
+  REQUIRE receiver <> '' AND amount > 0 ELSE 'a receiver has a name, and an amount is above zero';
+  REQUIRE amount <= backing ELSE ledger || ' may bring back only ' || backing;
+
+  UPDATE {{table}}_members SET issued = issued - amount WHERE name = ledger;
+  CALL credit(ledger, receiver, amount);
+  RETURN TRUE;
 END;
 
 -- Takes the caller's ledger off the list, or withdraws its application. All comes back but the fee of a ledger that was listed.
@@ -107,12 +162,15 @@ END;
 -- then: leave('eu') by eve  refuses you run no ledger eu
 CREATE FUNCTION leave(ledger TEXT) AS
   CALL checkOperator(ledger);
+  LET backing = (SELECT issued FROM {{table}}_members WHERE name = ledger);
+  REQUIRE backing = 0 ELSE backing || ' tokens still circulate in ' || ledger;
   CALL dismiss(ledger, 'left', 'it has left the index');
 END;
 
 -- Votes for a motion, and answers whether that has carried it. It takes the threshold of voters, or all if they are fewer.
 --   admit, refuse LEDGER  decide an application. The treasurer gets the fee; whoever is refused gets all back
---   drop LEDGER           takes it off the list. The treasurer gets its deposit, and its operator what is locked
+--   drop LEDGER           takes it off the list. The treasurer gets its deposit and what is issued, its operator what is locked
+--   replace 'LEDGER OTHER'  drops it, but issues its tokens to contract:LEDGER in the other ledger, for their holders to claim
 --   invite PERSON         lets that person apply once outside the scope
 --   scope PATTERN         the names that may apply, as for LIKE; a single - is nobody without an invitation
 --   token CONTRACT, deposit N, fee N, treasurer PERSON   the terms of later applications
@@ -122,11 +180,23 @@ END;
 -- then: owed('ada', 'coin')  answers 5
 -- then: roots()  answers [["eu","aergo",0,null]]
 -- then: lock('eu', 30) by eve
+-- then: move('eu', 'ben', 7) by eve
 -- then: vote('treasurer', 'cy') by ada
 -- then: vote('drop', 'eu') by ada
--- then: owed('cy', 'coin')  answers 20
+-- then: owed('cy', 'coin')  answers 27
 -- then: owed('eve', 'coin')  answers 30
 -- then: roots()  answers []
+-- case: vote('admit', 'eu') by ada
+-- then: move('eu', 'ben', 30) by eve
+-- then: apply('us', 'aergo', '/us', '2222222222222222222222222222222222222222222222222222222222222222', 'master', '{"key":"1111111111111111111111111111111111111111111111111111111111111111"}') by eve
+-- then: vote('replace', 'eu us') by ada  refuses name two listed ledgers
+-- then: vote('admit', 'us') by ada
+-- then: vote('replace', 'eu eu') by ada  refuses name two listed ledgers
+-- then: vote('replace', 'eu us') by ada
+-- emits: send('us', 'receive', 'contract:eu', 30)
+-- has: {{table}}_members {"name":"us","issued":30}
+-- has: {{table}}_members {"name":"eu","standing":"dropped","issued":0}
+-- then: owed('ada', 'coin')  answers 30
 -- case: vote('refuse', 'eu') by ada
 -- lacks: aergo.links {"name":"eu"}
 -- then: owed('eve', 'coin')  answers 25
@@ -144,11 +214,13 @@ END;
 -- case: vote('unseat', 'ada') by ada  refuses the last voter stays
 CREATE FUNCTION vote(motion TEXT, subject TEXT) RETURNS BOOLEAN AS
   REQUIRE EXISTS (SELECT 1 FROM {{table}}_voters WHERE name = caller()) ELSE 'only voters vote';
-  REQUIRE motion IN ('admit', 'refuse', 'drop', 'invite', 'scope', 'token', 'deposit', 'fee', 'treasurer', 'seat', 'unseat', 'threshold')
-    AND subject <> '' ELSE 'there is no such motion';
+  REQUIRE motion IN ('admit', 'refuse', 'drop', 'replace', 'invite', 'scope', 'token', 'deposit', 'fee', 'treasurer', 'seat', 'unseat',
+    'threshold') AND subject <> '' ELSE 'there is no such motion';
   IF motion IN ('admit', 'refuse', 'drop') THEN
     LET needed = iif(motion = 'drop', 'listed', 'applying');
     REQUIRE needed = (SELECT standing FROM {{table}}_members WHERE name = subject) ELSE subject || ' is not ' || needed;
+  ELSEIF motion = 'replace' THEN
+    CALL pairOf(subject);
   END IF;
 
   CALL retract(motion, subject);
@@ -169,12 +241,13 @@ CREATE FUNCTION retract(motion TEXT, subject TEXT) AS
   DELETE FROM {{table}}_votes WHERE about = motion AND what = subject AND voter = caller();
 END;
 
--- The name, the kind, the newest height that is followed and its state root, for each ledger that is listed.
+-- The name, the kind, the newest height that is followed and its root, for each ledger that is listed. A ledger without a
+-- state root has the hash of that block: for Bitcoin it commits to the transactions, and for a database to the statement.
 CREATE FUNCTION roots() RETURNS LIST AS
   LET found = [];
-  FOR l IN (SELECT k.name, k.kind, k.height, k.state FROM {{table}}_members m JOIN "aergo.links" k ON k.name = m.name
+  FOR l IN (SELECT k.name, k.kind, k.height, k.state, k.block FROM {{table}}_members m JOIN "aergo.links" k ON k.name = m.name
             WHERE m.standing = 'listed') LOOP
-    LET found = found || [[l.name, l.kind, l.height, l.state]];
+    LET found = found || [[l.name, l.kind, l.height, coalesce(l.state, l.block)]];
   END LOOP;
   RETURN found;
 END;
@@ -186,6 +259,9 @@ CREATE PRIVATE FUNCTION carry(motion TEXT, subject TEXT) AS
     CALL dismiss(subject, 'refused', NULL);
   ELSEIF motion = 'drop' THEN
     CALL dismiss(subject, 'dropped', 'the index has dropped it');
+  ELSEIF motion = 'replace' THEN
+    LET pair = CALL pairOf(subject);
+    CALL handOver(pair[1], pair[2]);
   ELSEIF motion = 'invite' THEN
     DELETE FROM {{table}}_invited WHERE name = subject;
     INSERT INTO {{table}}_invited (name) VALUES (subject);
@@ -214,14 +290,53 @@ CREATE PRIVATE FUNCTION admit(ledger TEXT) AS
   EMIT Changed(ledger, 'listed');
 END;
 
+-- The two ledgers of a motion to replace.
+CREATE PRIVATE FUNCTION pairOf(subject TEXT) RETURNS LIST AS
+  LET old = substr(subject, 1, instr(subject || ' ', ' ') - 1);
+  LET successor = substr(subject, length(old) + 2);
+  REQUIRE old <> successor AND EXISTS (SELECT 1 FROM {{table}}_members a JOIN {{table}}_members b ON b.name = successor
+      WHERE a.name = old AND a.standing = 'listed' AND b.standing = 'listed' AND a.currency IS b.currency)
+    ELSE 'name two listed ledgers with the same token, and a space between them';
+  RETURN [old, successor];
+END;
+
+CREATE PRIVATE FUNCTION handOver(old TEXT, successor TEXT) AS
+  LET backing = (SELECT issued FROM {{table}}_members WHERE name = old);
+  IF backing > 0 THEN
+    UPDATE {{table}}_members SET issued = 0 WHERE name = old;
+    CALL sendTokens(successor, (SELECT treasurer FROM {{table}}_terms WHERE id = 1), 'contract:' || old, backing);
+  END IF;
+  CALL dismiss(old, 'dropped', 'the index has replaced it with ' || successor);
+END;
+
+-- Issues tokens that this contract holds. If they do not arrive, the payer can withdraw them.
+CREATE PRIVATE FUNCTION sendTokens(ledger TEXT, payer TEXT, receiver TEXT, amount INTEGER) AS
+  REQUIRE EXISTS (SELECT 1 FROM {{table}}_members WHERE name = ledger AND standing = 'listed' AND currency IS NOT NULL)
+    ELSE ledger || ' is not listed with a token';
+  REQUIRE receiver <> '' ELSE 'a receiver has a name';
+  REQUIRE amount > 0 ELSE 'there are no tokens to send';
+
+  UPDATE {{table}}_members SET issued = issued + amount WHERE name = ledger;
+  LET peer = substr(self(), length('contract:') + 1);
+  SEND ledger.peer.receive(receiver, amount) WITHIN 1 DAY ON TIMEOUT returned(ledger, payer, amount);
+END;
+
+-- A ledger may have brought back more than it should, or have been dropped. No other ledger's tokens pay for that.
+CREATE PRIVATE FUNCTION returned(ledger TEXT, payer TEXT, amount INTEGER, why TEXT) AS
+  LET refund = least(amount, (SELECT issued FROM {{table}}_members WHERE name = ledger));
+  UPDATE {{table}}_members SET issued = issued - refund WHERE name = ledger;
+  CALL credit(ledger, payer, refund);
+  EMIT Returned(ledger, payer, refund, why);
+END;
+
 -- Pays out all that is held for a ledger. The link of one that was listed is frozen, and not removed: it goes on vouching for
 -- the blocks that it has followed, and for no later one.
 CREATE PRIVATE FUNCTION dismiss(ledger TEXT, outcome TEXT, why TEXT) AS
   FOR m IN (SELECT * FROM {{table}}_members WHERE name = ledger) LOOP
     LET forfeit = iif(outcome = 'dropped', m.deposit, 0);
-    CALL credit(ledger, (SELECT treasurer FROM {{table}}_terms WHERE id = 1), forfeit);
+    CALL credit(ledger, (SELECT treasurer FROM {{table}}_terms WHERE id = 1), forfeit + m.issued);
     CALL credit(ledger, m.operator, m.deposit + m.fee + m.locked - forfeit);
-    UPDATE {{table}}_members SET standing = outcome, deposit = 0, fee = 0, locked = 0 WHERE name = ledger;
+    UPDATE {{table}}_members SET standing = outcome, deposit = 0, fee = 0, locked = 0, issued = 0 WHERE name = ledger;
     EMIT Changed(ledger, outcome);
 
     -- An administrator may have removed the link.

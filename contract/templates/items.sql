@@ -1,10 +1,20 @@
 -- {{name}}: unique items with the functions of ERC-721. Each has a name, an owner, and a file that says what it is.
 -- The person who sets the contract is its minter. Nobody else makes items, and no function changes an item's file.
+-- Items can move to other ledgers that have this contract under the same name, and whose minters trust each other.
 
 CREATE TABLE {{table}}_about (id INTEGER PRIMARY KEY CHECK (id = 1), minter TEXT NOT NULL) CLOSED;
 
--- An item that is burnt stays without a holder, so that no name is used twice.
-CREATE TABLE {{table}}_items (id TEXT PRIMARY KEY, content FILE NOT NULL, holder TEXT, approved TEXT) CLOSED;
+-- An item that is burnt or has gone to another ledger stays without a holder, so that no name is used twice.
+-- The digest is the hash of its file, and trips counts how often it has left.
+CREATE TABLE {{table}}_items (
+  id       TEXT PRIMARY KEY,
+  content  FILE,
+  digest   TEXT NOT NULL,
+  holder   TEXT,
+  approved TEXT,
+  gone_to  TEXT,
+  trips    INTEGER NOT NULL DEFAULT 0
+) CLOSED;
 
 CREATE TABLE {{table}}_counts (holder TEXT PRIMARY KEY, held INTEGER NOT NULL CHECK (held >= 0)) CLOSED;
 
@@ -46,7 +56,7 @@ CREATE FUNCTION ownerOf(item TEXT) RETURNS TEXT AS
   RETURN owner;
 END;
 
--- The file of an item, in the place of the address that ERC-721 has.
+-- The file of an item, in the place of the address that ERC-721 has. For one from another ledger, NULL until it is attached.
 -- case: tokenFile('owl')
 CREATE FUNCTION tokenFile(item TEXT) RETURNS FILE AS
   CALL ownerOf(item);
@@ -113,7 +123,7 @@ CREATE FUNCTION transferFrom(owner TEXT, receiver TEXT, item TEXT) AS
   REQUIRE caller() = owner OR caller() = spender OR operates ELSE item || ' is not yours';
   REQUIRE receiver <> '' ELSE 'a receiver has a name';
 
-  CALL move(owner, receiver, item);
+  CALL assign(owner, receiver, item);
 END;
 
 -- The same, but a receiver that is a contract has to answer true to onERC721Received(caller, owner, item).
@@ -139,8 +149,8 @@ CREATE FUNCTION mint(receiver TEXT, item TEXT, file FILE) AS
   REQUIRE receiver <> '' AND item <> '' ELSE 'an item and its receiver have names';
   REQUIRE NOT EXISTS (SELECT 1 FROM {{table}}_items WHERE id = item) ELSE 'the name ' || item || ' is taken';
 
-  INSERT INTO {{table}}_items (id, content) VALUES (item, file);
-  CALL move(NULL, receiver, item);
+  INSERT INTO {{table}}_items (id, content, digest) VALUES (item, file, hex(file_hash(file)));
+  CALL assign(NULL, receiver, item);
 END;
 
 -- Destroys an item of the caller.
@@ -152,17 +162,95 @@ CREATE FUNCTION burn(item TEXT) AS
   LET owner = CALL ownerOf(item);
   REQUIRE caller() = owner ELSE item || ' is not yours';
 
-  CALL move(caller(), NULL, item);
+  CALL assign(caller(), NULL, item);
 END;
 
--- The owner of a new item is NULL, and so is the receiver of one that is burnt.
-CREATE PRIVATE FUNCTION move(owner TEXT, receiver TEXT, item TEXT) AS
+{{peers}}
+
+-- Moves an item of the caller to a receiver in another ledger. It comes back unless it arrives within an hour.
+-- case: move('acme', 'ben', 'owl') by ada
+-- then: ownerOf('owl')  refuses there is no such item
+-- then: moved('acme', TRUE) by aergo.links
+-- has: {{table}}_peers {"route":"acme","away":0}
+-- case: move('acme', 'ben', 'owl') by ada
+-- then: returned('acme', 'ada', 'owl', 1, 'the deadline has passed') by aergo.links
+-- then: ownerOf('owl')  answers "ada"
+-- case: move('acme', 'ben', 'owl') by ben  refuses owl is not yours
+-- case: move('bank', 'ben', 'owl') by ada  refuses bank is not trusted
+CREATE FUNCTION move(ledger TEXT, receiver TEXT, item TEXT) AS
+  CALL burn(item);
+  LET offer = CALL depart(ledger, receiver, 1);
+  UPDATE {{table}}_items SET gone_to = ledger, trips = trips + 1 WHERE id = item;
+
+  LET peer = CALL name();
+  SEND ledger.peer.receive(receiver, item, (SELECT digest FROM {{table}}_items WHERE id = item)) WITHIN 1 HOUR FEE offer
+    ON ANSWER moved(ledger)
+    ON TIMEOUT returned(ledger, caller(), item, (SELECT trips FROM {{table}}_items WHERE id = item));
+END;
+
+-- Takes an item that this contract sends from a trusted ledger. That may always bring back an item that went there. Any
+-- other item uses one of its credit.
+-- given: {{table}}_items {"id":"yak","digest":"ab","gone_to":"acme","trips":1}
+-- given: {{table}}_items {"id":"gnu","digest":"cd","gone_to":"bank","trips":1}
+-- case: receive('ben', 'elk', 'ef') from acme  answers true
+-- then: ownerOf('elk')  answers "ben"
+-- then: tokenFile('elk')  answers null
+-- then: receive('cy', 'elk', 'ef') from acme  refuses the name elk is taken
+-- case: trust('acme', 0, 0) by ada
+-- then: receive('ben', 'gnu', 'cd') from acme  refuses acme may bring in only 0 more
+-- then: receive('ben', 'yak', 'ef') from acme  refuses the name yak is taken
+-- then: receive('ben', 'yak', 'ab') from acme
+-- case: burn('owl') by ada
+-- then: receive('ben', 'owl', 'ef') from acme  refuses the name owl is taken
+-- case: receive('ben', 'elk', 'ef') by ben  refuses ben is not trusted
+CREATE FUNCTION receive(receiver TEXT, item TEXT, hash TEXT) RETURNS BOOLEAN AS
+  LET ledger = CALL origin();
+  REQUIRE receiver <> '' AND item <> '' ELSE 'an item and its receiver have names';
+
+  LET went = (SELECT gone_to FROM {{table}}_items WHERE id = item AND digest = hash);
+  IF went IS NULL THEN
+    REQUIRE NOT EXISTS (SELECT 1 FROM {{table}}_items WHERE id = item) ELSE 'the name ' || item || ' is taken';
+    INSERT INTO {{table}}_items (id, digest) VALUES (item, hash);
+  END IF;
+  IF went IS NULL OR went <> ledger THEN
+    CALL useCredit(ledger, 1);
+  END IF;
+  CALL assign(NULL, receiver, item);
+  RETURN TRUE;
+END;
+
+-- Adds the file of an item from another ledger, since a message carries only its hash. Anybody may.
+-- case: attach('owl', 'a picture of an owl') by ben
+-- case: attach('yak', 'a picture of an owl') by ben  refuses there is no item yak with that file
+CREATE FUNCTION attach(item TEXT, file FILE) AS
+  REQUIRE hex(file_hash(file)) = (SELECT digest FROM {{table}}_items WHERE id = item) ELSE 'there is no item ' || item || ' with that file';
+  UPDATE {{table}}_items SET content = file WHERE id = item;
+END;
+
+-- Neither handler can refuse. The item may have come back by itself in the meantime, and left again.
+-- case: move('acme', 'ben', 'owl') by ada
+-- then: returned('acme', 'cy', 'owl', 7, 'of another trip') by aergo.links
+-- then: balanceOf('cy')  answers 0
+CREATE PRIVATE FUNCTION moved(ledger TEXT, _answer ANY) AS
+  UPDATE {{table}}_peers SET away = away - 1 WHERE route = ledger;
+END;
+
+CREATE PRIVATE FUNCTION returned(ledger TEXT, owner TEXT, item TEXT, trip INTEGER, why TEXT) AS
+  UPDATE {{table}}_peers SET away = away - 1 WHERE route = ledger;
+  IF EXISTS (SELECT 1 FROM {{table}}_items WHERE id = item AND gone_to = ledger AND trips = trip) THEN
+    CALL assign(NULL, owner, item);
+    EMIT Returned(ledger, owner, item, why);
+  END IF;
+END;
+
+-- The owner of an item that is new or arrives is NULL, and so is the receiver of one that is burnt or leaves.
+CREATE PRIVATE FUNCTION assign(owner TEXT, receiver TEXT, item TEXT) AS
   IF receiver IS NOT NULL AND NOT EXISTS (SELECT 1 FROM {{table}}_counts WHERE holder = receiver) THEN
     INSERT INTO {{table}}_counts (holder, held) VALUES (receiver, 0);
   END IF;
   UPDATE {{table}}_counts SET held = held - 1 WHERE holder = owner;
   UPDATE {{table}}_counts SET held = held + 1 WHERE holder = receiver;
 
-  UPDATE {{table}}_items SET holder = receiver, approved = NULL WHERE id = item;
+  UPDATE {{table}}_items SET holder = receiver, approved = NULL, gone_to = NULL WHERE id = item;
   EMIT Transfer(owner, receiver, item);
 END;

@@ -1,10 +1,10 @@
--- {{name}}: tokens that are locked until a height: for somebody, in a payment channel, or as a guarantee.
+-- {{name}}: tokens that are locked until a height: for somebody, or in a payment channel.
 -- It serves any token with the functions of ERC-20. The payer approves contract:{{name}} there first.
 
 CREATE TABLE {{table}}_about (one INTEGER PRIMARY KEY CHECK (one = 1), account TEXT NOT NULL) CLOSED;
 
 -- A lock is known by its payer and the name that they give it. It stays, so that no name is used twice.
--- What is still held when it ends goes to the heir. A channel has a payee and a key, a guarantee a judge.
+-- What is still held when it ends goes to the heir. A channel has a payee and a key.
 CREATE TABLE {{table}}_locks (
   paid_by    TEXT,
   name       TEXT,
@@ -14,7 +14,6 @@ CREATE TABLE {{table}}_locks (
   heir       TEXT NOT NULL,
   meant_for  TEXT,
   signing    BYTES,
-  judged_by  TEXT,
   PRIMARY KEY (paid_by, name)
 ) CLOSED;
 
@@ -56,51 +55,17 @@ CREATE FUNCTION lock(id TEXT, receiver TEXT, token TEXT, amount INTEGER, until I
   CALL collect(token, amount);
 END;
 
--- Lets the heir of a lock that has ended withdraw what it holds; anybody may call. A guarantee whose payment is
--- confirmed goes back to the guarantor, at any height.
+-- Lets the heir of a lock that has ended withdraw what it holds; anybody may call.
 CREATE FUNCTION release(payer TEXT, id TEXT) AS
   FOR l IN (SELECT * FROM {{table}}_locks WHERE paid_by = payer AND name = id AND held > 0) LOOP
-    LET arrived = FALSE;
-    LET judge = l.judged_by;
-    IF judge IS NOT NULL THEN
-      LET arrived = CALL judge.confirmed(id);
-    END IF;
-    REQUIRE arrived OR block_height() >= l.ends ELSE 'it is locked until height ' || l.ends;
+    REQUIRE block_height() >= l.ends ELSE 'it is locked until height ' || l.ends;
 
-    LET receiver = iif(arrived, payer, l.heir);
     UPDATE {{table}}_locks SET held = 0 WHERE paid_by = payer AND name = id;
-    CALL owe(receiver, l.currency, l.held);
-    EMIT Released(payer, id, receiver, l.held);
+    CALL owe(l.heir, l.currency, l.held);
+    EMIT Released(payer, id, l.heir, l.held);
     RETURN;
   END LOOP;
   REQUIRE FALSE ELSE 'there is no such lock that holds anything';
-END;
-
--- Vouches for a payment on a slow chain with tokens of the caller, so that its receiver can count on it at once.
--- The judge is a contract whose function confirmed(payment) says whether it has arrived. If it has not by the
--- height, the tokens are the receiver's.
--- given: contract slow from bridges
--- given: slow_transfers {"id":"cy/1","via":"x","sent_by":"cy","sent_to":"ben","held":9,"began":0,"judges":[],"voted":[],"state":"processed"}
--- case: guarantee('cy/2', 'ben', 'coin', 60, 8, 'slow') by ada
--- then: credit('ben', 'coin', 'slow')  answers 60
--- then: release('ada', 'cy/2') by ada  refuses it is locked until height 8
--- then: release('ada', 'cy/2') by ada
--- emits: Released('ada', 'cy/2', 'ben', 60)
--- then: credit('ben', 'coin', 'slow')  answers 0
--- case: guarantee('cy/1', 'ben', 'coin', 60, 99, 'slow') by ada
--- then: release('ada', 'cy/1') by ada
--- then: withdraw('coin') by ada  answers 60
--- then: coin.balanceOf(self())  answers 0
-CREATE FUNCTION guarantee(payment TEXT, receiver TEXT, token TEXT, amount INTEGER, until INTEGER, judge TEXT) AS
-  -- A judge who cannot answer would lock the tokens for ever.
-  CALL judge.confirmed(payment);
-  CALL lock(payment, receiver, token, amount, until);
-  UPDATE {{table}}_locks SET judged_by = judge WHERE paid_by = caller() AND name = payment;
-END;
-
--- What guarantors vouch for to a receiver, before a judge whom they trust.
-CREATE FUNCTION credit(receiver TEXT, token TEXT, judge TEXT) RETURNS INTEGER AS
-  RETURN coalesce((SELECT sum(held) FROM {{table}}_locks WHERE heir = receiver AND currency = token AND judged_by = judge), 0);
 END;
 
 -- Opens a channel: the caller pays the payee outside the ledger, by receipts that are signed with an Ed25519 key, given
@@ -129,10 +94,10 @@ END;
 
 -- Offers the private files that have the reader contract:{{name}}/SELLER/GOODS, where the caller is the seller.
 -- The price is final, so a buyer knows what a receipt buys.
--- given: offer('data 9f86d081', 'coin', 40) by ben
--- case: offer('data 9f86d081', 'coin', 41) by ben  refuses you have offered data 9f86d081 already
 -- case: offer('ride 2', 'coin', 26) by ben
 -- then: may_read('ada', 'ben/ride 2')  answers false
+-- given: offer('data 9f86d081', 'coin', 40) by ben
+-- case: offer('data 9f86d081', 'coin', 41) by ben  refuses you have offered data 9f86d081 already
 CREATE FUNCTION offer(goods TEXT, token TEXT, amount INTEGER) AS
   LET offered = caller() || '/' || goods;
   REQUIRE amount > 0 ELSE 'an amount is above zero';

@@ -5,6 +5,7 @@
 //     repository can hold two contracts from one template.
 //   - {{payments}} is parts/payments.sql, the code to receive and pay out tokens that is shared by the
 //     contracts that hold tokens for others.
+//   - {{peers}} is parts/peers.sql, the code by which coins and items trust other ledgers.
 //   - {{token}} is the template token, without its first comment.
 //
 // The package only returns sources; it neither compiles nor stores them.
@@ -22,6 +23,9 @@ var files embed.FS
 
 //go:embed parts/payments.sql
 var payments string
+
+//go:embed parts/peers.sql
+var peers string
 
 // Starter is the template of a first contract.
 const Starter = "shop"
@@ -42,7 +46,7 @@ func Source(template, name string) (string, bool) {
 		return "", false
 	}
 
-	whole := strings.Replace(string(text), "{{payments}}\n", payments, 1)
+	whole := strings.NewReplacer("{{payments}}\n", payments, "{{peers}}\n", peers).Replace(string(text))
 	if strings.Contains(whole, "{{token}}") {
 		token, _ := files.ReadFile("token.sql")
 		_, body, _ := strings.Cut(string(token), "\n\n")

@@ -85,8 +85,14 @@ var (
 // TestBadArguments spoils each argument of a call that succeeds, for every function that somebody signs.
 func TestBadArguments(t *testing.T) {
 	takesBack := []string{
-		"token: approve('ben', 0)", "items: approve(NULL, 'owl')", "council: prefer('ben', 0)",
-		"coin: approve('ben', 0)", "coin: trust('acme', 0, 0)", "coin: trust('acme', 50, 0)", "hub: charge('cash', 0)", "hub: appoint('kim', 0)",
+		"token: approve('ben', 0)", "items: approve(NULL, 'owl')", "council: prefer('ben', 0)", "coin: approve('ben', 0)",
+		"hub: charge('cash', 0)", "hub: appoint('kim', 0)",
+		"hub: agree(0, 60, TRUE, 7)", "hub: agree(20, 0, TRUE, 7)", "hub: agree(20, 60, TRUE, 0)",
+	}
+	for _, call := range []string{
+		"trust('acme', 0, 0)", "trust('acme', 50, 0)", "split('market', 0, 5, 3)", "split('market', 2, 0, 3)", "split('market', 2, 5, 0)",
+	} {
+		takesBack = append(takesBack, "coin: "+call, "items: "+call)
 	}
 	for _, template := range templates.Names() {
 		if template == templates.Starter {

@@ -1,5 +1,6 @@
 // Package relayer makes a daemon maintain the links of repositories: it follows each link according to its
-// policy, freezes a link whose ledger contradicts itself, and relays for the links that ask for it.
+// policy, freezes a link whose ledger contradicts itself, and relays for the links that ask for it. It
+// also acts as a witness of the links that the operator names.
 //
 // It does so only for repositories that the operator names, because their administrators write the addresses,
 // and the daemon connects to them with its own key and rights. For the same reason the operator names the
@@ -41,6 +42,7 @@ type Service struct {
 	Repositories []string
 	Addresses    string   // path of a file with lines REPOSITORY LINK ADDRESS; may be empty
 	Forward      []string // patterns of REPOSITORY/LINK, as of path.Match
+	Witness      []string // rules, as parseDuty reads them
 
 	host      service.Host
 	overrides map[string]map[string]string // of addresses, by repository and link
@@ -54,6 +56,10 @@ func (s *Service) Settings() []setting.Setting {
 		{
 			Name: "links_forward", Into: &s.Forward,
 			Help: "let a repository's readers read the linked ledgers that match `PATTERN`, such as shop/eu or shop/*; may be repeated",
+		},
+		{
+			Name: "links_witness", Into: &s.Witness,
+			Help: "witness a link with the daemon's key, by a `RULE` such as 'shop bank accounts --every 1m'; may be repeated",
 		},
 	}
 }
@@ -70,12 +76,13 @@ func (s *Service) Check() error {
 			return setting.Invalidf("links_forward", "%q is not a pattern of REPOSITORY/LINK, such as shop/eu or shop/*", pattern)
 		}
 	}
-	return nil
+	_, err := s.witnesses()
+	return err
 }
 
 // Start implements service.Service.
 func (s *Service) Start(host service.Host) error {
-	if len(s.Repositories)+len(s.Forward) == 0 {
+	if len(s.Repositories)+len(s.Forward)+len(s.Witness) == 0 {
 		return nil
 	}
 	addresses, err := s.addresses()
@@ -98,7 +105,7 @@ func (s *Service) Start(host service.Host) error {
 		default:
 		}
 	})
-	return nil
+	return s.startWitnesses()
 }
 
 // addresses returns the overrides for the addresses of links, by repository and link. They may have

@@ -28,7 +28,7 @@ func (a Commands) new() *cobra.Command {
 		},
 	}
 	c.Flags().StringVar(&template, "template", templates.Starter,
-		"start from `TEMPLATE`: token, items, registry, escrow, signers, auction, orderbook, oracle, locks, bridges, election or council")
+		"start from `TEMPLATE`: token, items, registry, escrow, signers, auction, orderbook, oracle, locks, election, council, coin, hub, bridges or index")
 	_ = c.RegisterFlagCompletionFunc("template", func(*cobra.Command, []string, string) ([]string, cobra.ShellCompDirective) {
 		return templates.Names(), cobra.ShellCompDirectiveNoFileComp
 	})

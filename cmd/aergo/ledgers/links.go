@@ -50,6 +50,7 @@ once.`,
 	c.Flags().BoolVar(&offline, "offline", false, "do not contact the other ledgers")
 	c.AddCommand(
 		a.add(),
+		a.check(),
 		a.set(),
 		a.follow(),
 		a.resume(),

@@ -14,6 +14,7 @@ import (
 	"aergo/bridge/links"
 	"aergo/cmd/aergo/cli"
 	"aergo/cmd/aergo/ui"
+	"aergo/contract/link"
 	"aergo/contract/link/witness"
 	"aergo/repo"
 	"aergo/repo/object"
@@ -97,14 +98,24 @@ the rows with the given keys, or Bitcoin's headers.
 
 A statement passes with more than two thirds of the weight, and its rows are
 then quoted. Each witness reads the source itself, at the link's address or at
-the address in AERGO_LINK_NAME.`,
+the address in AERGO_LINK_NAME.
+
+In a hub, a keeper runs this for a link to a repository. It votes for the
+messages in that repository's outbox. aergo daemon --links-witness repeats
+either job.`,
 		Example: "  aergo link witness bank accounts\n  aergo link witness bank --messages\n  aergo link witness btc",
 		Args:    cli.ExpectArgs(1, -1),
 		RunE: func(c *cobra.Command, args []string) error {
 			if req.Link = args[0]; len(args) > 1 {
 				req.Table, req.Keys = args[1], args[2:]
 			}
-			return a.WithClient(c.Context(), func(client *links.Client) error {
+			return a.withLink(c.Context(), req.Link, func(client *links.Client, l *link.Link) error {
+				if isHub, err := attestor.IsHubLink(c.Context(), client, l); err != nil {
+					return err
+				} else if isHub {
+					return a.attest(c.Context(), client, l, req)
+				}
+
 				reports, err := attestor.Witness(c.Context(), client, req)
 				if len(reports) == 0 && err == nil {
 					a.UI.Note("there is nothing new to witness about %s", req.Link)
@@ -115,6 +126,42 @@ the address in AERGO_LINK_NAME.`,
 	}
 	c.Flags().BoolVar(&req.Messages, "messages", false, "relay messages through the database's tables aergo_inbox and aergo_outbox")
 	return c
+}
+
+// VoteJSON is a keeper's yes to a message at a hub.
+type VoteJSON struct {
+	Link    string `json:"link"`
+	Message string `json:"message"`
+	Target  string `json:"target"`
+	Refusal string `json:"refusal,omitempty"`
+}
+
+// attest votes as a keeper of a hub.
+func (a Commands) attest(ctx context.Context, c *links.Client, l *link.Link, req attestor.Request) error {
+	if req.Table != "" || req.Messages {
+		return cli.Usagef("run aergo link witness "+l.Name, "the keeper of a hub takes neither a table nor --messages")
+	}
+	votes, err := attestor.Attest(ctx, c, l)
+	if err != nil {
+		return err
+	}
+	if len(votes) == 0 {
+		a.UI.Note("there is nothing new to witness about %s", l.Name)
+	}
+
+	for _, v := range votes {
+		shown := VoteJSON{Link: l.Name, Message: v.Message, Target: v.Target, Refusal: v.Refusal}
+		what := fmt.Sprintf("message %.8s from %s to %s", v.Message, l.Name, ui.Clean(v.Target))
+		if v.Refusal == "" {
+			err = a.UI.Result(shown, "Voted for %s\n", what)
+		} else {
+			err = a.UI.Result(shown, "No vote for %s: %s\n", what, ui.Clean(v.Refusal))
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // withDatabaseHint replaces the hints that are meant for a repository.

@@ -200,7 +200,7 @@ func TestARegistryNamesTheWitnesses(t *testing.T) {
 		}
 	}
 	do([]string{"coin.mint", "ada", "9"}, []string{"coin.approve", "contract:bridges", "9"},
-		[]string{"bridges.found", "bank", "b", "coin", "1", "5", "3", "1"})
+		[]string{"bridges.found", "bank", "coin", "5", "3", "1"})
 	must.Do(t, s.tryLink("bank", newBank(t).address, link.Policy{}, &witness.Trust{Registry: "bridges"}))
 	request := attestor.Request{Link: "bank", Table: "accounts"}
 

@@ -37,7 +37,8 @@ type network struct {
 	clone  repo.API
 }
 
-func newNetwork(t testing.TB, nodes int, parameters directory.Network) *network {
+// newNetwork starts a network, all of whose nodes have some more lines of settings.
+func newNetwork(t testing.TB, nodes int, parameters directory.Network, more ...string) *network {
 	ctx, dir := t.Context(), t.TempDir()
 	ada := local.User{Home: t.TempDir(), Identity: "ada", Folder: dir}
 	must.Do(t, os.Mkdir(filepath.Join(ada.Home, rpc.KeysFolder), 0o700))
@@ -54,10 +55,15 @@ func newNetwork(t testing.TB, nodes int, parameters directory.Network) *network 
 	must.Do(t, err)
 
 	n := &network{node: all[0]}
-	settings := filepath.Join(n.node.User(by).Home, "daemon.toml")
-	text, err := os.ReadFile(settings)
-	must.Do(t, err)
-	must.Do(t, os.WriteFile(settings, fmt.Appendf(text, "links = [%q]\nreadable = [%[1]q]\n", localnet.Repository), 0o600))
+	for _, node := range all {
+		settings := filepath.Join(node.User(by).Home, "daemon.toml")
+		text, err := os.ReadFile(settings)
+		must.Do(t, err)
+		if node == n.node {
+			text = fmt.Appendf(text, "links = [%q]\nreadable = [%[1]q]\n", localnet.Repository)
+		}
+		must.Do(t, os.WriteFile(settings, append(text, strings.Join(more, "\n")...), 0o600))
+	}
 	t.Cleanup(func() { must.Do(t, localnet.Stop(context.Background(), all)) })
 	must.Do(t, localnet.Start(context.Background(), by, all))
 

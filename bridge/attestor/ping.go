@@ -1,0 +1,27 @@
+package attestor
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+)
+
+// Ping fails unless the database at an address can be read.
+func Ping(ctx context.Context, address string) error {
+	db, err := open(address)
+	if err != nil {
+		return err
+	}
+
+	// SQLite reads the file only for a query that needs it.
+	query := "SELECT 1"
+	if strings.HasPrefix(address, SQLite) {
+		query = "SELECT count(*) FROM sqlite_schema"
+	}
+	const limitBytes = 1 << 10
+	if _, err = db.Select(ctx, limitBytes, query); err != nil {
+		err = fmt.Errorf("%w: %w", ErrDatabase, err)
+	}
+	return errors.Join(err, db.Close())
+}

@@ -1,0 +1,66 @@
+-- The other ledgers, by their routes. The difference is what one has used of its credit, and away is what is on its way there.
+CREATE TABLE {{table}}_peers (
+  route      TEXT PRIMARY KEY,
+  most       INTEGER NOT NULL CHECK (most >= 0),
+  fee        INTEGER NOT NULL CHECK (fee >= 0),
+  difference INTEGER NOT NULL,
+  away       INTEGER NOT NULL CHECK (away >= 0)
+) CLOSED;
+
+-- given: trust('acme', 50, 0) by ada
+
+-- Allows moves to and from the ledger of a route, such as acme or hub/acme. It may bring in so many more than it has been
+-- given, which is all that its minter can cost this ledger. Each hub on the way is offered the fee.
+-- case: trust('acme', 10, 2) by ada
+-- has: {{table}}_peers {"route":"acme","most":10,"fee":2}
+-- case: trust('acme', 10, 0) by ben  refuses only the minter
+CREATE FUNCTION trust(ledger TEXT, credit INTEGER, offer INTEGER) AS
+  REQUIRE caller() = (SELECT minter FROM {{table}}_about WHERE id = 1) ELSE 'only the minter says whom to trust';
+  REQUIRE ledger <> '' AND ledger NOT IN ('contract', 'key') ELSE 'a ledger has a route';
+  REQUIRE credit >= 0 AND offer >= 0 ELSE 'a credit and a fee are zero or more';
+
+  IF EXISTS (SELECT 1 FROM {{table}}_peers WHERE route = ledger) THEN
+    UPDATE {{table}}_peers SET most = credit, fee = offer WHERE route = ledger;
+  ELSE
+    INSERT INTO {{table}}_peers (route, most, fee, difference, away) VALUES (ledger, credit, offer, 0, 0);
+  END IF;
+END;
+
+-- Tells the hub at the end of a route what each message of this contract pays its carriers, its keepers and its owner.
+-- Three zeros leave that to the hub again.
+-- case: split('market', 2, 5, 3) by ada
+-- emits: send('market', 'split', 2, 5, 3)
+-- case: split('market', 2, 5, 3) by ben  refuses only the minter
+CREATE FUNCTION split(ledger TEXT, carriers INTEGER, keepers INTEGER, owner INTEGER) AS
+  REQUIRE caller() = (SELECT minter FROM {{table}}_about WHERE id = 1) ELSE 'only the minter says whom to pay';
+  REQUIRE ledger <> '' AND carriers >= 0 AND keepers >= 0 AND owner >= 0 ELSE 'a hub has a route, and amounts are zero or more';
+
+  LET offer = coalesce((SELECT max(fee) FROM {{table}}_peers), 0);
+  SEND ledger.hub.split(carriers, keepers, owner) WITHIN 1 DAY IN ORDER FEE offer;
+END;
+
+-- Counts an amount as on its way to a trusted ledger, and answers with the fee to offer.
+CREATE PRIVATE FUNCTION depart(ledger TEXT, receiver TEXT, amount INTEGER) RETURNS INTEGER AS
+  LET offer = (SELECT fee FROM {{table}}_peers WHERE route = ledger);
+  REQUIRE offer IS NOT NULL ELSE ledger || ' is not trusted here';
+  REQUIRE receiver <> '' ELSE 'a receiver has a name';
+
+  UPDATE {{table}}_peers SET away = away + amount WHERE route = ledger;
+  RETURN offer;
+END;
+
+-- The route of the caller, which has to be this contract in a trusted ledger.
+CREATE PRIVATE FUNCTION origin() RETURNS TEXT AS
+  LET peer = CALL name();
+  LET ledger = substr(caller(), 1, instr(caller() || ':', ':') - 1);
+  REQUIRE caller() = ledger || ':' || peer AND EXISTS (SELECT 1 FROM {{table}}_peers WHERE route = ledger)
+    ELSE caller() || ' is not trusted here';
+  RETURN ledger;
+END;
+
+CREATE PRIVATE FUNCTION useCredit(ledger TEXT, amount INTEGER) AS
+  LET room = (SELECT most - difference FROM {{table}}_peers WHERE route = ledger);
+  REQUIRE amount > 0 ELSE 'an amount is above zero';
+  REQUIRE amount <= room ELSE ledger || ' may bring in only ' || greatest(room, 0) || ' more';
+  UPDATE {{table}}_peers SET difference = difference + amount WHERE route = ledger;
+END;

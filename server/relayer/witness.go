@@ -1,0 +1,199 @@
+package relayer
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"strings"
+	"time"
+
+	"aergo/bridge/attestor"
+	"aergo/bridge/links"
+	"aergo/contract/link"
+	"aergo/net/transfer"
+	"aergo/repo"
+	"aergo/repo/object"
+	"aergo/server/daemon/setting"
+)
+
+// How often a witness looks at its source.
+const (
+	usualInterval = 10 * time.Second
+	leastInterval = time.Second
+)
+
+// duty is one rule of the setting links_witness: what aergo link witness would be asked, again and again.
+type duty struct {
+	attestor.Request
+	repository string
+	remote     string // of the repository, to which votes are submitted; empty for the repository itself
+	interval   time.Duration
+	due        time.Time
+}
+
+// parseDuty reads REPOSITORY LINK [TABLE [KEY...]] [--messages] [--every DURATION] [--remote NAME].
+func parseDuty(rule string) (*duty, error) {
+	d := &duty{interval: usualInterval}
+	var args []string
+	for words := strings.Fields(rule); len(words) > 0; words = words[1:] {
+		switch word := words[0]; {
+		case word == "--messages":
+			d.Messages = true
+		case word == "--remote" && len(words) > 1:
+			words = words[1:]
+			d.remote = words[0]
+		case word == "--every" && len(words) > 1:
+			words = words[1:]
+			var err error
+			if d.interval, err = time.ParseDuration(words[0]); err != nil || d.interval < leastInterval {
+				return nil, errors.New("--every takes a duration of at least 1s")
+			}
+		case strings.HasPrefix(word, "--"):
+			return nil, errors.New("the options are --messages, --every DURATION and --remote NAME")
+		default:
+			args = append(args, word)
+		}
+	}
+
+	if len(args) < 2 || transfer.CheckRepository(args[0]) != nil || link.CheckName(args[1]) != nil {
+		return nil, errors.New("it must begin with a repository and a link, as in 'shop bank accounts'")
+	}
+	d.repository, d.Link = args[0], args[1]
+	if len(args) > 2 {
+		d.Table, d.Keys = args[2], args[3:]
+	}
+	return d, nil
+}
+
+// witness does the duties of one link, one after the other, so that its statements do not compete for a
+// number.
+type witness struct {
+	duties []*duty
+	log    *slog.Logger
+	seen   object.Hash // the head of the repository before the last round
+}
+
+// witnesses returns a witness for each link that the settings name.
+func (s *Service) witnesses() ([]*witness, error) {
+	var all []*witness
+	byLink := map[[2]string]*witness{}
+	for _, rule := range s.Witness {
+		d, err := parseDuty(rule)
+		if err != nil {
+			return nil, setting.Invalidf("links_witness", "%q: %v", rule, err)
+		}
+
+		name := [2]string{d.repository, d.Link}
+		if byLink[name] == nil {
+			byLink[name] = &witness{}
+			all = append(all, byLink[name])
+		}
+		w := byLink[name]
+		if w.duties = append(w.duties, d); d.remote != w.duties[0].remote {
+			return nil, setting.Invalidf("links_witness", "%q: all rules for a link must have the same --remote", rule)
+		}
+	}
+	return all, nil
+}
+
+// startWitnesses runs the witnesses in the background.
+func (s *Service) startWitnesses() error {
+	all, err := s.witnesses()
+	for _, w := range all {
+		first := w.duties[0]
+		w.log = s.host.Log().With("repository", first.repository, "link", first.Link)
+		loop := s.loop(first.repository, s.overrides[first.repository])
+		loop.Chores = []links.Task{w.runRound}
+		loop.Use = func(ctx context.Context, c *links.Client, fn func() error) error {
+			return s.useAsWitness(ctx, first, c, fn)
+		}
+		loop.OnResult = func(_ string, err error) {
+			if err != nil {
+				w.log.Warn("witness is stuck", "error", err.Error())
+			} else {
+				w.log.Info("witness is no longer stuck")
+			}
+		}
+		s.host.Go(func(ctx context.Context) { loop.Run(ctx, first.Link) })
+	}
+	return err
+}
+
+// useAsWitness attaches a client to the repository of a duty, with the daemon's key. It fails while there is
+// no such link, which a loop would not report.
+func (s *Service) useAsWitness(ctx context.Context, d *duty, c *links.Client, fn func() error) error {
+	own, err := s.host.Owner(ctx)
+	if err != nil {
+		return err
+	}
+	return s.host.UseAPIAs(ctx, own, d.repository, "link witness", func(r *repo.Repo, api repo.API) error {
+		c.API, c.Options, c.Remote = api, linkOptions(r), d.remote
+		c.Options.Keys, c.Options.Identity = r.Inside().Opts.Keys, own.Name
+		if err := c.Fetch(ctx); err != nil {
+			return err
+		}
+		if _, err := c.Link(ctx, d.Link); err != nil {
+			return err
+		}
+		return fn()
+	})
+}
+
+// runRound is the links.Task of a witness. It looks for news when a duty is due, and votes on the statements
+// of others as soon as the repository has changed.
+func (w *witness) runRound(ctx context.Context, c *links.Client, l *link.Link) error {
+	if isHub, err := attestor.IsHubLink(ctx, c, l); err != nil {
+		return err
+	} else if isHub {
+		return w.attest(ctx, c, l)
+	}
+
+	head, err := c.API.Resolve(ctx, c.Revision())
+	if err != nil {
+		return err
+	}
+	var failed []error
+	if head.ID != w.seen {
+		failed = append(failed, w.run(ctx, c, attestor.Request{Link: l.Name}))
+	}
+	for _, d := range w.duties {
+		if time.Now().Before(d.due) {
+			continue
+		}
+		if err := w.run(ctx, c, d.Request); err != nil {
+			failed = append(failed, err)
+		} else {
+			d.due = time.Now().Add(d.interval)
+		}
+	}
+
+	if err := errors.Join(failed...); err != nil {
+		return err
+	}
+	w.seen = head.ID
+	return nil
+}
+
+func (w *witness) run(ctx context.Context, c *links.Client, req attestor.Request) error {
+	reports, err := attestor.Witness(ctx, c, req)
+	for _, r := range reports {
+		w.log.Debug("statement", "number", r.Number, "about", r.About, "state", r.State)
+	}
+	if err != nil && req.Table != "" {
+		return fmt.Errorf("%s: %w", req.Table, err)
+	}
+	return err
+}
+
+// attest votes as a keeper of a hub.
+func (w *witness) attest(ctx context.Context, c *links.Client, l *link.Link) error {
+	votes, err := attestor.Attest(ctx, c, l)
+	for _, v := range votes {
+		w.log.Debug("vote", "message", v.Message, "target", v.Target, "refusal", v.Refusal)
+	}
+	if errors.Is(err, links.ErrTooEarly) {
+		return nil
+	}
+	return err
+}
