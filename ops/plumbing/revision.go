@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -136,12 +137,12 @@ func (r *Repository) resolveBase(ctx context.Context, l *branch.Ledger, base str
 	}
 	if name, err := ref.ParseName(base); err == nil {
 		if b, err := r.Refs.Branch(ctx, name); err == nil {
-			return b.Head, nil
+			return b.Head, r.checkNotAmbiguous(ctx, name, b.Head)
 		} else if !errors.Is(err, ref.ErrNotFound) {
 			return object.Hash{}, err
 		}
 		if t, err := r.Refs.Tag(ctx, name); err == nil {
-			return t.Block, nil
+			return t.Block, r.checkNotAmbiguous(ctx, name, t.Block)
 		} else if !errors.Is(err, ref.ErrNotFound) {
 			return object.Hash{}, err
 		}
@@ -288,6 +289,37 @@ func (r *Repository) CheckNotHash(ctx context.Context, name ref.Name) error {
 	}
 	return hint.With(&ref.NameError{Name: string(name), Rule: "must not be the beginning of a commit's hash"},
 		"choose a name with other characters too, such as v"+string(name))
+}
+
+// checkNotAmbiguous fails with ErrAmbiguous if the name of a branch or tag, which stands for the block named,
+// is also the start of another block's hash.
+//
+// With a thousand blocks, one name like b440 in 65 matches by chance, and must not break a script. So a name
+// shorter than minReservedPrefix only draws a warning in a command, as in git. A daemon refuses it: its
+// callers see no warning, and any writer may have made the name. A year always means the name.
+func (r *Repository) checkNotAmbiguous(ctx context.Context, name ref.Name, named object.Hash) error {
+	text := string(name)
+	if !IsHashPrefix(text) || isYear(text) {
+		return nil
+	}
+	found, err := r.Store.Prefix(ctx, text, 2, object.KindHeader)
+	found = slices.DeleteFunc(found, func(h object.Hash) bool { return h == named })
+	if err != nil || len(found) == 0 {
+		return err
+	}
+
+	if len(text) < minReservedPrefix && !r.Opts.Daemon {
+		r.Opts.Note(fmt.Sprintf("%s is taken as a branch or tag; for the commit whose hash begins so, write %s", name, found[0].Short()))
+		return nil
+	}
+	return hint.With(fmt.Errorf("%q: %w: it is a branch or tag, and the start of the hash of another commit", text, ErrAmbiguous),
+		fmt.Sprintf("write %s for the commit, or %s for the branch or tag, which is best renamed", found[0].Short(), named.Short()))
+}
+
+// isYear reports whether s is a year from 1900 to 2099.
+func isYear(s string) bool {
+	year, err := strconv.Atoi(s)
+	return err == nil && len(s) == 4 && year >= 1900 && year <= 2099
 }
 
 // findByPrefix returns the only object of the given kind whose hash starts with prefix.

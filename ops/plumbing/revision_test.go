@@ -99,3 +99,27 @@ func TestNewNamesDoNotHideBlocks(t *testing.T) {
 	must.Do(t, r.CheckNewName(t.Context(), ref.Name(second.String()[:5])))
 	must.Do(t, r.CheckNewName(t.Context(), "deadbeefdeadbeef"))
 }
+
+func TestANameThatBeginsAHashIsAmbiguous(t *testing.T) {
+	r, _, second, third := threeBlocks(t)
+	var notes []string
+	r.Opts.Note = func(line string) { notes = append(notes, line) }
+	for digits := 4; digits < 8; digits++ {
+		name := second.String()[:digits]
+		must.Do(t, r.Refs.SetTag(t.Context(), ref.Tag{}, ref.Tag{Name: ref.Name(name), Block: third}))
+
+		for _, r.Opts.Daemon = range []bool{true, false} {
+			notes = nil
+			b, err := r.Resolve(t.Context(), name)
+			isWarned := err == nil && b.ID == third && len(notes) == 1
+			if wantsWarning := digits < 6 && !r.Opts.Daemon; isWarned != wantsWarning || !isWarned && !errors.Is(err, plumbing.ErrAmbiguous) {
+				t.Errorf("%s in a daemon (%v) is %s: %v, %q", name, r.Opts.Daemon, b.ID.Short(), err, notes)
+			}
+		}
+	}
+
+	own := third.String()[:7]
+	must.Do(t, r.Refs.SetTag(t.Context(), ref.Tag{}, ref.Tag{Name: ref.Name(own), Block: third}))
+	_, err := r.Resolve(t.Context(), own)
+	must.Do(t, err)
+}

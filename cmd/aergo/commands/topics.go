@@ -42,7 +42,9 @@ const (
 
 A new branch or tag cannot be named like the first 6 or more digits of a
 commit's hash, and 8 or more digits mean the commit even if a branch or tag has
-that name.
+that name. A shorter name that begins another commit's hash is refused as
+ambiguous, except that a command takes 4 or 5 digits as the name, with a
+warning. A year, such as 2026, always means the branch or tag of that name.
 
 aergo log A..B lists the commits that B has and A lacks. aergo diff A..B
 compares A with B.`
