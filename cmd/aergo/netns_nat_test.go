@@ -119,10 +119,10 @@ func TestBehindNAT(t *testing.T) {
 		cyd.shows(relayed, "", 1)
 		dan.shows(relayed, "", 2)
 
-		// A client behind another NAT pushes four times what libp2p's relays would pass, and clones it again.
+		// A client behind another NAT pushes 8 MB, far more than libp2p's relays would pass, and clones it again.
 		eve := w.behindNAT("eve", false)
 		ada.must("-C", ada.repository(), "directory", "add", "eve", "--key", eve.jsonMember("key", "directory", "key"), "--grant", "write")
-		large := make([]byte, 512<<10)
+		large := make([]byte, 4<<20)
 		rand.Read(large)
 		if err := os.WriteFile(filepath.Join(eve.folder, "large"), fmt.Appendf(nil, "%x", large), 0o644); err != nil {
 			t.Fatal(err)

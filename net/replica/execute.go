@@ -53,7 +53,7 @@ func (s *blockSources) get(block object.Hash) []peer.ID { return slices.Clone(s.
 
 // Limits for fetching the objects of a block.
 const (
-	fetchWait      = 5 * time.Second  // timeout per peer at the first attempt; doubles with each retry
+	fetchWait      = 5 * time.Second  // time without progress per peer at the first attempt; doubles with each retry
 	maxFetchPause  = 10 * time.Second // longest pause between attempts
 	firstFetchWait = 100 * time.Millisecond
 	// stallSlots is the number of slots without progress after which the next peer is asked in parallel.
@@ -264,13 +264,13 @@ func (n *Node) executeFromPeer(
 func (n *Node) prefetch(
 	ctx context.Context, b *consensus.Block, parent *blockState, from peer.ID, wait time.Duration, onProgress func(),
 ) (*connection, *blockState, error) {
-	ctx, cancel := context.WithTimeout(ctx, wait)
+	opening, cancel := context.WithTimeout(ctx, wait)
 	defer cancel()
-	next, err := n.fetchState(ctx, b, parent, from)
+	next, err := n.fetchState(opening, b, parent, from)
 	if err != nil {
 		return nil, nil, err
 	}
-	other, err := n.remotes.open(ctx, from, n.opts.Remote)
+	other, err := n.remotes.open(opening, from, n.opts.Remote)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -283,6 +283,8 @@ func (n *Node) prefetch(
 			n.runInLoop(func() { n.pacemaker.pauseForFetch(b.Producer, now, n.slotDuration()) })
 		}
 	}
+	ctx, stop := untilStalled(ctx, other.remote, wait)
+	defer stop()
 	if err := n.opts.Repo.PrefetchProposal(ctx, parent.tree, next.tree, other.remote.Objects(), extendPause); err != nil {
 		n.remotes.evict(from, other)
 		return nil, nil, fmt.Errorf("%s: %s", from, err) //nolint:errorlint // not wrapped: a peer's error must not make the block invalid

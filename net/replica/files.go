@@ -109,13 +109,16 @@ func (n *Node) sendFilesTo(ctx context.Context, id peer.ID, files []object.FileR
 
 // fetchFiles fetches the files that a block names from the peer that served the block.
 func (n *Node) fetchFiles(ctx context.Context, from peer.ID, files []object.FileRef, wait time.Duration) error {
-	ctx, cancel := context.WithTimeout(ctx, wait)
+	opening, cancel := context.WithTimeout(ctx, wait)
 	defer cancel()
-	other, err := n.opts.Remote(ctx, from) // a connection of its own, because this may take long
+	other, err := n.opts.Remote(opening, from) // a connection of its own, because this may take long
 	if err != nil {
 		return err
 	}
 	defer other.Close()
+
+	ctx, stop := untilStalled(ctx, other, wait)
+	defer stop()
 	return n.opts.Repo.TakeFiles(ctx, other.Objects(), files)
 }
 

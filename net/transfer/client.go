@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/go-git/go-billy/v5"
@@ -71,6 +72,7 @@ type Client struct {
 	codec      *codec
 	spool      *spool
 	source     *remoteSource
+	received   atomic.Uint64 // bytes
 
 	mu      sync.Mutex
 	w       *wire // nil if it is lost
@@ -117,6 +119,7 @@ func (c *Client) connect(ctx context.Context) error {
 		return interrupted(ctx, err)
 	}
 	w := newWire(s, c.opts.Timeouts, c.opts.limits)
+	w.received = &c.received
 	home, err := c.greet(ctx, w)
 	if err != nil {
 		w.abort()
@@ -174,6 +177,9 @@ func (c *Client) Traffic() Traffic {
 	}
 	return t
 }
+
+// ReceivedBytes returns how much has come so far. Unlike Traffic, it does not wait for a request to end.
+func (c *Client) ReceivedBytes() uint64 { return c.received.Load() }
 
 // dropStream gives the stream up.
 func (c *Client) dropStream() {

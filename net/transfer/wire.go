@@ -8,6 +8,7 @@ import (
 	"io"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"aergo/internal/problem"
@@ -66,8 +67,9 @@ type wire struct {
 	limits   limits
 	version  uint64 // of the protocol; it is known from the welcome on
 
-	in  []byte // of the message that was received last
-	got uint64 // bytes
+	in       []byte         // of the message that was received last
+	got      uint64         // bytes
+	received *atomic.Uint64 // counts them too, for other goroutines; may be nil
 
 	limitMu   sync.Mutex
 	lastRead  time.Time // no read waits longer; zero for no such time
@@ -252,14 +254,23 @@ func cut(err error) error {
 	return err
 }
 
+// Read reads from the stream, and counts the bytes.
+func (w *wire) Read(p []byte) (int, error) {
+	n, err := w.stream.Read(p)
+	w.got += uint64(n)
+	if w.received != nil {
+		w.received.Add(uint64(n))
+	}
+	return n, err
+}
+
 // frame appends the next frame to the message.
 func (w *wire) frame(maxBytes int, wait time.Duration) (more bool, err error) {
 	if err := w.readFor(wait); err != nil {
 		return false, err
 	}
 	var head [headBytes]byte
-	n, err := io.ReadFull(w.stream, head[:])
-	w.got += uint64(n)
+	n, err := io.ReadFull(w, head[:])
 	if errors.Is(err, io.EOF) && n == 0 && len(w.in) == 0 {
 		return false, io.EOF
 	}
@@ -282,9 +293,7 @@ func (w *wire) frame(maxBytes int, wait time.Duration) (more bool, err error) {
 		step := min(left, growBytes)
 		at := len(w.in)
 		w.in = slices.Grow(w.in, step)[:at+step]
-		n, err := io.ReadFull(w.stream, w.in[at:])
-		w.got += uint64(n)
-		if err != nil {
+		if _, err := io.ReadFull(w, w.in[at:]); err != nil {
 			return false, cut(err)
 		}
 		left -= step
