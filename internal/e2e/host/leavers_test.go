@@ -157,7 +157,8 @@ func TestSCIM(t *testing.T) {
 		patch(204, "", "Groups/"+finance.ID, `{"op":"add","path":"members","value":[{"value":"ben"}]}`)
 	}
 
-	send(200, `"Resources":[]`, "GET", "Users?filter="+url.QueryEscape(`userName eq "nobody"`), "")
+	send(200, `"itemsPerPage":1,`, "GET", "Users?count=50&filter="+url.QueryEscape(`externalId eq "7"`), "")
+	send(200, `"Resources":[],"itemsPerPage":0,`, "GET", "Users?filter="+url.QueryEscape(`userName eq "nobody"`), "")
 	patch(200, `"active":false`, "Users/ben", `{"op":"Replace","path":"active","value":"False"},
 		{"op":"Add","path":"urn:ietf:params:scim:schemas:extension:enterprise:2.0:User:manager","value":"idp"}`)
 	ben.Wants(401, "", shopStatus, nil)

@@ -57,7 +57,7 @@ func New(o Options) (http.Handler, error) {
 			{ID: optional.NewString("Group"), Name: "Group", Endpoint: "/Groups", Schema: schema.CoreGroupSchema(), Handler: groups{o}},
 		},
 	}, protocol.WithBaseURL(o.BaseURL))
-	return acceptPlainManager(server), err
+	return countItems(acceptPlainManager(server)), err
 }
 
 // explain returns an error as a client gets it. Failures of this machine go to the log only.
