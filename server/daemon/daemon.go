@@ -343,6 +343,19 @@ func logLevel(ctx context.Context, err error) slog.Level {
 	return slog.LevelInfo
 }
 
+// outcomeLevel returns the log level of a change that a peer has asked for. A refusal is a warning, but not a
+// busy daemon or a peer that has left.
+func outcomeLevel(ctx context.Context, err error) slog.Level {
+	if err == nil {
+		return slog.LevelInfo
+	}
+	switch problem.Of(ctx, err).Exit {
+	case problem.ExitBusy, problem.ExitNetwork, problem.ExitInterrupted:
+		return slog.LevelInfo
+	}
+	return max(logLevel(ctx, err), slog.LevelWarn)
+}
+
 func errorText(err error) string {
 	if err == nil {
 		return ""

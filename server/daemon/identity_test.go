@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"net/url"
 	"os"
 	"regexp"
 	"slices"
@@ -14,6 +15,7 @@ import (
 	"aergo/internal/test/accounts"
 	"aergo/internal/test/must"
 	"aergo/internal/test/repotest"
+	"aergo/ops/proposal"
 	"aergo/repo"
 	"aergo/repo/object"
 	"aergo/server/audit"
@@ -120,21 +122,64 @@ func TestLosingARightEndsCursorsAndDownloads(t *testing.T) {
 	}
 }
 
-// An author's approval does not count, so the port must not sign as anybody else.
-func TestEthereumSignsAsTheClient(t *testing.T) {
+// Somebody new adds to Ben's proposal through each entrance. The audit then has their commit, which it takes
+// from the signature, and they can no longer approve.
+func TestEveryEntranceActsAsThePerson(t *testing.T) {
 	t.Parallel()
 	c := newCompany(t, nil)
 	c.d.opts.Settings.Ethereum = "127.0.0.1:0"
 	must.Do(t, c.d.startEthereum())
-	at := c.d.EthereumURL() + "/shop?token=" + c.hire("cyd", "finance").Token
+	c.propose(c.hire("ben", "finance"), 1)
 
-	tx := wire.Transaction{Gas: 21_000, To: &wire.Address{0xab}}
-	must.Do(t, tx.ChainID.UnmarshalJSON([]byte(askEthereum(t, at, "eth_chainId", ""))))
-	tx.SetSignature(wallet.Accounts(1)[0].Sign(tx.Digest()))
-	sent := askEthereum(t, at, "eth_sendRawTransaction", fmt.Sprintf(`"%#x"`, tx.Encode()))
-	trail, err := audit.Read(t.Context(), c.registry, c.d.hosting, audit.Filter{Who: "cyd", Verb: "commit"})
-	if must.Do(t, err); len(trail.Events) != 1 {
-		t.Errorf("after %s the audit has %v", sent, trail.Events)
+	const pages = "/r/shop/-/"
+	for _, entrance := range []struct {
+		name  string
+		write func(v *visitor)
+	}{
+		{"submit", func(v *visitor) { v.Wants(200, "", shopAPI+"submit?branch=work&wait=block", repotest.PutLine("b", 1)) }},
+		{"revert", func(v *visitor) {
+			v.Wants(200, "", pages+"revert?branch=work&rev=work", url.Values{"message": {"Back"}})
+		}},
+		{"file", func(v *visitor) { v.Send(http.MethodPut, shopAPI+"file?branch=work&path=a.txt", "text/plain", "text") }},
+		{"upload", func(v *visitor) {
+			const route, file = shopAPI + "table-file?branch=work&name=u.csv&base=none", "id,n\n1,2\n"
+			_, head, _ := strings.Cut(v.Wants(200, "", route, file), `"head":"`)
+			v.Wants(200, `"commit"`, route+"&head="+head[:64], file)
+		}},
+		{"columns", func(v *visitor) {
+			v.Wants(200, "", pages+"columns?branch=work&table=t", url.Values{"do": {"add"}, "name": {"x"}, "type": {"text"}})
+		}},
+		{"sheet", func(v *visitor) {
+			v.Wants(200, "", shopAPI+"draft?branch=work&table=t", `{"edits":[{"do":"set","row":"new-1","column":"key","text":"pen"}]}`)
+			v.Wants(200, "", shopAPI+"draft-commit?branch=work", `{"message":"Pens"}`)
+		}},
+		{"postgres", func(v *visitor) { c.connectAs(v, "shop/work").ask("UPDATE t SET n = 2 WHERE key = 'a'") }},
+		{"ethereum", func(v *visitor) {
+			at := c.d.EthereumURL() + "/shop/work?token=" + v.Token
+			tx := wire.Transaction{Gas: 21_000, To: &wire.Address{0xab}}
+			must.Do(t, tx.ChainID.UnmarshalJSON([]byte(askEthereum(t, at, "eth_chainId", ""))))
+			tx.SetSignature(wallet.Accounts(1)[0].Sign(tx.Digest()))
+			askEthereum(t, at, "eth_sendRawTransaction", fmt.Sprintf(`"%#x"`, tx.Encode()))
+		}},
+	} {
+		v := c.hire(entrance.name, "finance")
+		entrance.write(v)
+
+		trail, err := audit.Read(t.Context(), c.registry, c.d.hosting, audit.Filter{Who: entrance.name, Verb: "commit"})
+		if must.Do(t, err); len(trail.Events) == 0 {
+			t.Fatalf("the audit has no commit by %s", entrance.name)
+		}
+		c.review(v, "approve", 409, "cannot approve it")
+	}
+}
+
+func TestARefusedReviewFromACloneIsAWarning(t *testing.T) {
+	p := newProposed(t)
+	if _, err := p.clone.Review(t.Context(), proposal.Request{Remote: "origin", Kind: proposal.Merge, Number: 1}); err == nil {
+		t.Fatal("Ben merges without an approval")
+	}
+	if !regexp.MustCompile(`WARN msg=proposal .*0 of 1 approval`).MatchString(p.log.String()) {
+		t.Errorf("the log has no warning:\n%s", p.log.String())
 	}
 }
 

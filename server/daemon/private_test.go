@@ -8,6 +8,7 @@ import (
 	"aergo/consensus/directory"
 	"aergo/internal/test/must"
 	"aergo/internal/test/repotest"
+	"aergo/ops/proposal"
 	"aergo/repo"
 	"aergo/server/audit"
 	"aergo/server/daemon/service"
@@ -54,9 +55,10 @@ func (c *company) propose(by *visitor, approvals uint64) {
 	c.t.Helper()
 	must.Do(c.t, c.d.hosting.Use(c.t.Context(), "shop", func(r *repo.Repo) error {
 		_, err := r.CreateBranch(c.t.Context(), "work", "master")
+		must.Do(c.t, err)
+		_, err = r.SetRule(c.t.Context(), proposal.RuleRequest{Branch: "master", Approvals: approvals})
 		return err
 	}))
-	c.govern("shop", directory.Change{Protect: &directory.Protection{Branch: "master", Approvals: approvals}})
 	by.Wants(200, "", shopAPI+"submit?branch=work&wait=block", repotest.PutLine("a", 1))
 	by.Wants(200, "", shopAPI+"proposals", map[string]string{"from": "work"})
 }

@@ -172,7 +172,7 @@ func (s servedRepo) Merge(ctx context.Context, from repo.Source, req repo.Remote
 	elapsed := time.Since(began)
 	s.reportPeerRefusal(ctx, req.Branch, err)
 	s.d.metrics.merges.WithLabelValues(outcomeLabel(err)).Observe(elapsed.Seconds())
-	s.d.log.Info("merge", "peer", string(pusher), "repository", s.name, "branch",
+	s.d.log.Log(ctx, outcomeLevel(ctx, err), "merge", "peer", string(pusher), "repository", s.name, "branch",
 		string(req.Branch), "head", req.Head.Short(), "applied", out.Merged.Applied,
 		"excluded", len(out.Merged.Excluded), "elapsed", elapsed, "error", errorText(err))
 	if errors.Is(err, key.ErrNoKey) { // no permission would help the pusher
@@ -276,7 +276,7 @@ func (s servedRepo) Submit(ctx context.Context, what repo.Submission) (out repo.
 	out, err = withRepo(ctx, s, func(r *repo.Repo) (repo.SubmitResult, error) { return r.Submit(ctx, what) })
 	err = explainNodeError(err)
 	if err != nil && !errors.Is(err, mempool.ErrBusy) { // the monitor logs that once
-		s.d.log.Log(ctx, logLevel(ctx, err), "submission refused", "peer", string(peerOf(ctx)),
+		s.d.log.Log(ctx, outcomeLevel(ctx, err), "submission refused", "peer", string(peerOf(ctx)),
 			"repository", s.name, "branch", string(what.Branch), "error", err.Error())
 	}
 	s.reportPeerRefusal(ctx, what.Branch, err)
@@ -289,7 +289,7 @@ func (s servedRepo) TakeFiles(ctx context.Context, from repo.Source, branch ref.
 	err := s.d.repositories.Use(ctx, s.name, func(r *repo.Repo) error {
 		return repo.AsRemote(r).(repo.FileTaker).TakeFiles(ctx, from, branch, files)
 	})
-	s.d.log.Info("files", "peer", string(peerOf(ctx)), "repository", s.name,
+	s.d.log.Log(ctx, outcomeLevel(ctx, err), "files", "peer", string(peerOf(ctx)), "repository", s.name,
 		"branch", string(branch), "files", len(files), "error", errorText(err))
 	return err
 }
@@ -304,7 +304,8 @@ func (s servedRepo) Govern(ctx context.Context, what repo.Submission) (out repo.
 		})
 	}
 	err = explainNodeError(err)
-	s.d.log.Info("directory", "peer", string(peerOf(ctx)), "repository", s.name, "block", out.Block.Short(), "error", errorText(err))
+	s.d.log.Log(ctx, outcomeLevel(ctx, err), "directory", "peer", string(peerOf(ctx)), "repository", s.name,
+		"block", out.Block.Short(), "error", errorText(err))
 	return out, err
 }
 
