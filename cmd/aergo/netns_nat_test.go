@@ -119,7 +119,7 @@ func TestBehindNAT(t *testing.T) {
 		cyd.shows(relayed, "", 1)
 		dan.shows(relayed, "", 2)
 
-		// A client behind another NAT pushes 8 MB, far more than libp2p's relays would pass, and clones it again.
+		// A client behind another NAT pushes 8 MB, more than libp2p's relays would pass, and clones it again.
 		eve := w.behindNAT("eve", false)
 		ada.must("-C", ada.repository(), "directory", "add", "eve", "--key", eve.jsonMember("key", "directory", "key"), "--grant", "write")
 		large := make([]byte, 4<<20)

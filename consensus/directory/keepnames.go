@@ -31,7 +31,7 @@ func (e hintedError) Hint() string { return e.hint }
 // It says beforehand, and with a hint, what CheckEdition would refuse. The error wraps ErrNameTaken,
 // ErrBadChange or ErrEdition.
 func (d *Directory) Allows(edition uint64, c Change) error {
-	// Objects belong to no branch, so nothing could enforce such a grant. Directories that have one stay valid.
+	// Objects belong to no branch, so nothing could enforce such a grant. Existing ones stay valid.
 	if g := c.Grant; g != nil && g.May == Read && g.Pattern != everyBranch {
 		return hint.With(fmt.Errorf("%w: read cannot be limited to the branches %q", ErrBadChange, g.Pattern),
 			"grant read without branches; to hide data, use another repository, or aergo file put FILE --readers NAMES")

@@ -82,7 +82,7 @@ END;
 
 -- The text that a payer signs: all that they owe in a channel so far, and what for. For data that is its hash.
 -- given: {{table}}_about {"one":1,"account":"test"}
--- given: open('taxi', 'ben', 'coin', 40, 10, 'd6ff2191263c12d8c6e4e24321435d03a86af991b6a889b71a18c8f36822c418') by ada
+-- given: open('taxi', 'ben', 'coin', 40, 9, 'd6ff2191263c12d8c6e4e24321435d03a86af991b6a889b71a18c8f36822c418') by ada
 -- case: receipt('ada', 'taxi', 25, 'ride 2')  answers "aergo receipt\ntest\nada\ntaxi\n25\nride 2"
 CREATE FUNCTION receipt(payer TEXT, id TEXT, total INTEGER, goods TEXT) RETURNS TEXT AS
   LET br = char(10);
@@ -95,6 +95,7 @@ END;
 -- Offers the private files that have the reader contract:{{name}}/SELLER/GOODS, where the caller is the seller.
 -- The price is final, so a buyer knows what a receipt buys.
 -- case: offer('ride 2', 'coin', 26) by ben
+-- then: offer('ride 2', 'coin', 25) by ben  refuses you have offered ride 2 already
 -- then: may_read('ada', 'ben/ride 2')  answers false
 -- given: offer('data 9f86d081', 'coin', 40) by ben
 -- case: offer('data 9f86d081', 'coin', 41) by ben  refuses you have offered data 9f86d081 already
@@ -118,14 +119,15 @@ END;
 -- then: close('ada', 'taxi', 25, 'ride 2', '62c19c06d9447cbe2bf8c4a25733506e9ba7d17e816341f38bcf6590b472e483bde792244e476e6599ff2a03e81237ab80e34daa59df51f7f6770d26884d940f') by ben  refuses you have no such open channel
 -- then: withdraw('coin') by ben  answers 25
 -- then: withdraw('coin') by ada  answers 15
--- case: close('ada', 'taxi', 40, 'data 9f86d081', '4b2269363d79ca9b48c3400e4997c2fda445988dd27ef9f2c2d15aaf47921e31cf7f5568e413b4f8a3ac2b3ba9824b53060fe71a36553f11b04b16b96b0e1b0d') by ben
+-- case: offer('data 9f86d081', 'coin', 40) by ben
+-- then: close('ada', 'taxi', 40, 'data 9f86d081', '4b2269363d79ca9b48c3400e4997c2fda445988dd27ef9f2c2d15aaf47921e31cf7f5568e413b4f8a3ac2b3ba9824b53060fe71a36553f11b04b16b96b0e1b0d') by ben
 -- then: owed('ada', 'coin')  answers 0
 -- then: may_read('ada', 'ben/data 9f86d081')  answers true
 -- then: may_read('cy', 'ben/data 9f86d081')  answers false
 -- case: close('ada', 'taxi', 25, 'ride 2', '62c19c06d9447cbe2bf8c4a25733506e9ba7d17e816341f38bcf6590b472e483bde792244e476e6599ff2a03e81237ab80e34daa59df51f7f6770d26884d940f') by ada  refuses you have no such open channel
 -- then: close('ada', 'taxi', 26, 'ride 2', '62c19c06d9447cbe2bf8c4a25733506e9ba7d17e816341f38bcf6590b472e483bde792244e476e6599ff2a03e81237ab80e34daa59df51f7f6770d26884d940f') by ben  refuses ada has not signed that
 -- then: close('ada', 'taxi', 41, 'ride 3', '896dde97a36875c4f8d3e00c7ef9b889405c26d3c95109ccb86210a5550ace2b8eace04e2a8b9a253078c7470af6c09c0da7585d89ba1d5d991dbc71f818390c') by ben  refuses the channel holds only 40
--- then: close('ada', 'taxi', 25, 'ride 2', '62c19c06d9447cbe2bf8c4a25733506e9ba7d17e816341f38bcf6590b472e483bde792244e476e6599ff2a03e81237ab80e34daa59df51f7f6770d26884d940f') by ben  refuses the channel has ended at height 10
+-- then: close('ada', 'taxi', 25, 'ride 2', '62c19c06d9447cbe2bf8c4a25733506e9ba7d17e816341f38bcf6590b472e483bde792244e476e6599ff2a03e81237ab80e34daa59df51f7f6770d26884d940f') by ben  refuses the channel has ended at height 9
 -- then: release('ada', 'taxi') by ada
 -- then: withdraw('coin') by ada  answers 40
 CREATE FUNCTION close(payer TEXT, id TEXT, total INTEGER, goods TEXT, signature TEXT) AS

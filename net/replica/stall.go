@@ -10,8 +10,8 @@ import (
 const (
 	// minProgressBytes must arrive within each wait for a download to go on. Keep-alives are less.
 	minProgressBytes = 16 << 10
-	// maxDownload ends even a download that advances, since a faulty peer could send just enough for ever. The
-	// next attempt resumes it.
+	// maxDownload ends even a download that advances, since a faulty peer could send just enough for ever.
+	// The next attempt resumes it.
 	maxDownload = 10 * time.Minute
 	// progressChecks is how often a download is looked at within each wait.
 	progressChecks = 16

@@ -252,7 +252,10 @@ func TestFetchAsksForRoomFirst(t *testing.T) {
 	// Sizes are the other side's word, and their sum must not wrap around.
 	files := blobstore.SetOf(small, object.FileRef{Hash: object.Hash{1}, SizeBytes: 1 << 63},
 		object.FileRef{Hash: object.Hash{2}, SizeBytes: 1 << 63})
-	if _, err := blobstore.Fetch(t.Context(), r, from, files); !errors.Is(err, plumbing.ErrQuota) || len(from.asked) > 0 {
+	_, err := blobstore.Fetch(t.Context(), r, from, files)
+
+	// Only the roots of the large files are asked for, since a private file would take no room.
+	if !errors.Is(err, plumbing.ErrQuota) || len(from.asked) != 2 || slices.Contains(from.asked, small.Hash) {
 		t.Errorf("after %d requests: %v", len(from.asked), err)
 	}
 }

@@ -80,8 +80,8 @@ func fetch(
 }
 
 // checkQuota fails if the files would exceed the repository's quota. It runs before any of them is
-// transferred. Only the root of a file shows that it is private, and so takes no more than its head: the roots
-// of large files are read before they are refused.
+// transferred. Only the root of a file shows that it is private, and so takes no more than its head: the
+// roots of large files are read before they are refused.
 func (f *fetchJob) checkQuota(files map[object.FileRef]bool) error {
 	if len(files) == 0 {
 		return nil

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"sync/atomic"
 
 	"aergo/ops/plumbing"
 	"aergo/repo/object"
@@ -99,7 +100,11 @@ func (rd *Reader) Copy(ctx context.Context, to io.Writer, ref object.FileRef, of
 
 // unwrapping returns a getter for the blobs in the pieces of a private file. It asks the gate before each
 // piece, so a download ends when its right does.
+//
+// All pieces must have the salt of the first. Otherwise a reader from whom a governor withholds a file could
+// put a piece of their own on top of its content, and read that under a new hash.
 func (rd *Reader) unwrapping(from object.Getter, f PrivateFile) object.Getter {
+	var first atomic.Pointer[object.Label]
 	return getterFunc(func(ctx context.Context, h object.Hash) ([]byte, error) {
 		if err := rd.gate(ctx, f); err != nil {
 			return nil, err
@@ -112,8 +117,9 @@ func (rd *Reader) unwrapping(from object.Getter, f PrivateFile) object.Getter {
 		if err != nil {
 			return nil, err
 		}
-		if p.Readers != f.Readers {
-			return nil, fmt.Errorf("%w: it has other readers than its file", object.ErrMalformed)
+		first.CompareAndSwap(nil, &object.Label{Readers: f.Readers, Salt: p.Salt})
+		if p.Label != *first.Load() {
+			return nil, fmt.Errorf("%w: it has other readers or another salt than its file", object.ErrMalformed)
 		}
 		return p.Blob, nil
 	})

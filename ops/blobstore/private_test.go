@@ -141,3 +141,24 @@ func TestANodeStoresNoPiecesOfOthers(t *testing.T) {
 		t.Errorf("reading there: %v", err)
 	}
 }
+
+// A reader from whom one file is withheld puts a piece of their own on top of its content.
+func TestAWithheldContentCannotBeReadUnderAnotherHash(t *testing.T) {
+	ctx, data := t.Context(), noise(1, severalPieces)
+	from, head := offeringPrivate(t, data)
+	r := create(t, faultfs.New())
+	fetchFor(t, r, from, head.Ref(), "ada")
+
+	top := bytes.Clone(from.objects[head.Content.Hash])
+	piece, err := object.DecodePrivatePiece(top)
+	must.Do(t, err)
+	top[len(top)-len(piece.Blob)-1]++ // the salt
+	forged := &object.PrivateHead{Readers: "ada", Content: object.FileRef{Hash: object.Sum(top), SizeBytes: head.Content.SizeBytes}}
+	from.objects[forged.Content.Hash], from.objects[forged.Ref().Hash] = top, forged.Encode()
+	fetchFor(t, r, from, forged.Ref(), "ada")
+
+	var got bytes.Buffer
+	if err := readerFor(t, r, "ada").Copy(ctx, &got, forged.Ref(), 0, severalPieces); !errors.Is(err, object.ErrMalformed) || got.Len() > 0 {
+		t.Errorf("it yields %d bytes: %v", got.Len(), err)
+	}
+}

@@ -23,8 +23,8 @@ type PutRequest struct {
 	// Mirror, if not nil, is a folder, or "" for the whole table, whose files are removed unless the stream
 	// has them.
 	Mirror *string
-	// Readers makes the files private. It lists names, @TEAM and contract:NAME/TOPIC with commas, or is "anyone".
-	// If it is empty, each file gets the readers of the file that it replaces.
+	// Readers makes the files private. It lists names, @TEAM and contract:NAME/TOPIC with commas, or is
+	// "anyone". If it is empty, each file gets the readers of the file that it replaces.
 	Readers string
 }
 

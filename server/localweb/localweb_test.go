@@ -53,6 +53,7 @@ func serveWithAPI(t *testing.T, r *repo.Repo, api repo.API, guests ...string) *S
 	// process.
 	opts := repotest.Options(t)
 	opts.Lock, opts.Intake = r.Inside().Opts.Lock, r.Inside().Opts.MempoolLock
+	opts.Keys = r.Inside().Opts.Keys // has the keys of earlier guests
 	s, err := Listen(t.Context(), Options{
 		Guests: guests, GuestsAt: "127.0.0.1",
 		Name: "shop", Owner: repotest.Identity("ada"), Open: func(ctx context.Context) (*repo.Repo, error) { return r.As(ctx, opts) },

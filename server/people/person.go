@@ -43,8 +43,8 @@ type Person struct {
 	Machines []Machine
 	Former   []key.Public // keys that count no more
 	Tokens   []Token
-	// Holders are the other people who have ever added a token or key of this one, and their holders, ascending.
-	// Work that was signed meanwhile stays, so nobody leaves the list.
+	// Holders are the other people who have ever added a token or key of this one, and their holders,
+	// ascending. Work that was signed meanwhile stays, so nobody leaves the list.
 	Holders []string
 
 	Joined []string // teams that an administrator has given, ascending

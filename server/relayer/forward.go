@@ -14,6 +14,8 @@ import (
 	"aergo/contract/link/via"
 	"aergo/net/transfer"
 	"aergo/repo"
+	"aergo/repo/object"
+	"aergo/repo/store"
 )
 
 // Forwards reports whether the readers of a repository may read the ledger of one of its links.
@@ -75,7 +77,7 @@ func (f forwardedLedger) Refs(ctx context.Context) (repo.RemoteRefs, error) {
 }
 
 // Objects implements transfer.Repository.
-func (f forwardedLedger) Objects() repo.Source { return f.remote.Objects() }
+func (f forwardedLedger) Objects() repo.Source { return publicSource{f.remote.Objects()} }
 
 // Merge implements transfer.Repository. The other daemon would take the push for this daemon's own.
 func (f forwardedLedger) Merge(context.Context, repo.Source, repo.RemoteMerge) (repo.RemoteMergeResult, error) {
@@ -88,4 +90,17 @@ func (f forwardedLedger) Attest(ctx context.Context, known repo.AttestRequest) (
 		return by.Attest(ctx, known)
 	}
 	return repo.Attestation{}, nil
+}
+
+// publicSource withholds the contents of private files. The other daemon sends them if this daemon is among
+// their readers, which says nothing about this daemon's clients.
+type publicSource struct{ repo.Source }
+
+// Get implements repo.Source.
+func (s publicSource) Get(ctx context.Context, h object.Hash) ([]byte, error) {
+	data, err := s.Source.Get(ctx, h)
+	if object.IsPrivatePiece(data) {
+		return nil, fmt.Errorf("%s: %w", h, store.ErrNotFound)
+	}
+	return data, err
 }

@@ -50,8 +50,8 @@ The printed address signs in the first person who opens it, so do not share it.
 Only this machine can reach it. Ctrl-C stops the server.
 
 With --guest and --listen, others can edit with you. Each guest gets a personal
-address, and can read the whole repository and edit its tables. Each signs with a
-key that is kept among yours, and is added to the Directory as guest.NAME. The
+address, and can read the whole repository and edit its tables. Each signs with
+a key that is kept among yours, and is added to the Directory as guest.NAME. The
 connection is not encrypted, so use a trusted network or a VPN.`,
 		Example: "  aergo web\n  aergo web --no-browser\n  aergo web --listen 192.168.1.20 --guest Bo --guest Cy",
 		Args:    cli.ExpectArgs(0, 0),

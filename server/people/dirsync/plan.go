@@ -88,8 +88,8 @@ func rolesOf(p *people.Person, own []string) []string {
 	return slices.Compact(roles)
 }
 
-// suspensionMillis is 4,400 years. A suspension postpones the start of an identity's validity by that much, so
-// that no grant or approval counts for it, also in clones. Unlike a revocation this can be taken back, and
+// suspensionMillis is 4,400 years. A suspension postpones the start of an identity's validity by that much,
+// so that no grant or approval counts for it, also in clones. Unlike a revocation this can be taken back, and
 // the start that an administrator has set is not lost.
 const suspensionMillis = 1 << 47
 
