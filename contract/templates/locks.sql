@@ -97,8 +97,6 @@ END;
 -- case: offer('ride 2', 'coin', 26) by ben
 -- then: offer('ride 2', 'coin', 25) by ben  refuses you have offered ride 2 already
 -- then: may_read('ada', 'ben/ride 2')  answers false
--- given: offer('data 9f86d081', 'coin', 40) by ben
--- case: offer('data 9f86d081', 'coin', 41) by ben  refuses you have offered data 9f86d081 already
 CREATE FUNCTION offer(goods TEXT, token TEXT, amount INTEGER) AS
   LET offered = caller() || '/' || goods;
   REQUIRE amount > 0 ELSE 'an amount is above zero';
