@@ -11,6 +11,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
 	"math/big"
 	"slices"
 
@@ -33,6 +34,11 @@ var ErrNoWitness = problem.New("witness.none", "not a witness")
 
 // Request says what a witness is to look at, besides what others have proposed.
 type Request struct {
+	// Signed keeps the votes of earlier rounds until they are counted, and may be nil. A vote whose
+	// submission has failed may still arrive. A witness who then signed the opposite, because the source has
+	// changed, would be struck off, so they repeat the vote.
+	Signed map[object.Hash]witness.VoteKind
+
 	Link string
 	// Table is one of a database, or empty. Keys are as the command line takes them; without any, all rows
 	// that differ from their quotes are meant.
@@ -161,11 +167,15 @@ func (r *round) pending(ctx context.Context) (all []*witness.Ballot, err error) 
 }
 
 // vote judges the statements on which the witness has not voted yet.
-func (r *round) vote(ctx context.Context, _ Request) error {
+func (r *round) vote(ctx context.Context, req Request) error {
 	pending, err := r.pending(ctx)
 	if err != nil {
 		return err
 	}
+
+	maps.DeleteFunc(req.Signed, func(id object.Hash, _ witness.VoteKind) bool {
+		return !slices.ContainsFunc(pending, func(b *witness.Ballot) bool { return b.ID() == id })
+	})
 
 	var calls []links.Call
 	for _, b := range pending {
@@ -173,6 +183,11 @@ func (r *round) vote(ctx context.Context, _ Request) error {
 		if slices.Contains(append(b.Signers(witness.Yes), b.Signers(witness.No)...), r.key.Public()) {
 			continue
 		}
+		if word, ok := req.Signed[b.ID()]; ok {
+			calls = append(calls, r.voteCall(b.Statement, word))
+			continue
+		}
+
 		isRipe := r.client.NowMillis() >= b.EffectiveMillis(r.link) // before the look
 		word, err := r.subject.verify(ctx, b.Body)
 		if err != nil {
@@ -180,6 +195,9 @@ func (r *round) vote(ctx context.Context, _ Request) error {
 		}
 		if word == witness.No || word == witness.Yes && isRipe {
 			calls = append(calls, r.voteCall(b.Statement, word))
+			if req.Signed != nil {
+				req.Signed[b.ID()] = word
+			}
 		}
 	}
 	return r.submit(ctx, r.reports, calls)

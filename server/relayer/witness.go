@@ -11,6 +11,7 @@ import (
 	"aergo/bridge/attestor"
 	"aergo/bridge/links"
 	"aergo/contract/link"
+	"aergo/contract/link/witness"
 	"aergo/net/transfer"
 	"aergo/repo"
 	"aergo/repo/object"
@@ -66,18 +67,19 @@ func parseDuty(rule string) (*duty, error) {
 	return d, nil
 }
 
-// witness does the duties of one link, one after the other, so that its statements do not compete for a
+// linkWitness does the duties of one link, one after the other, so that its statements do not compete for a
 // number.
-type witness struct {
+type linkWitness struct {
 	duties []*duty
 	log    *slog.Logger
 	seen   object.Hash // the head of the repository before the last round
+	signed map[object.Hash]witness.VoteKind
 }
 
 // witnesses returns a witness for each link that the settings name.
-func (s *Service) witnesses() ([]*witness, error) {
-	var all []*witness
-	byLink := map[[2]string]*witness{}
+func (s *Service) witnesses() ([]*linkWitness, error) {
+	var all []*linkWitness
+	byLink := map[[2]string]*linkWitness{}
 	for _, rule := range s.Witness {
 		d, err := parseDuty(rule)
 		if err != nil {
@@ -86,7 +88,7 @@ func (s *Service) witnesses() ([]*witness, error) {
 
 		name := [2]string{d.repository, d.Link}
 		if byLink[name] == nil {
-			byLink[name] = &witness{}
+			byLink[name] = &linkWitness{signed: map[object.Hash]witness.VoteKind{}}
 			all = append(all, byLink[name])
 		}
 		w := byLink[name]
@@ -142,7 +144,7 @@ func (s *Service) useAsWitness(ctx context.Context, d *duty, c *links.Client, fn
 
 // runRound is the links.Task of a witness. It looks for news when a duty is due, and votes on the statements
 // of others as soon as the repository has changed.
-func (w *witness) runRound(ctx context.Context, c *links.Client, l *link.Link) error {
+func (w *linkWitness) runRound(ctx context.Context, c *links.Client, l *link.Link) error {
 	if isHub, err := attestor.IsHubLink(ctx, c, l); err != nil {
 		return err
 	} else if isHub {
@@ -175,7 +177,8 @@ func (w *witness) runRound(ctx context.Context, c *links.Client, l *link.Link) e
 	return nil
 }
 
-func (w *witness) run(ctx context.Context, c *links.Client, req attestor.Request) error {
+func (w *linkWitness) run(ctx context.Context, c *links.Client, req attestor.Request) error {
+	req.Signed = w.signed
 	reports, err := attestor.Witness(ctx, c, req)
 	for _, r := range reports {
 		w.log.Debug("statement", "number", r.Number, "about", r.About, "state", r.State)
@@ -187,7 +190,7 @@ func (w *witness) run(ctx context.Context, c *links.Client, req attestor.Request
 }
 
 // attest votes as a keeper of a hub.
-func (w *witness) attest(ctx context.Context, c *links.Client, l *link.Link) error {
+func (w *linkWitness) attest(ctx context.Context, c *links.Client, l *link.Link) error {
 	votes, err := attestor.Attest(ctx, c, l)
 	for _, v := range votes {
 		w.log.Debug("vote", "message", v.Message, "target", v.Target, "refusal", v.Refusal)

@@ -15,11 +15,14 @@ import (
 	"aergo/bridge/attestor"
 	"aergo/bridge/fetchers"
 	"aergo/consensus/directory"
+	"aergo/contract/link"
 	"aergo/contract/link/message"
+	"aergo/contract/link/witness"
 	"aergo/internal/test/linktest"
 	"aergo/internal/test/must"
 	"aergo/internal/test/repotest"
 	"aergo/repo"
+	"aergo/repo/object"
 )
 
 // town is the ledgers shop and acme with a coin, of which ada has 100 in shop, and hubs between them.
@@ -195,6 +198,26 @@ func TestWitnessesVoteOnlyForWhatTheySee(t *testing.T) {
 	want(t, fmt.Sprint(n.attest(hub, "mallory", "shop")), "1")
 	says(t, carry(t, n.shop, hub, n.acme), "waits for the hub to decide")
 	want(t, hub.Cells(message.Outbox, "id")+balances(n.acme), "")
+}
+
+// TestAWitnessRepeatsAVoteThatMayStillArrive has the row change while bob's yes is delayed.
+func TestAWitnessRepeatsAVoteThatMayStillArrive(t *testing.T) {
+	t.Parallel()
+	s := newShop(t)
+	db := s.linkBank(link.Policy{}, 1, 1)
+	s.witness("ada", "bank", "accounts", "1")
+
+	req := attestor.Request{Link: "bank", Signed: map[object.Hash]witness.VoteKind{}}
+	held := &heldBatches{API: s.Client.API}
+	s.Client.API = held
+	wantError(t, second(s.try("bob", req)), io.EOF.Error())
+	s.Client.API = held.API
+	db.run("UPDATE accounts SET balance = 0")
+	must.Do(t, second(s.try("bob", req)))
+
+	must.Do(t, second(s.SubmitLines(t.Context(), strings.NewReader(""), repo.SubmitRequest{Signed: held.signed[0], Wait: repo.UntilFinal})))
+	must.Do(t, second(s.try("bob", req)))
+	want(t, fmt.Sprint(s.Cells(witness.Certificates, "state"), s.Cells(witness.Evidence, "witness"), len(req.Signed)), "passed0")
 }
 
 // TestTwoHubsCompete sends over the hub that the sender names, and compares both by proven quotes.

@@ -68,6 +68,11 @@ func BenchmarkBridgeVote(b *testing.B) {
 			source, _ := templates.Source("hub", "hub")
 			hub.set(b, "hub", source)
 			for i := range keepers {
+				grant := directory.Change{Grant: &directory.Grant{Subject: fmt.Sprint("d", i+1), Pattern: "*", May: directory.Write}}
+				if i > 0 { // the first node owns the repository
+					_, err := hub.client.API.ChangeDirectory(b.Context(), repo.DirectoryChange{Changes: []directory.Change{grant}})
+					must.Do(b, err)
+				}
 				hub.submit(b, fmt.Sprintf(`{"call":"hub.appoint","args":["d%d",1]}`, i+1))
 			}
 			hub.link(b, "shop", shop)
@@ -132,6 +137,11 @@ func BenchmarkBridgeSale(b *testing.B) {
 				})
 			}
 
+			if at != nil {
+				at.until(b, func() bool { return sold.Load() > 0 })
+			}
+
+			sold.Store(0)
 			var transfers []time.Duration
 			for b.Loop() {
 				transfers = append(transfers, owners.submit(b, `{"call":"art.transferFrom","args":["ada","ada","owl"]}`))
