@@ -98,14 +98,15 @@ func BenchmarkBridgeVote(b *testing.B) {
 }
 
 // BenchmarkBridgeSale measures how long an item takes to change hands in the ledger of its owners: at rest,
-// while a sale saturates another ledger, and while that sale saturates the same one.
+// and while a sale saturates an unrelated ledger, a linked one, or the same one. All run in one process, so
+// the unrelated ledger shows what it costs only to share the processors.
 func BenchmarkBridgeSale(b *testing.B) {
 	const buyers, batch = 4, 200
-	for _, place := range []string{"nowhere", "elsewhere", "here"} {
+	for _, place := range []string{"nowhere", "unrelated", "linked", "same"} {
 		b.Run(place, func(b *testing.B) {
 			parameters := parametersOf(directory.Instant, 300)
-			owners, sale := newNetwork(b, 1, parameters), newNetwork(b, 1, parameters)
-			for _, n := range []*network{owners, sale} {
+			owners, sale, other := newNetwork(b, 1, parameters), newNetwork(b, 1, parameters), newNetwork(b, 1, parameters)
+			for _, n := range []*network{owners, sale, other} {
 				n.set(b, "art", itemsForSale())
 			}
 			owners.link(b, "sale", sale)
@@ -121,7 +122,7 @@ func BenchmarkBridgeSale(b *testing.B) {
 			ctx, stop := context.WithCancel(b.Context())
 			var busy sync.WaitGroup
 			var asked, sold atomic.Int64
-			at := map[string]*network{"elsewhere": sale, "here": owners}[place]
+			at := map[string]*network{"unrelated": other, "linked": sale, "same": owners}[place]
 			for range buyers {
 				busy.Go(func() {
 					for at != nil && ctx.Err() == nil {
