@@ -9,11 +9,11 @@ import (
 	"testing"
 
 	"aergo/consensus/directory"
+	"aergo/contract/evm/wire"
 	"aergo/internal/test/must"
 	"aergo/internal/test/repotest"
 	"aergo/net/rpc"
 	"aergo/server/ethereum/wallet"
-	"aergo/server/ethereum/wire"
 )
 
 // askEthereum returns the result of a request, or the message of its error.

@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"aergo/consensus/directory"
+	"aergo/contract/evm/wire"
 	"aergo/internal/test/accounts"
 	"aergo/internal/test/must"
 	"aergo/internal/test/repotest"
@@ -20,7 +21,6 @@ import (
 	"aergo/repo/object"
 	"aergo/server/audit"
 	"aergo/server/ethereum/wallet"
-	"aergo/server/ethereum/wire"
 	"aergo/server/people"
 	"aergo/server/people/signin"
 )

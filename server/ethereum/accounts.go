@@ -6,10 +6,10 @@ import (
 	"slices"
 
 	"aergo/branch"
+	"aergo/contract/evm/wire"
 	"aergo/server/ethereum/jsonrpc"
 	"aergo/server/ethereum/receipts"
 	"aergo/server/ethereum/wallet"
-	"aergo/server/ethereum/wire"
 	"aergo/table"
 )
 
@@ -23,10 +23,10 @@ func (v *visit) accounts(jsonrpc.Params) (any, error) {
 	return all, nil
 }
 
-func (v *visit) signer(address wire.Address) (wallet.Account, error) {
-	at := slices.IndexFunc(v.dev.accounts, func(a wallet.Account) bool { return a.Address == address })
+func (v *visit) signer(address wire.Address) (wire.Account, error) {
+	at := slices.IndexFunc(v.dev.accounts, func(a wire.Account) bool { return a.Address == address })
 	if at < 0 {
-		return wallet.Account{}, errRefused("unknown account %s: eth_accounts lists the accounts that this server can sign for", address)
+		return wire.Account{}, errRefused("unknown account %s: eth_accounts lists the accounts that this server can sign for", address)
 	}
 	return v.dev.accounts[at], nil
 }

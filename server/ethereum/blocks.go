@@ -5,9 +5,9 @@ import (
 	"encoding/binary"
 
 	"aergo/branch"
+	"aergo/contract/evm/wire"
 	"aergo/server/ethereum/jsonrpc"
 	"aergo/server/ethereum/receipts"
-	"aergo/server/ethereum/wire"
 )
 
 // jsonObject is a JSON object.

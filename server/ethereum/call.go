@@ -8,10 +8,10 @@ import (
 	"aergo/branch"
 	"aergo/contract/evm/abi"
 	"aergo/contract/evm/ipc"
+	"aergo/contract/evm/wire"
 	"aergo/ops/edit"
 	"aergo/repo/object"
 	"aergo/server/ethereum/jsonrpc"
-	"aergo/server/ethereum/wire"
 )
 
 // txArgs is a transaction as clients describe it, to have it tried or signed.

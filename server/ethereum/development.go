@@ -9,12 +9,12 @@ import (
 	"strings"
 	"sync"
 
+	"aergo/contract/evm/wire"
 	"aergo/internal/problem"
 	"aergo/repo"
 	"aergo/repo/ref"
 	"aergo/server/ethereum/jsonrpc"
 	"aergo/server/ethereum/wallet"
-	"aergo/server/ethereum/wire"
 	"aergo/table"
 )
 
@@ -34,7 +34,7 @@ const (
 // devState is what the development branches have besides their blocks.
 type devState struct {
 	methods  map[string]method
-	accounts []wallet.Account
+	accounts []wire.Account
 
 	turn         sync.Mutex // held while moving a branch, so that each transaction has a block of its own
 	lastSnapshot uint64     // guarded by turn

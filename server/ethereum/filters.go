@@ -10,10 +10,10 @@ import (
 	"time"
 
 	"aergo/branch"
+	"aergo/contract/evm/wire"
 	"aergo/repo/object"
 	"aergo/server/ethereum/jsonrpc"
 	"aergo/server/ethereum/receipts"
-	"aergo/server/ethereum/wire"
 )
 
 // Bounds of filters.

@@ -4,8 +4,8 @@ import (
 	"strconv"
 	"strings"
 
+	"aergo/contract/evm/wire"
 	"aergo/server/ethereum/jsonrpc"
-	"aergo/server/ethereum/wire"
 )
 
 // method answers a request with what encodes as JSON.

@@ -8,12 +8,12 @@ import (
 	"time"
 
 	"aergo/contract/evm"
+	"aergo/contract/evm/wire"
 	"aergo/internal/problem"
 	"aergo/ops/edit"
 	"aergo/ops/mempool"
 	"aergo/repo"
 	"aergo/server/ethereum/jsonrpc"
-	"aergo/server/ethereum/wire"
 	"aergo/table"
 )
 

@@ -9,13 +9,13 @@ import (
 
 	"github.com/gorilla/websocket"
 
+	"aergo/contract/evm/wire"
 	"aergo/internal/test/must"
 	"aergo/internal/test/repotest"
 	"aergo/ops/plumbing"
 	"aergo/repo"
 	"aergo/repo/ref"
 	"aergo/server/ethereum/jsonrpc"
-	"aergo/server/ethereum/wire"
 	"aergo/table/value"
 )
 

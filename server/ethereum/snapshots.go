@@ -6,12 +6,12 @@ import (
 	"strconv"
 	"strings"
 
+	"aergo/contract/evm/wire"
 	"aergo/ops/plumbing"
 	"aergo/ops/rewrite"
 	"aergo/repo"
 	"aergo/repo/ref"
 	"aergo/server/ethereum/jsonrpc"
-	"aergo/server/ethereum/wire"
 )
 
 // A snapshot of a development branch is a branch of its own, snapshot/BRANCH/NUMBER. So it outlasts the

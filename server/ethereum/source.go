@@ -9,12 +9,12 @@ import (
 	"aergo/branch"
 	"aergo/branch/chain"
 	"aergo/contract/evm"
+	"aergo/contract/evm/wire"
 	"aergo/contract/vm"
 	"aergo/repo"
 	"aergo/repo/object"
 	rowkey "aergo/repo/state/key"
 	"aergo/server/ethereum/receipts"
-	"aergo/server/ethereum/wire"
 	"aergo/table/execution"
 )
 

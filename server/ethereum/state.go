@@ -5,10 +5,10 @@ import (
 
 	"aergo/branch"
 	"aergo/contract/evm"
+	"aergo/contract/evm/wire"
 	"aergo/ops/mempool"
 	"aergo/ops/query"
 	rowkey "aergo/repo/state/key"
-	"aergo/server/ethereum/wire"
 	"aergo/table"
 	"aergo/table/value"
 )

@@ -9,8 +9,8 @@ import (
 	"strconv"
 
 	"aergo/contract/evm"
+	"aergo/contract/evm/wire"
 	"aergo/contract/lang"
-	"aergo/server/ethereum/wire"
 	"aergo/table"
 	"aergo/table/value"
 )

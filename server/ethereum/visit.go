@@ -7,10 +7,10 @@ import (
 	"net/http"
 
 	"aergo/branch"
+	"aergo/contract/evm/wire"
 	"aergo/repo/object"
 	"aergo/repo/ref"
 	"aergo/server/ethereum/receipts"
-	"aergo/server/ethereum/wire"
 	"aergo/server/gateway"
 )
 

@@ -15,6 +15,7 @@ import (
 
 	"aergo/cmd/aergo-evm/evmtest"
 	"aergo/cmd/aergo-evm/machine"
+	"aergo/contract/evm/wire"
 	"aergo/internal/test/must"
 	"aergo/internal/test/repotest"
 	"aergo/repo"
@@ -22,7 +23,6 @@ import (
 	"aergo/repo/ref"
 	"aergo/server/ethereum/jsonrpc"
 	"aergo/server/ethereum/wallet"
-	"aergo/server/ethereum/wire"
 	"aergo/server/gateway"
 	"aergo/server/gateway/cors"
 )
@@ -34,7 +34,7 @@ type world struct {
 	t        *testing.T
 	repo     *repo.Repo
 	url      string
-	accounts []wallet.Account
+	accounts []wire.Account
 
 	isOpen, isRevoked atomic.Bool // whether anybody may read; whether tokens count no more
 }

@@ -8,9 +8,9 @@ import (
 	"fmt"
 
 	"aergo/branch"
+	"aergo/contract/evm/wire"
 	"aergo/repo/object"
 	"aergo/repo/store/derived"
-	"aergo/server/ethereum/wire"
 )
 
 // Chain is a head and the blocks that it follows, by their parents. It is used during Index.Use, by one

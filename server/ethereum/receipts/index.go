@@ -17,10 +17,10 @@ import (
 	"sync"
 
 	"aergo/branch"
+	"aergo/contract/evm/wire"
 	"aergo/repo/crypt"
 	"aergo/repo/object"
 	"aergo/repo/store/derived"
-	"aergo/server/ethereum/wire"
 )
 
 // Receipt is a transaction with what it has come to.

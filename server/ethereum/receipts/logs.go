@@ -7,9 +7,9 @@ import (
 	"fmt"
 	"slices"
 
+	"aergo/contract/evm/wire"
 	"aergo/repo/object"
 	"aergo/repo/store/derived"
-	"aergo/server/ethereum/wire"
 )
 
 // MaxLogs bounds the logs of one answer.

@@ -10,10 +10,10 @@ import (
 	"testing"
 
 	"aergo/branch"
+	"aergo/contract/evm/wire"
 	"aergo/internal/test/must"
 	"aergo/internal/test/random"
 	"aergo/repo/object"
-	"aergo/server/ethereum/wire"
 )
 
 // tree is blocks with their receipts, and the model of the index: it finds things by walking through all of

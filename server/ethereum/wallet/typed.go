@@ -10,7 +10,7 @@ import (
 	"strconv"
 	"strings"
 
-	"aergo/server/ethereum/wire"
+	"aergo/contract/evm/wire"
 )
 
 // TypedData is a message with the types of its parts (EIP-712).

@@ -1,5 +1,5 @@
-// Package wallet derives the development accounts of Hardhat and anvil, and signs with them. Their keys are
-// public knowledge, so the package protects no secret, and accepts no other key.
+// Package wallet derives the development accounts of Hardhat and anvil, and hashes messages for them to sign.
+// Their keys are public knowledge, so the package protects no secret.
 package wallet
 
 import (
@@ -8,36 +8,27 @@ import (
 	"crypto/sha512"
 	"encoding/binary"
 	"fmt"
-	"slices"
 
 	"github.com/decred/dcrd/dcrec/secp256k1/v4"
-	"github.com/decred/dcrd/dcrec/secp256k1/v4/ecdsa"
 
-	"aergo/server/ethereum/wire"
+	"aergo/contract/evm/wire"
 )
 
 // Mnemonic is the phrase from which the accounts follow.
 const Mnemonic = "test test test test test test test test test test test junk"
 
-// Account is an address with its key.
-type Account struct {
-	Address wire.Address
-	key     *secp256k1.PrivateKey
-}
-
 // Accounts returns the first accounts of Mnemonic, by BIP-39 and the path m/44'/60'/0'/0/N of BIP-32.
-func Accounts(count int) []Account {
+func Accounts(count int) []wire.Account {
 	seed, _ := pbkdf2.Key(sha512.New, Mnemonic, []byte("mnemonic"), 2048, sha512.Size) // only other sizes fail
 	parent := newExtendedKey([]byte("Bitcoin seed"), seed)
 	for _, step := range [...]uint32{hardened + 44, hardened + 60, hardened, 0} {
 		parent = parent.child(step)
 	}
 
-	all := make([]Account, count)
+	all := make([]wire.Account, count)
 	for i := range all {
 		child := parent.child(uint32(i))
-		key := secp256k1.NewPrivateKey(&child.key)
-		all[i] = Account{wire.AddressOf(key.PubKey().SerializeUncompressed()[1:]), key}
+		all[i] = wire.NewAccount(child.key.Bytes())
 	}
 	return all
 }
@@ -71,12 +62,6 @@ func (e extendedKey) child(step uint32) extendedKey {
 	child := newExtendedKey(e.chain, binary.BigEndian.AppendUint32(data, step))
 	child.key.Add(&e.key)
 	return child
-}
-
-// Sign signs a hash.
-func (a Account) Sign(digest wire.Hash) wire.Signature {
-	vrs := ecdsa.SignCompact(a.key, digest[:], false)
-	return wire.Signature(slices.Concat(vrs[1:], vrs[:1]))
 }
 
 // MessageDigest returns the hash by which a message is signed (EIP-191).

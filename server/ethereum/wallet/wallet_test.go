@@ -5,8 +5,8 @@ import (
 	"strings"
 	"testing"
 
+	"aergo/contract/evm/wire"
 	"aergo/internal/test/must"
-	"aergo/server/ethereum/wire"
 )
 
 // What these tests want is what ethers 6.17 has answered.
