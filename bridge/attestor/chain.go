@@ -12,25 +12,30 @@ import (
 	"aergo/internal/problem"
 )
 
-// ErrOnlyHeaders says that a witness of Bitcoin is asked for rows or messages.
-var ErrOnlyHeaders = problem.New("witness.headers", "witnesses of Bitcoin can sign only block headers")
+// ErrOnlyHeaders says that a witness of Bitcoin is asked for messages, or for rows that it cannot state.
+var ErrOnlyHeaders = problem.New("witness.headers", "witnesses of Bitcoin can sign only block headers and the table unspent")
 
-// chain is a node of Bitcoin as a subject. A statement says that some headers are of its best chain.
+// chain is a node of Bitcoin as a subject. A statement says that some headers are of its best chain, or which
+// outputs are unspent.
 type chain struct {
 	*round
-	node *bitcoinnode.Source
+	node       *bitcoinnode.Source
+	isFollowed bool // the round is done with the headers
 }
 
 func openChain(ctx context.Context, r *round, req Request) (subject, error) {
-	if req.Table != "" || req.Messages {
+	if req.Table != "" && req.Table != bitcoin.Unspent || req.Messages {
 		return nil, fmt.Errorf("link %s: %w", req.Link, ErrOnlyHeaders)
 	}
 	node, err := bitcoinnode.Dial(ctx, r.client, r.link)
-	return chain{r, node}, err
+	return &chain{round: r, node: node}, err
 }
 
 // verify checks the last header, whose hash covers all before it. The contract checks that they form a chain.
-func (c chain) verify(ctx context.Context, body []byte) (witness.VoteKind, error) {
+func (c *chain) verify(ctx context.Context, body []byte) (witness.VoteKind, error) {
+	if o, err := witness.DecodeObservation(body); err == nil {
+		return c.verifyUnspent(ctx, o, body)
+	}
 	if len(body) == 0 || len(body)%block.HeaderBytes != 0 {
 		return witness.No, nil
 	}
@@ -50,7 +55,10 @@ func (c chain) verify(ctx context.Context, body []byte) (witness.VoteKind, error
 	return witness.Yes, nil
 }
 
-func (c chain) newStatements(ctx context.Context, _ Request) ([][]byte, error) {
+func (c *chain) newStatements(ctx context.Context, req Request) ([][]byte, error) {
+	if c.isFollowed {
+		return c.newUnspent(ctx, req.Keys)
+	}
 	headers, last, err := c.node.NewHeaders(ctx)
 	if last == nil {
 		return nil, err
@@ -58,22 +66,36 @@ func (c chain) newStatements(ctx context.Context, _ Request) ([][]byte, error) {
 	return [][]byte{headers}, err
 }
 
-func (c chain) callsFor(_ context.Context, s *witness.Statement) ([]links.Call, error) {
+func (c *chain) callsFor(_ context.Context, s *witness.Statement) ([]links.Call, error) {
+	if witness.ObservedTable(s.Encode()) != nil {
+		return []links.Call{links.CallOf("quote", s.Link, s.Encode())}, nil
+	}
 	return []links.Call{links.CallOf("follow", s.Link, (&bitcoin.Proof{Headers: s.Encode()}).Encode())}, nil
 }
 
-func (chain) describe(body []byte) string { return plural(len(body)/block.HeaderBytes, "header") }
+func (*chain) describe(body []byte) string {
+	if o, err := witness.DecodeObservation(body); err == nil && o.Rows != nil {
+		return describeRows(o.Rows)
+	}
+	return plural(len(body)/block.HeaderBytes, "header")
+}
 
-// finish makes the link confirm what has become old enough, and reports if the headers have frozen it.
-func (c chain) finish(ctx context.Context, _ Request) error {
+// finish makes the link confirm what has become old enough, and reports if the headers have frozen it. Only
+// then are unspent outputs stated, so that they are as of the newest confirmed block.
+func (c *chain) finish(ctx context.Context, req Request) error {
 	l, err := c.client.Link(ctx, c.link.Name)
 	if err == nil {
 		_, err = c.client.Follow(ctx, l)
 	}
-	return err
+	if err != nil || req.Table == "" {
+		return err
+	}
+
+	c.isFollowed = true
+	return c.propose(ctx, req)
 }
 
-func (c chain) Close() error { return c.node.Close() }
+func (c *chain) Close() error { return c.node.Close() }
 
 func plural(n int, thing string) string {
 	if n == 1 {

@@ -159,27 +159,15 @@ func (d database) callsFor(ctx context.Context, s *witness.Statement) ([]links.C
 	if err != nil {
 		return nil, err
 	}
-
-	switch rows.Table.Name {
-	case message.Outbox:
-		return []links.Call{links.CallOf(message.Deliver, s.Link, s.Encode())}, nil
-	case message.Inbox:
-		return d.finalizeCall(ctx, rows, s)
-	}
-	return []links.Call{links.CallOf("quote", s.Link, s.Encode())}, nil
+	return d.callsForRows(ctx, rows, s)
 }
 
 func (database) describe(body []byte) string {
-	switch rows, err := witness.DecodeRows(body); {
-	case err != nil:
+	rows, err := witness.DecodeRows(body)
+	if err != nil {
 		return "no rows"
-	case rows.Table.Name == message.Outbox:
-		return "a message"
-	case rows.Table.Name == message.Inbox:
-		return "the outcome of a message"
-	default:
-		return plural(len(rows.Rows), "row") + " of " + rows.Table.Name
 	}
+	return describeRows(rows)
 }
 
 func (d database) finish(ctx context.Context, req Request) (err error) {

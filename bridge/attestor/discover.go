@@ -7,8 +7,12 @@ import (
 	"strings"
 
 	"aergo/bridge/bitcoinnode"
+	"aergo/bridge/ethereumnode"
+	"aergo/bridge/links"
 	"aergo/bridge/sqlsource"
+	"aergo/contract/evm/wire"
 	"aergo/contract/link"
+	"aergo/contract/link/ethereum"
 	"aergo/contract/link/witness"
 	"aergo/internal/hint"
 	"aergo/repo/object"
@@ -34,14 +38,20 @@ func open(address string) (*sqlsource.Database, error) {
 	return db, nil
 }
 
-// IsAddress reports whether an address is that of a database or of a node of Bitcoin.
+// IsAddress reports whether an address is that of a database or of a node of Bitcoin or Ethereum.
 func IsAddress(address string) bool {
-	return IsDatabase(address) || strings.HasPrefix(address, bitcoinnode.Prefix)
+	return IsDatabase(address) || IsEthereum(address) || strings.HasPrefix(address, bitcoinnode.Prefix)
 }
 
-// Discover fills in the kind, the lineage and the trust of a link to the database or the Bitcoin node at an
-// address. It asks a node for the tip of its chain; a database need not be reachable.
+// IsEthereum reports whether an address is that of a node of Ethereum.
+func IsEthereum(address string) bool { return strings.HasPrefix(address, ethereumnode.Prefix) }
+
+// Discover fills in the kind, the lineage and the trust of a link to the database or the node at an address.
+// It asks a node for the tip of its chain; a database need not be reachable.
 func Discover(ctx context.Context, address string, l *link.Link, t *witness.Trust) error {
+	if IsEthereum(address) {
+		return discoverEthereum(ctx, address, l, t)
+	}
 	if !IsDatabase(address) {
 		node, err := bitcoinnode.New(address)
 		if err != nil {
@@ -60,9 +70,49 @@ func Discover(ctx context.Context, address string, l *link.Link, t *witness.Trus
 	return db.Close()
 }
 
+// discoverEthereum starts a link at the newest block that is deep enough.
+func discoverEthereum(ctx context.Context, address string, l *link.Link, t *witness.Trust) error {
+	node, err := ethereumnode.New(address)
+	if err != nil {
+		return err
+	}
+	id, err := node.ChainID(ctx)
+	if err != nil {
+		return err
+	}
+	height, err := node.Height(ctx)
+
+	chain := ethereum.Chain{ID: id, Start: height - min(height, l.Depth)}
+	l.Kind, l.Lineage, l.Trust = ethereum.Name, chain.Lineage(), chain.Within(t)
+	return err
+}
+
+// UseGateway gives a gateway to a link to Ethereum that Discover has filled in. The link then starts where
+// the gateway was created, so that it misses no deposit.
+func UseGateway(ctx context.Context, c *links.Client, l *link.Link, gateway wire.Address) error {
+	t, chain, err := ethereum.ChainOf(l)
+	if err != nil {
+		return err
+	}
+	info, err := c.API.Directory(ctx)
+	if err != nil {
+		return err
+	}
+
+	chain.Gateway = gateway
+	l.Lineage, l.Trust = chain.Lineage(), chain.Within(t)
+	e, err := dialEthereum(ctx, &round{client: c, link: l, lineage: info.Lineage})
+	if err != nil {
+		return err
+	}
+	chain.Start = max(e.gateway.CreatedAt, 1) - 1
+	l.Trust = chain.Within(t)
+	return nil
+}
+
 // HasPassword reports whether an address is that of a server, and has a password.
 func HasPassword(address string) bool {
-	u, err := url.Parse(strings.TrimPrefix(address, bitcoinnode.Prefix))
+	u, err := url.Parse(strings.TrimPrefix(strings.TrimPrefix(address, bitcoinnode.Prefix), ethereumnode.Prefix))
 	if err != nil || !IsAddress(address) {
 		return false
 	}

@@ -62,10 +62,10 @@ func (d database) carry(ctx context.Context) (bodies [][]byte, err error) {
 	return bodies, err
 }
 
-// inFlight returns the ledger's messages for the database that have no outcome yet.
-func (d database) inFlight(ctx context.Context) ([]link.Record, error) {
-	all, err := d.client.Records(ctx, message.Outbox)
-	return slices.DeleteFunc(all, func(r link.Record) bool { return r["link"].Text() != d.link.Name }), err
+// inFlight returns the ledger's messages by the link that have no outcome yet.
+func (r *round) inFlight(ctx context.Context) ([]link.Record, error) {
+	all, err := r.client.Records(ctx, message.Outbox)
+	return slices.DeleteFunc(all, func(row link.Record) bool { return row["link"].Text() != r.link.Name }), err
 }
 
 // deliver puts a message into the inbox unless it is there, and ends it if its time is over.
@@ -187,19 +187,23 @@ func outboxBody(e message.Envelope) ([]byte, error) {
 
 // bodyOf returns the body of a statement about one row, whose key is one column.
 func bodyOf(name, key string, row link.Record) ([]byte, error) {
+	return rowsOf(name, key, row).Encode()
+}
+
+func rowsOf(name, key string, row link.Record) *witness.Rows {
 	t := &lang.Table{Name: name, Key: []string{key}}
 	for _, column := range slices.Sorted(maps.Keys(row)) {
 		t.Columns = append(t.Columns, lang.Column{Name: column, Type: "any"})
 	}
-	return (&witness.Rows{Table: t, Rows: []link.Row{{Key: row.Values(t.Key), Values: row}}}).Encode()
+	return &witness.Rows{Table: t, Rows: []link.Row{{Key: row.Values(t.Key), Values: row}}}
 }
 
 // finalizeCall returns the call that ends the message whose outcome a statement has, or no call if it has
 // ended.
-func (d database) finalizeCall(ctx context.Context, outcome *witness.Rows, s *witness.Statement) (calls []links.Call, err error) {
-	sent, err := d.inFlight(ctx)
+func (r *round) finalizeCall(ctx context.Context, outcome *witness.Rows, s *witness.Statement) (calls []links.Call, err error) {
+	sent, err := r.inFlight(ctx)
 	for _, row := range sent {
-		if slices.ContainsFunc(outcome.Rows, func(r link.Row) bool { return r.Key[0].Text() == row["id"].Text() }) {
+		if slices.ContainsFunc(outcome.Rows, func(stated link.Row) bool { return stated.Key[0].Text() == row["id"].Text() }) {
 			args := []lang.Value{row["link"], row["number"], row["id"], lang.OfBytes(string(s.Encode()))}
 			calls = append(calls, links.Call{Function: message.Settle, Args: args})
 		}

@@ -1,8 +1,8 @@
-// Package attestor implements a witness of a link: it reads a database or a Bitcoin node, signs what it
-// observes, and submits the signatures.
+// Package attestor implements a witness of a link: it reads a database, or a node of Bitcoin or Ethereum,
+// signs what it observes, and submits the signatures.
 //
 // It is stateless between rounds, so it can be killed at any point. It signs only its own observations, and
-// writes to a database only if asked to carry messages.
+// writes to a database or to Ethereum only if asked to carry messages.
 package attestor
 
 import (
@@ -19,6 +19,7 @@ import (
 	"aergo/contract/lang"
 	"aergo/contract/link"
 	"aergo/contract/link/bitcoin"
+	"aergo/contract/link/ethereum"
 	"aergo/contract/link/witness"
 	"aergo/internal/hint"
 	"aergo/internal/problem"
@@ -40,12 +41,14 @@ type Request struct {
 	Signed map[object.Hash]witness.VoteKind
 
 	Link string
-	// Table is one of a database, or empty. Keys are as the command line takes them; without any, all rows
-	// that differ from their quotes are meant.
+	// Table is one of the other ledger, or empty. Keys are as the command line takes them; without any, all
+	// rows that differ from their quotes are meant.
 	Table string
 	Keys  []string
-	// Messages makes the witness carry messages into a database and out of it.
+	// Messages makes the witness carry messages into a database or to Ethereum, and back.
 	Messages bool
+	// Note is told what the witness does or cannot do, apart from statements. It may be nil.
+	Note func(format string, args ...any)
 }
 
 // Report gives the status of a statement after a round.
@@ -80,13 +83,17 @@ type round struct {
 	trust   *witness.Trust
 	subject subject
 	reports []*Report
+	note    func(format string, args ...any)
 }
 
 // Witness votes on what others have proposed about a link, proposes what the request asks for, and acts on
 // the statements that pass. It signs with the identity of the client's options. The reports say what was
 // done, also with an error.
 func Witness(ctx context.Context, c *links.Client, req Request) (_ []*Report, err error) {
-	r := &round{client: c}
+	r := &round{client: c, note: req.Note}
+	if r.note == nil {
+		r.note = func(string, ...any) {}
+	}
 	if r.key, err = c.Options.Keys.Load(ctx, c.Options.Identity); err != nil {
 		return nil, err
 	}
@@ -95,13 +102,18 @@ func Witness(ctx context.Context, c *links.Client, req Request) (_ []*Report, er
 		return nil, err
 	}
 	r.lineage = info.Lineage
-	if err := r.load(ctx, req.Link); err != nil {
+	if err := r.load(ctx, req.Link); errors.Is(err, ErrNoWitness) && r.link.Kind == ethereum.Name {
+		return nil, r.serveAsFormer(ctx, req, err)
+	} else if err != nil {
 		return nil, err
 	}
 
-	if r.link.Kind == bitcoin.Name {
+	switch r.link.Kind {
+	case bitcoin.Name:
 		r.subject, err = openChain(ctx, r, req)
-	} else {
+	case ethereum.Name:
+		r.subject, err = openEthereum(ctx, r, req)
+	default:
 		r.subject, err = openDatabase(r)
 	}
 	if err != nil {

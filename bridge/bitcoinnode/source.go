@@ -3,6 +3,7 @@ package bitcoinnode
 import (
 	"context"
 	"encoding/hex"
+	"errors"
 	"fmt"
 	"strings"
 
@@ -18,6 +19,9 @@ import (
 
 // ErrNoTransaction says that something else is to be quoted than transactions by their ids.
 var ErrNoTransaction = problem.New("witness.transaction", "a Bitcoin link can quote only outputs, by transaction ID")
+
+// ErrNoScript says that a word is neither an address nor a script.
+var ErrNoScript = problem.New("witness.script", "not a Bitcoin address, or a script in small hexadecimal digits")
 
 // Discover fills in the kind, the lineage and the trust of a link, trusting the node. The link starts at the
 // last block that is deep enough and begins a difficulty period.
@@ -175,6 +179,10 @@ func (s *Source) Block() link.Block { return s.block }
 // Keys implements links.Source. A word is the id of a transaction or the key of an output, and stands for all
 // outputs.
 func (s *Source) Keys(ctx context.Context, table string, words ...string) (keys [][]lang.Value, err error) {
+	if table == bitcoin.Unspent {
+		return nil, hint.With(fmt.Errorf("%w%.0w", ErrNoTransaction, errors.ErrUnsupported), // which prints nothing
+			"its witnesses must run aergo link witness "+s.link.Name+" unspent")
+	}
 	if table != bitcoin.Outputs || len(words) == 0 {
 		return nil, ErrNoTransaction
 	}

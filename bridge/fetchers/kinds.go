@@ -10,6 +10,7 @@ import (
 	"aergo/bridge/links"
 	"aergo/contract/link"
 	"aergo/contract/link/bitcoin"
+	"aergo/contract/link/ethereum"
 	"aergo/contract/link/via"
 	"aergo/contract/link/witness"
 	"aergo/internal/problem"
@@ -22,6 +23,7 @@ func Client(api repo.API, opts repo.Options) *links.Client {
 		link.Aergo:           links.OpenLedger,
 		witness.DatabaseKind: openWitnessed,
 		bitcoin.Name:         bitcoinnode.Open,
+		ethereum.Name:        openWitnessed,
 		via.Name:             links.OpenVia,
 	}}
 }
@@ -30,5 +32,9 @@ func Client(api repo.API, opts repo.Options) *links.Client {
 var ErrWitnessed = problem.New("witness.needed", "only its witnesses can add rows")
 
 func openWitnessed(_ context.Context, _ *links.Client, l *link.Link) (links.Source, error) {
-	return nil, fmt.Errorf("link %s points to a database: %w%.0w", l.Name, ErrWitnessed, errors.ErrUnsupported) // which prints nothing
+	target := "a database"
+	if l.Kind == ethereum.Name {
+		target = "Ethereum"
+	}
+	return nil, fmt.Errorf("link %s points to %s: %w%.0w", l.Name, target, ErrWitnessed, errors.ErrUnsupported) // which prints nothing
 }

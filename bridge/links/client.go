@@ -157,7 +157,7 @@ func (c *Client) submitAfter(ctx context.Context, message string, edits [][]tabl
 		}
 		req.Transactions = append(req.Transactions, []table.Spec{{Call: encoded}})
 	}
-	if c.Pending || len(calls) == 0 {
+	if c.Pending || len(req.Transactions) == 0 {
 		return nil
 	}
 

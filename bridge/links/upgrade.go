@@ -5,6 +5,8 @@ import (
 	"strings"
 
 	"aergo/contract/link"
+	"aergo/contract/link/ethereum"
+	"aergo/contract/link/witness"
 	"aergo/internal/hint"
 )
 
@@ -15,6 +17,9 @@ func adviseUpgrade(err error, calls []Call) error {
 		return nil
 	}
 	for _, call := range calls {
+		if needsWitnessedChains(call, err.Error()) {
+			return hint.With(fmt.Errorf("%w: it needs edition 3, but this repository uses an older edition", err), hintUpgrade)
+		}
 		if call.Function != "quote" || len(call.Args) != 2 {
 			continue
 		}
@@ -23,10 +28,23 @@ func adviseUpgrade(err error, calls []Call) error {
 		_, refusal := openProof(link.Ledger{RefusesParts: true}, proof)
 		if now == nil && refusal != nil && strings.Contains(err.Error(), refusal.Error()) {
 			return hint.With(fmt.Errorf("%w: the schema of %s needs edition 3, but this repository uses an older edition", err, name),
-				"this repository's owner, or each of its delegates, must run aergo upgrade")
+				hintUpgrade)
 		}
 	}
 	return err
+}
+
+const hintUpgrade = "this repository's owner, or each of its delegates, must run aergo upgrade"
+
+// needsWitnessedChains reports whether a refusal is edition 2's answer to a link to Ethereum, or to a
+// statement about Bitcoin's unspent outputs.
+func needsWitnessedChains(call Call, refusal string) bool {
+	if len(call.Args) < 2 {
+		return false
+	}
+	second := call.Args[1].Text()
+	return call.Function == "add" && second == ethereum.Name && strings.Contains(refusal, "no kind of link") ||
+		call.Function == "quote" && strings.Contains(refusal, "not a proof for a link to Bitcoin") && witness.ObservedTable([]byte(second)) != nil
 }
 
 // openProof checks the rows of an encoded proof against its own block, and returns the name of their table.

@@ -9,8 +9,10 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"aergo/bridge/sqlsource"
+	"aergo/internal/test/ethchain"
 	"aergo/internal/test/miner"
 	"aergo/internal/test/must"
 )
@@ -30,6 +32,17 @@ func TestWitnessExamples(t *testing.T) {
 		must.Do(t, err)
 		must.Do(t, os.Mkdir(r.programs(), 0o700))
 		must.Do(t, os.Symlink(self, filepath.Join(r.programs(), "sqlite3")))
+	})
+}
+
+// TestEthereumExamples runs those of docs/operating/linked-ledgers.md, beside a chain whose first block of
+// three creates a token.
+func TestEthereumExamples(t *testing.T) {
+	runTour(t, "docs/operating/linked-ledgers.md#Ethereum", 3, func(r *tour) {
+		chain := ethchain.New(t, time.Date(2026, 1, 2, 0, 0, 0, 0, time.UTC), "")
+		chain.Deploy("Token", "()")
+		chain.Mine(2)
+		r.ports["127.0.0.1:8545"] = strings.TrimPrefix(chain.URL, "http://")
 	})
 }
 

@@ -4,6 +4,7 @@ import (
 	"aergo/contract/builtin"
 	"aergo/contract/link"
 	"aergo/contract/link/bitcoin"
+	"aergo/contract/link/ethereum"
 	"aergo/contract/link/handover"
 	"aergo/contract/link/message"
 	"aergo/contract/link/via"
@@ -19,7 +20,10 @@ func linksContract(name string, rules editions.Rules) *builtin.Contract {
 	kinds[link.Aergo] = ledger
 	kinds[via.Name] = via.Kind{Kinds: kinds, Ledger: ledger}
 	kinds[witness.DatabaseKind] = witness.Database{}
-	kinds[bitcoin.Name] = bitcoin.Kind{}
+	kinds[bitcoin.Name] = bitcoin.Kind{TakesUnspent: rules.WitnessedChains}
+	if rules.WitnessedChains {
+		kinds[ethereum.Name] = ethereum.Kind{}
+	}
 
 	return builtin.New(name, link.Comment,
 		kinds.Part(),

@@ -443,6 +443,9 @@ func witnessKinds() []Kind {
 		{ID: "witness.value", Exit: ExitNo, Code: "not-quotable", Hint: `write a key of several columns as a JSON array: aergo link witness bank lines '[7,"a"]'`},
 		{ID: "witness.database", Exit: ExitNetwork, Code: "database", Hint: "set AERGO_LINK_NAME to the database's address: sqlite:PATH, or postgres://USER:PASSWORD@HOST/DATABASE"},
 		{ID: "witness.headers", Exit: ExitUsage, Code: "usage", Hint: "run aergo link witness NAME, then aergo quote NAME outputs TXID"},
+		{ID: "witness.script", Exit: ExitUsage, Code: "usage", Hint: "for example: aergo link witness btc unspent ADDRESS"},
+		{ID: "witness.logs", Exit: ExitUsage, Code: "usage", Hint: "run aergo link witness NAME logs HASH, with the hash of a transaction or the address of a contract"},
+		{ID: "witness.ethereum", Exit: ExitNetwork, Code: "node", Hint: "set AERGO_LINK_NAME=ethereum:https://HOST/PATH to a node that answers"},
 		{ID: "witness.node", Exit: ExitNetwork, Code: "node", Hint: "set AERGO_LINK_NAME=bitcoin:http://USER:PASSWORD@HOST:PORT; the node needs txindex to look up transactions"},
 		{ID: "witness.transaction", Exit: ExitUsage, Code: "usage", Hint: "for example: aergo quote btc outputs TXID"},
 	}

@@ -74,6 +74,7 @@ type linkWitness struct {
 	log    *slog.Logger
 	seen   object.Hash // the head of the repository before the last round
 	signed map[object.Hash]witness.VoteKind
+	noted  map[string]bool
 }
 
 // witnesses returns a witness for each link that the settings name.
@@ -179,6 +180,7 @@ func (w *linkWitness) runRound(ctx context.Context, c *links.Client, l *link.Lin
 
 func (w *linkWitness) run(ctx context.Context, c *links.Client, req attestor.Request) error {
 	req.Signed = w.signed
+	req.Note = w.note
 	reports, err := attestor.Witness(ctx, c, req)
 	for _, r := range reports {
 		w.log.Debug("statement", "number", r.Number, "about", r.About, "state", r.State)
@@ -187,6 +189,19 @@ func (w *linkWitness) run(ctx context.Context, c *links.Client, req attestor.Req
 		return fmt.Errorf("%s: %w", req.Table, err)
 	}
 	return err
+}
+
+// note logs a remark once, although each round repeats it while its cause lasts.
+func (w *linkWitness) note(format string, args ...any) {
+	const maxRemembered = 1000
+	if w.noted == nil || len(w.noted) == maxRemembered {
+		w.noted = map[string]bool{}
+	}
+	text := fmt.Sprintf(format, args...)
+	if !w.noted[text] {
+		w.noted[text] = true
+		w.log.Info("witness", "note", text)
+	}
 }
 
 // attest votes as a keeper of a hub.

@@ -14,6 +14,7 @@ import (
 	"aergo/bridge/links"
 	"aergo/cmd/aergo/cli"
 	"aergo/cmd/aergo/ui"
+	"aergo/contract/evm/wire"
 	"aergo/contract/link"
 	"aergo/contract/link/witness"
 	"aergo/repo"
@@ -24,11 +25,13 @@ import (
 type witnessFlags struct {
 	named    []string
 	registry string
+	gateway  string
 }
 
 func (f *witnessFlags) add(c *cobra.Command) {
-	c.Flags().StringArrayVar(&f.named, "witness", nil, "for a database or Bitcoin, add a witness by name or key: `WHO[=WEIGHT]`")
+	c.Flags().StringArrayVar(&f.named, "witness", nil, "for a database, Bitcoin or Ethereum, add a witness by name or key: `WHO[=WEIGHT]`")
 	c.Flags().StringVar(&f.registry, "witnesses-from", "", "take the list of witnesses from `CONTRACT`")
+	c.Flags().StringVar(&f.gateway, "gateway", "", "move tokens through the Ethereum contract at `ADDRESS`")
 	c.MarkFlagsMutuallyExclusive("witness", "witnesses-from")
 }
 
@@ -65,13 +68,18 @@ func (a Commands) resolveAddress(typed string) (string, error) {
 	return a.Address(typed)
 }
 
-// fillWitnessTrust fills in whom a new link trusts, if it is to a database or to Bitcoin, and reports whether
-// it is.
+// fillWitnessTrust fills in whom a new link trusts, if it is to a database or to another chain, and reports
+// whether it is.
 func (a Commands) fillWitnessTrust(ctx context.Context, c *links.Client, req *addOptions) (bool, error) {
+	var gateway wire.Address
 	t, err := req.witnesses.trust()
-	switch isWitnessed := attestor.IsAddress(req.Address); {
+	switch isWitnessed, typed := attestor.IsAddress(req.Address), req.witnesses.gateway; {
 	case err != nil:
 		return false, err
+	case typed != "" && !attestor.IsEthereum(req.Address):
+		return false, cli.Usagef("leave it out, or give an address such as ethereum:http://HOST:PORT", "--gateway is only for a link to Ethereum")
+	case typed != "" && (gateway.UnmarshalText([]byte(typed)) != nil || gateway == wire.Address{}):
+		return false, cli.Usagef("copy the whole address: 0x and 40 hex digits", "--gateway: %.50q is not the address of a contract", typed)
 	case !isWitnessed && t.NeedsWitnesses():
 		return false, cli.Usagef("leave out --witness, or give an address such as sqlite:PATH, postgres://USER@HOST/DATABASE or bitcoin:http://HOST:PORT",
 			"a link to a repository takes no witnesses, since a repository proves its own rows")
@@ -79,22 +87,31 @@ func (a Commands) fillWitnessTrust(ctx context.Context, c *links.Client, req *ad
 		return false, nil
 	case req.trust != trustFlags{} || req.proof != "" || req.Branch != "":
 		return false, cli.Usagef("leave them out, and name the people to trust with --witness NAME",
-			"--key, --delegates, --proof and --branch cannot be used for a link to a database or a Bitcoin node")
+			"--key, --delegates, --proof and --branch cannot be used for a link to a database, Bitcoin or Ethereum")
 	case attestor.IsDatabase(req.Address) && !t.NeedsWitnesses():
 		return false, cli.Usagef("add --witness NAME for each person who may attest to its rows",
 			"a database cannot prove its rows, so its link needs witnesses")
+	case attestor.IsEthereum(req.Address) && !t.NeedsWitnesses():
+		return false, cli.Usagef("add --witness NAME for each person who checks the chain with a node of their own",
+			"a link to Ethereum needs witnesses")
 	}
-	return true, attestor.Discover(ctx, c.Address(&req.Link), &req.Link, t)
+
+	if err := attestor.Discover(ctx, c.Address(&req.Link), &req.Link, t); err != nil || req.witnesses.gateway == "" {
+		return true, err
+	}
+	return true, attestor.UseGateway(ctx, c, &req.Link, gateway)
 }
 
 func (a Commands) witness() *cobra.Command {
 	var req attestor.Request
 	c := &cobra.Command{
 		Use:   "witness NAME [TABLE [KEY...]]",
-		Short: "Attest to the state of a linked database or of Bitcoin",
+		Short: "Attest to the state of a linked database, Bitcoin or Ethereum",
 		Long: `Act as a witness of a link. Vote on the other witnesses' statements, and submit
 a statement of anything new: the rows of TABLE that differ from their quotes,
-the rows with the given keys, or Bitcoin's headers.
+the rows with the given keys, or Bitcoin's headers. For Bitcoin, the table
+unspent takes addresses or scripts. For Ethereum, the table logs takes hashes of
+transactions or addresses of contracts, and each run votes at the gateway.
 
 A statement passes with more than two thirds of the weight, and its rows are
 then quoted. Each witness reads the source itself, at the link's address or at
@@ -103,8 +120,9 @@ the address in AERGO_LINK_NAME.
 In a hub, a keeper runs this for a link to a repository. It votes for the
 messages in that repository's outbox. aergo daemon --links-witness repeats
 either job.`,
-		Example: "  aergo link witness bank accounts\n  aergo link witness bank --messages\n  aergo link witness btc",
-		Args:    cli.ExpectArgs(1, -1),
+		Example: "  aergo link witness bank accounts\n  aergo link witness bank --messages\n  aergo link witness btc\n" +
+			"  aergo link witness btc unspent ADDRESS\n  aergo link witness eth --messages",
+		Args: cli.ExpectArgs(1, -1),
 		RunE: func(c *cobra.Command, args []string) error {
 			if req.Link = args[0]; len(args) > 1 {
 				req.Table, req.Keys = args[1], args[2:]
@@ -116,15 +134,20 @@ either job.`,
 					return a.attest(c.Context(), client, l, req)
 				}
 
+				hasNoted := false
+				req.Note = func(format string, args ...any) {
+					hasNoted = true
+					a.UI.Note(format, args...)
+				}
 				reports, err := attestor.Witness(c.Context(), client, req)
-				if len(reports) == 0 && err == nil {
+				if len(reports) == 0 && err == nil && !hasNoted {
 					a.UI.Note("there is nothing new to witness about %s", req.Link)
 				}
 				return errors.Join(a.printStatements(reports), withDatabaseHint(err))
 			})
 		},
 	}
-	c.Flags().BoolVar(&req.Messages, "messages", false, "relay messages through the database's tables aergo_inbox and aergo_outbox")
+	c.Flags().BoolVar(&req.Messages, "messages", false, "carry messages: through a database's tables aergo_inbox and aergo_outbox, or to and from Ethereum")
 	return c
 }
 

@@ -4,8 +4,8 @@
 // link has witnesses, a header counts only once they have certified it. FORMAT.md in package witness is the
 // specification.
 //
-// Headers cannot prove that an output is unspent, or that a transaction does not exist, so the package offers
-// neither.
+// Headers cannot prove that an output is unspent, so that takes a statement of the link's witnesses. Nothing
+// proves that a transaction does not exist.
 package bitcoin
 
 import (
@@ -23,11 +23,14 @@ import (
 // Name is the kind's name.
 const Name = "bitcoin"
 
-// Outputs is the one table of such a chain.
+// Outputs is the table of the outputs of transactions.
 const Outputs = "outputs"
 
 // Kind implements link.Kind. The lineage of its links is the hash of the chain's first block.
-type Kind struct{}
+type Kind struct {
+	// TakesUnspent lets a statement about unspent outputs serve as a proof.
+	TakesUnspent bool
+}
 
 // Chain is what a link keeps of its chain, within its witness.Trust.
 type Chain struct {
@@ -78,11 +81,18 @@ func (Kind) CheckTrust(c *builtin.Call, l *link.Link) error {
 }
 
 // Table implements link.Kind.
-func (Kind) Table(proof []byte) *lang.Table {
+func (k Kind) Table(proof []byte) *lang.Table {
+	if k.isAboutUnspent(proof) {
+		return witness.ObservedTable(proof)
+	}
 	if _, err := DecodeProof(proof); err != nil {
 		return nil
 	}
 	return outputsTable()
+}
+
+func (k Kind) isAboutUnspent(proof []byte) bool {
+	return k.TakesUnspent && witness.ObservedTable(proof) != nil
 }
 
 func outputsTable() *lang.Table {
@@ -92,7 +102,10 @@ func outputsTable() *lang.Table {
 }
 
 // Check implements link.Kind.
-func (Kind) Check(c *builtin.Call, l *link.Link, proof []byte) (*link.Facts, error) {
+func (k Kind) Check(c *builtin.Call, l *link.Link, proof []byte) (*link.Facts, error) {
+	if k.isAboutUnspent(proof) {
+		return checkUnspent(c, l, proof)
+	}
 	p, err := DecodeProof(proof)
 	if err != nil {
 		return nil, err

@@ -5,9 +5,11 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"aergo/bridge/attestor"
 	"aergo/bridge/linkcheck"
+	"aergo/internal/test/ethchain"
 	"aergo/internal/test/miner"
 	"aergo/internal/test/repotest"
 	"aergo/repo"
@@ -60,6 +62,7 @@ func TestCheckTellsWhetherALedgerCanBeLinked(t *testing.T) {
 		{bank, "nothing", "final warning, rows failed", "nothing"},
 		{attestor.SQLite + filepath.Join(t.TempDir(), "none.db"), "", "reachable failed", ""},
 		{serveMiner(t, miner.New()), "", "final warning", "--depth"},
+		{"ethereum:" + ethchain.New(t, time.Unix(1, 0), "").URL, "", "final warning", "of the kind ethereum"},
 	} {
 		findings, err := linkcheck.Check(t.Context(), s.Client, linkcheck.Request{Address: c.address, Table: c.table})
 		var others []string

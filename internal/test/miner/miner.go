@@ -51,6 +51,13 @@ func Pay(from byte, satoshis uint64, script []byte) []byte {
 	return slices.Concat([]byte{1, 0, 0, 0, 1}, input, []byte{1}, amount, []byte{byte(len(script))}, script, make([]byte, 4))
 }
 
+// Spend is Pay for a transaction that spends the output of another one from Pay or Spend.
+func Spend(previous []byte, satoshis uint64, script []byte) []byte {
+	t := Pay(1, satoshis, script)
+	copy(t[5:], Sum(previous))
+	return t
+}
+
 // Root returns that of the Merkle tree of some transactions.
 func Root(transactions [][]byte) []byte {
 	var node func(level, at int) []byte
@@ -141,8 +148,13 @@ func (n *Node) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 
 func (n *Node) answer(method string, params []any) any {
 	chain, first := n.Chain(), params[0]
-	if method == "getblockcount" {
+	switch method {
+	case "getblockcount":
 		return len(chain) - 1
+	case "scantxoutset":
+		return scan(chain, params[1].([]any))
+	case "validateaddress":
+		return describeAddress(first.(string))
 	}
 
 	for height, b := range chain {
@@ -153,6 +165,8 @@ func (n *Node) answer(method string, params []any) any {
 			return map[string]int{"height": height}
 		case method == "getblockheader" && first == id:
 			return hex.EncodeToString(b.Header)
+		case method == "getblock" && first == id && params[1] == 3.0:
+			return describeInputs(chain, height)
 		case method == "getblock" && first == id:
 			return hex.EncodeToString(b.Bytes())
 		case method == "getrawtransaction" && slices.ContainsFunc(b.Transactions, func(t []byte) bool { return ID(t) == first }):

@@ -1,0 +1,204 @@
+package attestor
+
+import (
+	"context"
+	"fmt"
+	"strings"
+
+	"aergo/bridge/ethereumnode"
+	"aergo/bridge/links"
+	"aergo/contract/evm/wire"
+	"aergo/contract/link"
+	"aergo/contract/link/ethereum"
+	"aergo/contract/link/message"
+	"aergo/contract/link/witness"
+	"aergo/internal/hint"
+	"aergo/internal/problem"
+)
+
+// ErrOnlyLogs says that a witness of Ethereum is asked for rows that it cannot state.
+var ErrOnlyLogs = problem.New("witness.logs", "witnesses of Ethereum can state only the logs of transactions or of contracts")
+
+// ethereumChain is a node of Ethereum as a subject.
+//
+// Each fact is stated as of the block in which it happened, and not as of the node's newest block. So honest
+// witnesses make the same statement of it whenever they look, and checking a statement is making it again.
+type ethereumChain struct {
+	*round
+	node    *ethereumnode.Node
+	chain   ethereum.Chain
+	head    uint64                // the node's height when the round began
+	gateway *ethereumnode.Gateway // as of head; nil if the link has none
+	// rival is the node's block at the link's height, if that is another than the link's. The witness then
+	// states nothing else, and the statement freezes the link.
+	rival    *link.Block
+	arrivals map[uint64][]arrival // by height, for the blocks that the round has scanned
+}
+
+// dialEthereum checks that the node of a link is on the right chain, and reads the gateway.
+func dialEthereum(ctx context.Context, r *round) (e *ethereumChain, err error) {
+	e = &ethereumChain{round: r, arrivals: map[uint64][]arrival{}}
+	if _, e.chain, err = ethereum.ChainOf(r.link); err != nil {
+		return nil, err
+	}
+	if e.node, err = ethereumnode.New(r.client.Address(r.link)); err != nil {
+		return nil, err
+	}
+	id, err := e.node.ChainID(ctx)
+	if err != nil {
+		return nil, err
+	}
+	if id != e.chain.ID {
+		return nil, hint.With(
+			fmt.Errorf("the node is on chain %d, and link %s is to chain %d: %w", id, r.link.Name, e.chain.ID, links.ErrUntrusted),
+			"set AERGO_LINK_"+strings.ToUpper(r.link.Name)+" to a node of that chain")
+	}
+	if e.head, err = e.node.Height(ctx); err != nil || !e.chain.HasGateway() {
+		return e, err
+	}
+
+	if e.gateway, err = e.node.OpenGateway(ctx, id, e.chain.Gateway, e.head); err != nil {
+		return nil, err
+	}
+	// The sender of a tagged transaction begins with 0x, and must never pass for the gateway.
+	if coin := e.gateway.Coin; e.gateway.Ledger != r.lineage || !isName(coin) || strings.HasPrefix(coin, "0x") {
+		return nil, hint.With(
+			fmt.Errorf("gateway %s serves contract %.80q of ledger %s: %w", e.chain.Gateway, coin, e.gateway.Ledger.Short(), links.ErrUntrusted),
+			"create a gateway with the lineage 0x"+r.lineage.String()+" and the name of a contract in this repository")
+	}
+	return e, nil
+}
+
+// openEthereum also checks that the node's chain continues the link's block.
+func openEthereum(ctx context.Context, r *round, req Request) (*ethereumChain, error) {
+	if req.Table != "" && (req.Table != ethereum.Logs || len(req.Keys) == 0) {
+		return nil, fmt.Errorf("link %s: %w", req.Link, ErrOnlyLogs)
+	}
+	e, err := dialEthereum(ctx, r)
+	if err != nil || r.link.ID.IsZero() {
+		return e, err
+	}
+
+	if e.head < r.link.Height {
+		return nil, hint.With(
+			fmt.Errorf("the node is at height %d, and link %s at %d: %w", e.head, r.link.Name, r.link.Height, links.ErrTooEarly),
+			"try again once the Ethereum node has caught up")
+	}
+	b, err := e.node.Header(ctx, r.link.Height)
+	if b.ID != r.link.ID {
+		e.rival = &b
+	}
+	return e, err
+}
+
+// isDeep reports whether enough blocks follow a height.
+func (e *ethereumChain) isDeep(height uint64) bool {
+	return height <= e.head && e.head-height >= e.link.Depth
+}
+
+// confirmed returns the node's block at a height, or nil if it is not deep or not old enough.
+func (e *ethereumChain) confirmed(ctx context.Context, height uint64) (*link.Block, error) {
+	if !e.isDeep(height) {
+		return nil, nil
+	}
+	b, err := e.node.Header(ctx, height)
+	if err != nil || e.link.DelayMillis > 0 && b.TimeMillis+e.link.DelayMillis > e.client.NowMillis() {
+		return nil, err
+	}
+	return &b, nil
+}
+
+// observeBlock returns the body of a statement without rows.
+func (e *ethereumChain) observeBlock(b link.Block, isScanned bool) [][]byte {
+	body, _ := (&witness.Observation{Block: b, Depth: e.link.Depth, IsComplete: isScanned}).Encode() // which refuses only rows
+	return [][]byte{body}
+}
+
+func (e *ethereumChain) verify(ctx context.Context, body []byte) (witness.VoteKind, error) {
+	o, err := witness.DecodeObservation(body)
+	if err != nil || o.Rows != nil && len(o.Rows.Rows) == 0 {
+		return witness.No, nil
+	}
+	b, err := e.confirmed(ctx, o.Height)
+	switch {
+	case err != nil || b == nil:
+		return "", err
+	case *b != o.Block:
+		return witness.No, nil
+	case e.rival != nil:
+		return voteFor(body, e.observeBlock(*e.rival, false)), nil
+	case o.Rows == nil:
+		return e.verifyScanned(ctx, *b, body)
+	}
+
+	var seen [][]byte
+	switch first := o.Rows.Rows[0].Key[0]; o.Rows.Table.Name {
+	case ethereum.Logs:
+		var tx wire.Hash
+		if tx.UnmarshalText([]byte(first.Text())) == nil {
+			seen, _, err = e.observeLogs(ctx, tx)
+		}
+	case message.Outbox:
+		var found []arrival
+		found, err = e.scan(ctx, o.Height)
+		for _, a := range found {
+			seen = append(seen, a.body)
+		}
+	case message.Inbox:
+		return e.verifyOutcome(ctx, first.Text(), body)
+	}
+	return voteFor(body, seen), err
+}
+
+func (e *ethereumChain) newStatements(ctx context.Context, req Request) (bodies [][]byte, err error) {
+	if e.rival != nil {
+		b, err := e.confirmed(ctx, e.rival.Height)
+		if b == nil {
+			e.note("the node has another block at height %d than link %s, but that block is not confirmed yet", e.rival.Height, req.Link)
+			return nil, err
+		}
+		return e.observeBlock(*b, false), nil
+	}
+
+	if bodies, err = e.newLogs(ctx, req.Keys); err != nil || !req.Messages {
+		return bodies, err
+	}
+	messages, err := e.newMessages(ctx)
+	if err != nil {
+		return nil, err
+	}
+	outcomes, err := e.newOutcomes(ctx)
+	return append(append(bodies, outcomes...), messages...), err
+}
+
+func (e *ethereumChain) callsFor(ctx context.Context, s *witness.Statement) ([]links.Call, error) {
+	o, err := witness.DecodeObservation(s.Body)
+	switch {
+	case err != nil:
+		return nil, err
+	case o.Rows == nil:
+		return []links.Call{links.CallOf("follow", s.Link, s.Encode())}, nil
+	}
+	return e.callsForRows(ctx, o.Rows, s)
+}
+
+func (*ethereumChain) describe(body []byte) string {
+	switch o, err := witness.DecodeObservation(body); {
+	case err != nil:
+		return "no block"
+	case o.Rows == nil:
+		return fmt.Sprint("block ", o.Height)
+	default:
+		return describeRows(o.Rows)
+	}
+}
+
+// finish reports if a statement has frozen the link, and otherwise serves the gateway.
+func (e *ethereumChain) finish(ctx context.Context, req Request) error {
+	if err := e.load(ctx, req.Link); err != nil || e.rival != nil || e.gateway == nil {
+		return err
+	}
+	return e.serveGateway(ctx, req.Messages)
+}
+
+func (*ethereumChain) Close() error { return nil }

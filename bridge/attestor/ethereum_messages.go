@@ -1,0 +1,286 @@
+package attestor
+
+import (
+	"context"
+	"math"
+	"slices"
+	"strings"
+	"unicode/utf8"
+
+	"aergo/bridge/ethereumnode"
+	"aergo/contract/evm/abi"
+	"aergo/contract/evm/wire"
+	"aergo/contract/lang"
+	"aergo/contract/link"
+	"aergo/contract/link/ethereum"
+	"aergo/contract/link/message"
+	"aergo/contract/link/witness"
+)
+
+// receiveFunction is the function of the template coin by which tokens arrive, on both sides of a gateway.
+const receiveFunction = "receive"
+
+// Only a statement moves the height from which witnesses scan, and each one costs blocks of the ledger. So
+// that height moves in steps, and a round scans the blocks behind it again.
+const (
+	scanStep      = 32
+	maxScanBlocks = 32 * scanStep // in one round
+)
+
+// arrival is a message that a block of the chain has for the ledger.
+type arrival struct {
+	id   string
+	body []byte // of its statement
+}
+
+// scan returns the messages of a deep block: its tagged transactions that succeeded, and the gateway's
+// deposits. Their ids do not depend on the block, so a transaction that is mined again is the same message.
+func (e *ethereumChain) scan(ctx context.Context, height uint64) ([]arrival, error) {
+	if found, ok := e.arrivals[height]; ok {
+		return found, nil
+	}
+	b, transactions, err := e.node.Block(ctx, height)
+	if err != nil {
+		return nil, err
+	}
+	envelopes, err := e.readDeposits(ctx, b)
+	if err != nil {
+		return nil, err
+	}
+	for _, tx := range transactions {
+		envelope, ok := e.readRouting(tx)
+		if !ok {
+			continue
+		}
+		if succeeded, err := e.node.HasSucceeded(ctx, tx.Hash, b); err != nil {
+			return nil, err
+		} else if succeeded {
+			envelopes = append(envelopes, envelope)
+		}
+	}
+
+	var found []arrival
+	for _, envelope := range envelopes {
+		envelope.Source, envelope.Target, envelope.LastTime = e.link.Lineage.String(), e.lineage.String(), math.MaxInt
+		id, err := envelope.ID()
+		if err != nil { // the arguments are nested too deep for a message
+			continue
+		}
+		rows := rowsOf(message.Outbox, "number", link.Record(envelope.Row()))
+		bodies, err := e.observeRows(b, rows.Table, rows.Rows, false)
+		if err != nil {
+			return nil, err
+		}
+		found = append(found, arrival{id, bodies[0]})
+	}
+	e.arrivals[height] = found
+	return found, nil
+}
+
+// readDeposits returns the gateway's deposits in a block as the messages that the template coin would send.
+func (e *ethereumChain) readDeposits(ctx context.Context, b link.Block) (all []message.Envelope, err error) {
+	if e.gateway == nil {
+		return nil, nil
+	}
+	deposits, err := e.gateway.Deposits(ctx, b.ID)
+	for _, d := range deposits {
+		if !utf8.Valid(d.Receiver) { // the coin refuses a receiver without a name, and the deposit goes back
+			d.Receiver = nil
+		}
+		args, err := lang.OfList([]lang.Value{lang.OfText(string(d.Receiver)), d.Amount})
+		if err != nil {
+			return nil, err
+		}
+		coin := e.gateway.Coin
+		all = append(all, message.Envelope{Number: int(d.Number), Sender: coin, Contract: coin, Function: receiveFunction, Arguments: args})
+	}
+	return all, err
+}
+
+// readRouting returns the message in a transaction's data, and reports whether there is one that the ledger
+// can take.
+func (e *ethereumChain) readRouting(tx ethereumnode.Transaction) (m message.Envelope, ok bool) {
+	routing, ok := ethereumnode.ParseRouting(tx.Input, e.lineage)
+	if !ok || tx.To == nil || tx.Nonce >= math.MaxInt || !isName(routing.Function) || len(routing.Arguments) > message.MaxBytes {
+		return m, false
+	}
+
+	m = message.Envelope{Number: int(tx.Nonce) + 1, Sender: tx.From.String()}
+	function := routing.Function
+	if route, rest, hasRoute := strings.Cut(function, ":"); hasRoute {
+		m.Route, function = route, rest
+	}
+	dot := strings.LastIndex(function, ".")
+	if dot <= 0 {
+		return m, false
+	}
+	m.Contract, m.Function = function[:dot], function[dot+1:]
+
+	var err error
+	m.Arguments, err = ofJSON(routing.Arguments)
+	return m, err == nil && m.Arguments.HasElements() && len(m.Arguments.Text()) <= message.MaxBytes
+}
+
+// isName reports whether a text has a length that a message allows for a name.
+func isName(text string) bool { return text != "" && len(text) <= 256 }
+
+// undelivered returns the statements of the messages that the inbox lacks, from the link's scanned height up
+// to a height. It also returns the height up to which the inbox has all of them.
+func (e *ethereumChain) undelivered(ctx context.Context, last uint64) (bodies [][]byte, complete uint64, err error) {
+	_, chain, err := ethereum.ChainOf(e.link)
+	if err != nil {
+		return nil, 0, err
+	}
+
+	complete = chain.Scanned
+	for height := chain.Scanned + 1; height <= min(last, chain.Scanned+maxScanBlocks); height++ {
+		found, err := e.scan(ctx, height)
+		if err != nil {
+			return nil, 0, err
+		}
+		for _, a := range found {
+			if row, err := e.client.Record(ctx, message.Inbox, link.Text(a.id)); err != nil {
+				return nil, 0, err
+			} else if row == nil {
+				bodies = append(bodies, a.body)
+			}
+		}
+		if len(bodies) == 0 {
+			complete = height
+		}
+	}
+	return bodies, complete, nil
+}
+
+// lastConfirmed returns the height of the newest confirmed block, or 0 if there is none.
+func (e *ethereumChain) lastConfirmed(ctx context.Context) (uint64, error) {
+	deepest := e.head - min(e.head, e.link.Depth)
+	if e.link.DelayMillis == 0 {
+		return deepest, nil
+	}
+	now := e.client.NowMillis()
+	young, err := e.firstAfter(ctx, now-min(now, e.link.DelayMillis))
+	return max(young, 1) - 1, err
+}
+
+// firstAfter returns the first height from the link's start on whose block is later than a time. If no deep
+// block is, it returns the first height that is not deep.
+func (e *ethereumChain) firstAfter(ctx context.Context, millis uint64) (uint64, error) {
+	low, high := e.chain.Start, e.head+1-min(e.head+1, e.link.Depth)
+	for middle := high - 1; low < high; middle = low + (high-low)/2 { // the last block first, which mostly decides
+		b, err := e.node.Header(ctx, middle)
+		if err != nil {
+			return 0, err
+		}
+		if b.TimeMillis > millis {
+			high = middle
+		} else {
+			low = middle + 1
+		}
+	}
+	return high, nil
+}
+
+// newMessages returns the statements of new messages, and of the scan's progress.
+func (e *ethereumChain) newMessages(ctx context.Context) ([][]byte, error) {
+	last, err := e.lastConfirmed(ctx)
+	if err != nil {
+		return nil, err
+	}
+	bodies, complete, err := e.undelivered(ctx, last)
+	if err != nil {
+		return nil, err
+	}
+
+	_, chain, err := ethereum.ChainOf(e.link)
+	if complete -= complete % scanStep; err != nil || complete <= chain.Scanned {
+		return bodies, err
+	}
+	b, err := e.node.Header(ctx, complete)
+	return append(bodies, e.observeBlock(b, true)...), err
+}
+
+// verifyScanned does not vote while a message is missing, which a copy of the ledger that is behind may get.
+func (e *ethereumChain) verifyScanned(ctx context.Context, b link.Block, body []byte) (witness.VoteKind, error) {
+	_, complete, err := e.undelivered(ctx, b.Height)
+	if err != nil || complete < b.Height {
+		return "", err
+	}
+	return voteFor(body, e.observeBlock(b, true)), nil
+}
+
+// releaseOf returns the release that a message of the ledger asks for, or else the reason to refuse it.
+func (e *ethereumChain) releaseOf(row link.Record) (r ethereumnode.Release, refusal string) {
+	m := message.EnvelopeOf(message.Row(row))
+	switch {
+	case e.gateway == nil:
+		return r, "the link has no gateway"
+	case m.Origin != "" || m.Sender != e.gateway.Coin:
+		return r, "the gateway takes messages only from the contract " + e.gateway.Coin + " of the ledger that links it"
+	case m.Route != "" || m.Contract != m.Sender || m.Function != receiveFunction || m.InOrder:
+		return r, "the gateway has only the function " + e.gateway.Coin + ".receive, and keeps no order"
+	}
+
+	args, _ := abi.Elements(m.Arguments)
+	if len(args) != 2 || args[0].Kind() != lang.Text || r.Receiver.UnmarshalText([]byte(args[0].Text())) != nil ||
+		r.Receiver == (wire.Address{}) || r.Receiver == e.gateway.Address {
+		return r, "the receiver must be an Ethereum address: 0x and 40 hexadecimal digits"
+	}
+	amount, isWhole := abi.Integer(args[1])
+	if !isWhole || amount.Sign() <= 0 || amount.BitLen() > 256 {
+		return r, "the amount must be a whole number above zero, of at most 256 bits"
+	}
+	r.ID, r.Amount, r.DeadlineSeconds = row.Hash("id"), amount, uint64(m.LastTime/1000)
+	return r, ""
+}
+
+// observeOutcome returns the statement of a message's outcome, or none if no confirmed block decides it yet.
+//
+// The gateway releases only in a block that is not late, and remembers that block. So a message that it has
+// not released when a late block is confirmed has timed out for good. Honest witnesses never vote for the
+// release of a message that they refuse.
+func (e *ethereumChain) observeOutcome(ctx context.Context, row link.Record) (_ [][]byte, err error) {
+	release, refusal := e.releaseOf(row)
+	outcome, height := link.Record{"state": link.Text(message.Refused), "words": link.Text(refusal)}, e.chain.Start
+	if refusal == "" {
+		outcome = link.Record{"state": link.Text(message.Answered), "answer": lang.OfBool(true)}
+		height, err = e.gateway.ReleasedAt(ctx, release.ID)
+	}
+	if err == nil && refusal == "" && height == 0 {
+		outcome = link.Record{"state": link.Text(message.TimedOut), "words": link.Text("the deadline has passed")}
+		height, err = e.firstAfter(ctx, release.DeadlineSeconds*1000)
+	}
+	if err != nil {
+		return nil, err
+	}
+
+	b, err := e.confirmed(ctx, height)
+	if b == nil {
+		return nil, err
+	}
+	outcome["id"] = row["id"]
+	rows := rowsOf(message.Inbox, "id", outcome)
+	return e.observeRows(*b, rows.Table, rows.Rows, false)
+}
+
+func (e *ethereumChain) newOutcomes(ctx context.Context) (bodies [][]byte, err error) {
+	sent, err := e.inFlight(ctx)
+	for _, row := range sent {
+		some, err := e.observeOutcome(ctx, row)
+		if err != nil {
+			return nil, err
+		}
+		bodies = append(bodies, some...)
+	}
+	return bodies, err
+}
+
+func (e *ethereumChain) verifyOutcome(ctx context.Context, id string, body []byte) (witness.VoteKind, error) {
+	sent, err := e.inFlight(ctx)
+	at := slices.IndexFunc(sent, func(row link.Record) bool { return row["id"].Text() == id })
+	if err != nil || at < 0 {
+		return witness.No, err
+	}
+	seen, err := e.observeOutcome(ctx, sent[at])
+	return voteFor(body, seen), err
+}

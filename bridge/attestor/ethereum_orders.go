@@ -1,0 +1,216 @@
+package attestor
+
+import (
+	"context"
+	"errors"
+	"math"
+	"math/big"
+	"slices"
+
+	"aergo/bridge/ethereumnode"
+	"aergo/contract/evm/abi"
+	"aergo/contract/evm/wire"
+	"aergo/contract/link"
+	"aergo/contract/link/message"
+	"aergo/repo/key"
+	"aergo/repo/object"
+)
+
+// accountDomain is that of the signature from which a witness's Ethereum key is derived. The signature is
+// deterministic and never shown, so the witness has no second secret to keep.
+const accountDomain key.Domain = "aergo/ethereum/account/v1"
+
+// serveAsFormer lets somebody who is no witness of a link any more vote at its gateway, until the gateway has
+// the new witnesses. For anybody else it returns notWitness.
+func (r *round) serveAsFormer(ctx context.Context, req Request, notWitness error) error {
+	e, err := openEthereum(ctx, r, req)
+	if err != nil || e.gateway == nil || e.rival != nil || e.gateway.Witnesses.Weights[e.account().Address] == nil {
+		return notWitness
+	}
+	r.note("%s is no witness of %s any more, but votes until the gateway has the new witnesses", r.client.Options.Identity, req.Link)
+	return e.serveGateway(ctx, req.Messages)
+}
+
+func (r *round) account() wire.Account {
+	secret := r.key.Sign(accountDomain, r.lineage, object.Hash{})
+	return wire.NewAccount(object.Sum(secret[:]))
+}
+
+// serveGateway publishes the witness's address, and its votes for the open orders. If the witness carries
+// messages, it also sends the orders that have a quorum.
+func (e *ethereumChain) serveGateway(ctx context.Context, carries bool) error {
+	if e.client.Pending { // a message that is not committed can still be taken back
+		return nil
+	}
+	account := e.account()
+	book, err := e.openBook(ctx)
+	if err != nil {
+		return err
+	}
+	isNew := e.trust.IsActive(e.key.Public()) && book.announce(account.Address)
+	if isNew || e.gateway.Epoch == 0 {
+		e.note("%s votes at the gateway as %s", e.client.Options.Identity, account.Address)
+	}
+
+	orders, err := e.openOrders(ctx, book)
+	if err != nil {
+		return err
+	}
+	digests := make([]wire.Hash, len(orders))
+	for i, o := range orders {
+		if digests[i], err = e.gateway.Digest(o); err != nil {
+			return err
+		}
+	}
+	var supported []wire.Hash
+	if e.gateway.Witnesses.Weights[account.Address] != nil {
+		supported = digests
+	}
+	if added := book.setVotes(account, supported); added > 0 {
+		e.note("voted for %s of the gateway", plural(added, "order"))
+	}
+	if err := book.save(ctx); err != nil || !carries {
+		return err
+	}
+	return e.sendOrders(ctx, book, orders, digests)
+}
+
+// openOrders returns the orders that the ledger's state asks for, and the gateway has not carried out. The
+// rotation is last, because it makes the other votes worthless.
+//
+// The orders depend on nothing but the ledger and the gateway, so all witnesses sign the same digests without
+// agreeing on them first.
+func (e *ethereumChain) openOrders(ctx context.Context, book *voteBook) (orders []ethereumnode.Order, err error) {
+	if e.gateway.Epoch == 0 {
+		e.note("the gateway has not started; its creator must call start with the witnesses' addresses")
+		return nil, nil
+	}
+	payments, err := e.payments(ctx)
+	if err != nil {
+		return nil, err
+	}
+	refunds, err := e.refunds(ctx)
+	if err != nil {
+		return nil, err
+	}
+	orders = append(payments, refunds...)
+
+	next, reached := ethereumnode.Signers{Weights: map[wire.Address]*big.Int{}, Quorum: e.trust.Witnesses.Quorum()}, new(big.Int)
+	for i, w := range e.trust.Witnesses {
+		address, ok := book.addressOf(w.Key)
+		if !ok || !e.trust.IsActive(w.Key) || e.trust.Witnesses[:i].Has(w.Key) {
+			continue
+		}
+		weight := e.trust.Witnesses.Weight([]key.Public{w.Key})
+		reached.Add(reached, weight)
+		if had := next.Weights[address]; had != nil { // a witness who names another's address only gives its weight away
+			weight.Add(weight, had)
+		}
+		next.Weights[address] = weight
+	}
+	if reached.Cmp(next.Quorum) >= 0 && !next.Equal(e.gateway.Witnesses) {
+		orders = append(orders, ethereumnode.Order{Next: next})
+	}
+	return orders, nil
+}
+
+// payments returns the orders for the ledger's messages. The messages of one block of the ledger share an
+// order, so that the gateway checks the votes only once for them.
+func (e *ethereumChain) payments(ctx context.Context) (orders []ethereumnode.Order, err error) {
+	sent, err := e.inFlight(ctx)
+	if err != nil || len(sent) == 0 {
+		return nil, err
+	}
+	head, err := e.node.Header(ctx, e.head)
+	if err != nil {
+		return nil, err
+	}
+
+	var groups [][]ethereumnode.Release
+	var sentAt uint64
+	for _, row := range sent {
+		release, refusal := e.releaseOf(row)
+		if refusal != "" {
+			continue
+		}
+		if len(groups) == 0 || row.Number("sent_at") != sentAt || len(groups[len(groups)-1]) == ethereumnode.MaxReleases {
+			groups, sentAt = append(groups, nil), row.Number("sent_at")
+		}
+		groups[len(groups)-1] = append(groups[len(groups)-1], release)
+	}
+
+	for _, group := range groups {
+		for _, release := range group {
+			height, err := e.gateway.ReleasedAt(ctx, release.ID)
+			if err != nil {
+				return nil, err
+			}
+			if height == 0 && head.TimeMillis <= release.DeadlineSeconds*1000 {
+				orders = append(orders, ethereumnode.Order{Releases: group})
+				break
+			}
+		}
+	}
+	return orders, nil
+}
+
+// refunds returns an order for each deposit that the ledger has refused. It has the id of the deposit's
+// message, and no deadline.
+func (e *ethereumChain) refunds(ctx context.Context) (orders []ethereumnode.Order, err error) {
+	inbox, err := e.client.Records(ctx, message.Inbox)
+	inbox = slices.DeleteFunc(inbox, func(r link.Record) bool {
+		return r.Hash("source") != e.link.Lineage || r["sender"].Text() != e.gateway.Coin || r["state"].Text() != message.Refused
+	})
+
+	for _, row := range inbox {
+		release := ethereumnode.Release{ID: row.Hash("id"), DeadlineSeconds: math.MaxInt64}
+		if height, err := e.gateway.ReleasedAt(ctx, release.ID); err != nil {
+			return nil, err
+		} else if height > 0 {
+			continue
+		}
+		if args, _ := abi.Elements(row["arguments"]); len(args) == 2 {
+			release.Amount, _ = abi.Integer(args[1])
+		}
+		if release.Receiver, err = e.gateway.Depositor(ctx, row.Number("number")); err != nil {
+			return nil, err
+		}
+		if release.Amount != nil && release.Receiver != (wire.Address{}) {
+			orders = append(orders, ethereumnode.Order{Releases: []ethereumnode.Release{release}})
+		}
+	}
+	return orders, err
+}
+
+// sendOrders sends the orders that have a quorum. An order that the gateway refuses does not stop the others.
+func (e *ethereumChain) sendOrders(ctx context.Context, book *voteBook, orders []ethereumnode.Order, digests []wire.Hash) (err error) {
+	var sender *ethereumnode.Sender
+	for i, o := range orders {
+		about := plural(len(o.Releases), "release")
+		if o.Releases == nil {
+			about = "the new witnesses"
+		}
+		votes := e.gateway.Witnesses.Certify(digests[i], func(a wire.Address) []byte { return book.voteOf(a, digests[i]) })
+		if votes == nil {
+			e.note("the order for %s waits for votes", about)
+			continue
+		}
+		if sender == nil {
+			if sender, err = e.node.NewSender(ctx, e.chain.ID, e.account(), e.gateway.Address); err != nil {
+				return err
+			}
+		}
+
+		switch hash, err := sender.Submit(ctx, o, votes); {
+		case errors.Is(err, ethereumnode.ErrReverts):
+			e.note("the gateway refuses the order for %s: %v", about, err)
+		case err != nil:
+			return err
+		case hash == wire.Hash{}:
+			e.note("the order for %s waits for an earlier transaction", about)
+		default:
+			e.note("sent %s to the gateway in transaction %s", about, hash)
+		}
+	}
+	return nil
+}

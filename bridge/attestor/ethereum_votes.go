@@ -1,0 +1,131 @@
+package attestor
+
+import (
+	"context"
+	"maps"
+	"slices"
+
+	"aergo/contract/evm/wire"
+	"aergo/repo/key"
+	"aergo/repo/object"
+	rowkey "aergo/repo/state/key"
+	"aergo/table"
+	"aergo/table/value"
+)
+
+// VotesTable is where witnesses collect their signatures for gateways. Its key is the link, the signer and
+// the subject. There are two kinds of row:
+//
+//   - an Ethereum address signs the digest of an order, as its vote;
+//   - a witness's key signs its Ethereum address.
+//
+// Every row proves itself, so an ordinary table will do: a writer who spoils a row only delays its order
+// until the signer's next round.
+const VotesTable = "aergo-gateway-votes"
+
+// addressDomain is that of the signature by which a witness names its Ethereum address.
+const addressDomain key.Domain = "aergo/ethereum/address/v1"
+
+// voteBook holds a link's rows of VotesTable, and the changes that a round makes to them.
+type voteBook struct {
+	*round
+	signatures map[string]map[string]wire.Bytes // by signer, then by subject
+	edits      [][]table.Spec
+}
+
+func (r *round) openBook(ctx context.Context) (*voteBook, error) {
+	book := &voteBook{round: r, signatures: map[string]map[string]wire.Bytes{}}
+	rows, err := r.client.Records(ctx, VotesTable)
+	for _, row := range rows {
+		if row["link"].Text() == r.link.Name {
+			var signature wire.Bytes
+			_ = signature.UnmarshalText([]byte(row["signature"].Text())) // a spoiled one verifies nothing
+			book.signedBy(row["signer"].Text())[row["subject"].Text()] = signature
+		}
+	}
+	return book, err
+}
+
+func (b *voteBook) signedBy(signer string) map[string]wire.Bytes {
+	if b.signatures[signer] == nil {
+		b.signatures[signer] = map[string]wire.Bytes{}
+	}
+	return b.signatures[signer]
+}
+
+// replace gives a signer exactly these signatures, by their subjects. It returns how many are new.
+func (b *voteBook) replace(signer string, wanted map[string]wire.Bytes) (added int) {
+	edit := func(code table.Code, subject string, fields ...value.Field) {
+		rowKey := []rowkey.Component{rowkey.Text(b.link.Name), rowkey.Text(signer), rowkey.Text(subject)}
+		b.edits = append(b.edits, []table.Spec{{Code: code, Table: VotesTable, Key: rowKey, Fields: fields}})
+	}
+
+	had := b.signedBy(signer)
+	for _, subject := range slices.Sorted(maps.Keys(had)) {
+		if wanted[subject] == nil {
+			edit(table.Del, subject)
+		}
+	}
+	for _, subject := range slices.Sorted(maps.Keys(wanted)) {
+		if signature := wanted[subject]; !slices.Equal(had[subject], signature) {
+			edit(table.Put, subject, value.Field{Name: "signature", Enc: value.AppendText(nil, signature.String())})
+			added++
+		}
+	}
+	b.signatures[signer] = wanted
+	return added
+}
+
+// announce publishes the witness's address, and reports whether that is news.
+func (b *voteBook) announce(address wire.Address) bool {
+	signature := b.key.Sign(addressDomain, b.lineage, object.Sum(address[:]))
+	return b.replace(b.key.Public().String(), map[string]wire.Bytes{address.String(): signature[:]}) > 0
+}
+
+// addressOf returns the address that a witness has announced, and reports whether there is one. Of several
+// it takes the lowest, as all witnesses must agree.
+func (b *voteBook) addressOf(witness key.Public) (address wire.Address, ok bool) {
+	signed := b.signedBy(witness.String())
+	for _, subject := range slices.Sorted(maps.Keys(signed)) {
+		signature, err := key.SignatureFromBytes(signed[subject])
+		if err == nil && address.UnmarshalText([]byte(subject)) == nil && address != (wire.Address{}) &&
+			key.Verify(witness, addressDomain, b.lineage, object.Sum(address[:]), signature) == nil {
+			return address, true
+		}
+	}
+	return address, false
+}
+
+// setVotes votes for some digests, and deletes the account's other votes. It returns how many are new.
+func (b *voteBook) setVotes(account wire.Account, digests []wire.Hash) int {
+	votes := map[string]wire.Bytes{}
+	for _, digest := range digests {
+		signature := account.Sign(digest)
+		votes[digest.String()] = signature[:]
+	}
+	return b.replace(account.Address.String(), votes)
+}
+
+func (b *voteBook) voteOf(signer wire.Address, digest wire.Hash) []byte {
+	return b.signedBy(signer.String())[digest.String()]
+}
+
+// save commits the changes, if there are any.
+func (b *voteBook) save(ctx context.Context) error {
+	if len(b.edits) == 0 {
+		return nil
+	}
+	existing, err := b.client.API.Schema(ctx, VotesTable, b.client.Revision())
+	if err != nil {
+		return err
+	}
+
+	if existing == nil {
+		schema := table.Schema{Key: []string{"link", "signer", "subject"}}
+		for i, name := range []string{"link", "signer", "subject", "signature"} {
+			schema.Columns = append(schema.Columns, table.Column{Name: name, Type: value.TypeText, Position: uint64(i)})
+		}
+		b.edits = slices.Insert(b.edits, 0, []table.Spec{{Code: table.Define, Table: VotesTable, Fields: schema.Fields()}})
+	}
+	return b.client.Edit(ctx, "Vote at the gateway of "+b.link.Name, b.edits)
+}

@@ -1,0 +1,159 @@
+package bitcoinnode
+
+import (
+	"context"
+	"encoding/hex"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"math/big"
+	"time"
+
+	"aergo/bridge/links"
+	"aergo/bridge/noderpc"
+	"aergo/contract/link"
+	"aergo/internal/hint"
+)
+
+const (
+	maxScriptBytes = 520
+	// maxRewind bounds the blocks that are undone: the greatest depth, and a day for the witnesses to vote.
+	maxRewind    = link.MaxDepth + 144
+	scanPatience = 30 * time.Minute
+)
+
+// Coins holds the satoshis of unspent outputs, by TXID:N.
+type Coins map[string]int64
+
+// IsScript reports whether a text is a script as the tables have it: in small hexadecimal digits.
+func IsScript(text string) bool {
+	script, err := hex.DecodeString(text)
+	return err == nil && len(script) > 0 && len(script) <= maxScriptBytes && hex.EncodeToString(script) == text
+}
+
+// Script returns the script of an address. A script stands for itself.
+func (n *Node) Script(ctx context.Context, word string) (string, error) {
+	if IsScript(word) {
+		return word, nil
+	}
+
+	var found struct{ ScriptPubKey string }
+	if err := n.rpc.Call(ctx, &found, "validateaddress", word); err != nil {
+		return "", err
+	}
+	if !IsScript(found.ScriptPubKey) {
+		return "", fmt.Errorf("%.100q: %w", word, ErrNoScript)
+	}
+	return found.ScriptPubKey, nil
+}
+
+// satoshis is an amount that a node writes in bitcoins.
+type satoshis int64
+
+func (s *satoshis) UnmarshalJSON(text []byte) error {
+	const maxBytes, maxBitcoins = 20, 21_000_000
+	var estimate float64 // which keeps a huge exponent from the exact arithmetic
+	if len(text) > maxBytes || json.Unmarshal(text, &estimate) != nil || estimate < 0 || estimate > maxBitcoins {
+		return errors.New("invalid amount")
+	}
+	amount, ok := new(big.Rat).SetString(string(text))
+	if !ok || !amount.Mul(amount, big.NewRat(100_000_000, 1)).IsInt() {
+		return errors.New("invalid amount")
+	}
+	*s = satoshis(amount.Num().Int64())
+	return nil
+}
+
+// Unspent returns the outputs of some scripts that were unspent after a block. It needs Bitcoin Core 23 or
+// later. The error wraps links.ErrTooEarly if the node is behind the block, and links.ErrUntrusted if the
+// block is not among the recent ones of its chain.
+//
+// A node knows only the outputs that are unspent at its tip. So the later blocks are undone: the outputs that
+// they made are left out, and the older outputs that they spent are put back. The walk follows hashes, so
+// blocks that arrive meanwhile change nothing.
+func (n *Node) Unspent(ctx context.Context, at link.Block, scripts []string) (map[string]Coins, error) {
+	found := map[string]Coins{}
+	var descriptors []string
+	for _, script := range scripts {
+		found[script], descriptors = Coins{}, append(descriptors, "raw("+script+")")
+	}
+	keep := func(script, txid string, n, height uint64, amount satoshis) {
+		if found[script] != nil && height <= at.Height {
+			found[script][fmt.Sprintf("%s:%d", txid, n)] = int64(amount)
+		}
+	}
+
+	tip, err := n.scan(ctx, descriptors)
+	if err != nil {
+		return nil, err
+	}
+	if tip.Height < at.Height {
+		return nil, hint.With(fmt.Errorf("the node has not reached height %d: %w", at.Height, links.ErrTooEarly),
+			"try again once the Bitcoin node has caught up")
+	}
+	for _, u := range tip.Unspents {
+		keep(u.ScriptPubKey, u.TxID, u.Vout, u.Height, u.Amount)
+	}
+
+	hash := tip.BestBlock
+	for height := tip.Height; height > at.Height && tip.Height-at.Height <= maxRewind; height-- {
+		var b spendingBlock
+		if err := n.rpc.Call(ctx, &b, "getblock", hash, 3); err != nil {
+			return nil, err
+		}
+		for _, tx := range b.Tx {
+			for _, in := range tx.Vin {
+				if in.Prevout != nil {
+					keep(in.Prevout.ScriptPubKey.Hex, in.TxID, in.Vout, in.Prevout.Height, in.Prevout.Value)
+				} else if in.TxID != "" { // else it is a coinbase
+					return nil, n.rpc.Errorf("does not say what block %s has spent, as Bitcoin Core does from version 23 on", hash)
+				}
+			}
+		}
+		hash = b.PreviousBlockHash
+	}
+	if hash != at.ID.String() {
+		return nil, hint.With(fmt.Errorf("block %d is not among the node's recent blocks: %w", at.Height, links.ErrUntrusted),
+			"have the witnesses run aergo link witness NAME until the link has caught up")
+	}
+	return found, nil
+}
+
+// scanResult is the answer to scantxoutset.
+type scanResult struct {
+	Success   bool
+	Height    uint64
+	BestBlock string
+	Unspents  []struct {
+		TxID, ScriptPubKey string
+		Vout, Height       uint64
+		Amount             satoshis
+	}
+}
+
+func (n *Node) scan(ctx context.Context, descriptors []string) (found scanResult, err error) {
+	err = n.rpc.CallWithin(ctx, scanPatience, &found, "scantxoutset", "start", descriptors)
+	if errors.As(err, new(*noderpc.Refusal)) {
+		return found, hint.With(err, "use Bitcoin Core 23 or later, and run only one scan at a time")
+	}
+	if err == nil && !found.Success {
+		err = n.rpc.Errorf("did not finish its scan of the unspent outputs")
+	}
+	return found, err
+}
+
+// spendingBlock is a block with the outputs that its inputs have spent.
+type spendingBlock struct {
+	PreviousBlockHash string
+	Tx                []struct {
+		Vin []struct {
+			TxID    string
+			Vout    uint64
+			Prevout *struct {
+				Height       uint64
+				Value        satoshis
+				ScriptPubKey struct{ Hex string }
+			}
+		}
+	}
+}

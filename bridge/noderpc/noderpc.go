@@ -1,0 +1,80 @@
+// Package noderpc calls the node of another chain by JSON-RPC over HTTP. It follows no redirects, and its
+// errors name only the host, because the rest of an address can hold a password.
+package noderpc
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"net/url"
+	"time"
+)
+
+const maxAnswerBytes = 64 << 20 // enough for a block with all its transactions decoded
+
+// Client is a node at an address. It is safe for concurrent use.
+type Client struct {
+	address *url.URL
+	version string
+	failure error
+}
+
+// New returns a client for a version of JSON-RPC, and reports whether the address is an http or https URL.
+// All its errors wrap failure, whose text names the kind of node. It does not connect yet.
+func New(address, version string, failure error) (*Client, bool) {
+	u, err := url.Parse(address) // whose error would repeat the password
+	return &Client{u, version, failure}, err == nil && (u.Scheme == "http" || u.Scheme == "https")
+}
+
+// Refusal is the error with which a node has answered a call.
+type Refusal struct{ Message string }
+
+func (r *Refusal) Error() string { return fmt.Sprintf("the error %.300q", r.Message) }
+
+// Call decodes the result of a method into result, which stays as it is if the node answers null.
+func (c *Client) Call(ctx context.Context, result any, method string, params ...any) error {
+	return c.CallWithin(ctx, time.Minute, result, method, params...)
+}
+
+// CallWithin is Call for a method that may take longer than a minute.
+func (c *Client) CallWithin(ctx context.Context, patience time.Duration, result any, method string, params ...any) error {
+	body, err := json.Marshal(map[string]any{"jsonrpc": c.version, "id": 1, "method": method, "params": append([]any{}, params...)})
+	if err != nil {
+		return err
+	}
+	request, err := http.NewRequestWithContext(ctx, http.MethodPost, c.address.String(), bytes.NewReader(body))
+	if err != nil {
+		return err
+	}
+	request.Header.Set("Content-Type", "application/json")
+
+	stay := func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }
+	response, err := (&http.Client{Timeout: patience, CheckRedirect: stay}).Do(request)
+	if err != nil {
+		return c.Errorf("is not responding: %w", errors.Unwrap(err)) // without its URL
+	}
+	defer func() { _ = response.Body.Close() }()
+
+	reply := struct {
+		Result any
+		Error  *Refusal
+	}{Result: result}
+	switch err := json.NewDecoder(io.LimitReader(response.Body, maxAnswerBytes)).Decode(&reply); {
+	case response.StatusCode == http.StatusUnauthorized:
+		return c.Errorf("rejected the user name or password")
+	case reply.Error != nil:
+		return c.Errorf("answered %s with %w", method, reply.Error)
+	case err != nil || response.StatusCode != http.StatusOK:
+		return c.Errorf("returned an invalid response (%q)", response.Status)
+	}
+	return nil
+}
+
+// Errorf returns an error that says what the node did wrong.
+func (c *Client) Errorf(format string, args ...any) error {
+	return fmt.Errorf("%w at %s %w", c.failure, c.address.Host, fmt.Errorf(format, args...))
+}

@@ -1,0 +1,130 @@
+// Package ethereum implements links to Ethereum chains. The contract checks no headers: a fact counts when
+// the link's witnesses have certified it, for a block that enough blocks follow. The facts are logs, messages
+// for the ledger, and the outcomes of the ledger's messages to the chain's gateway.
+//
+// Gateway.sol is the link's other end, and FORMAT.md specifies both.
+package ethereum
+
+import (
+	"encoding/json"
+	"fmt"
+	"math"
+	"slices"
+
+	"aergo/contract/builtin"
+	"aergo/contract/evm/wire"
+	"aergo/contract/lang"
+	"aergo/contract/link"
+	"aergo/contract/link/message"
+	"aergo/contract/link/witness"
+	"aergo/repo/object"
+)
+
+// Name is the kind's name.
+const Name = "ethereum"
+
+// Logs is the table of a chain's logs.
+const Logs = "logs"
+
+// LogsTable returns the columns of Logs. n counts the logs of one transaction, from 0.
+func LogsTable() *lang.Table {
+	return &lang.Table{Name: Logs, Key: []string{"tx", "n"}, Columns: link.Columns(
+		"tx text", "n integer", "address text", "topic0 text", "topic1 text", "topic2 text", "topic3 text", "data bytes", "height integer",
+	)}
+}
+
+// Chain is what a link keeps of its chain, within its witness.Trust.
+type Chain struct {
+	ID      uint64       `json:"id"`
+	Gateway wire.Address `json:"gateway,omitzero"`
+	Start   uint64       `json:"start"`   // the link carries the messages of later blocks
+	Scanned uint64       `json:"scanned"` // the inbox has all messages up to this height
+}
+
+// HasGateway reports whether the link moves tokens through a gateway.
+func (c Chain) HasGateway() bool { return c.Gateway != wire.Address{} }
+
+// Lineage returns the lineage of a link to the chain. It is the same if the link is removed and added again,
+// and so are the ids of the messages: none is delivered twice.
+func (c Chain) Lineage() object.Hash {
+	return object.Sum(fmt.Appendf(nil, "aergo/ethereum/%d/%s", c.ID, c.Gateway))
+}
+
+// ChainOf returns the trust of a link, and the chain in it.
+func ChainOf(l *link.Link) (t *witness.Trust, chain Chain, err error) {
+	if t, err = witness.TrustOf(l); err != nil {
+		return nil, chain, err
+	}
+	if json.Unmarshal(t.Kind, &chain) != nil || string(chain.encode()) != string(t.Kind) || max(chain.Start, chain.Scanned) > math.MaxInt64 {
+		return nil, chain, lang.Refuse("link %s names no Ethereum chain", l.Name)
+	}
+	return t, chain, nil
+}
+
+func (c Chain) encode() []byte {
+	text, _ := json.Marshal(c) // which fails for no value of these types
+	return text
+}
+
+// Within returns a trust with c in it, as a link holds it.
+func (c Chain) Within(t *witness.Trust) string {
+	t.Kind = c.encode()
+	return t.String()
+}
+
+// Kind implements link.Kind. A proof is a statement whose body is a witness.Observation. A complete
+// observation without rows says that the inbox has all messages up to its block. One with logs has all logs
+// of its transaction.
+type Kind struct{}
+
+// CheckTrust implements link.Kind. A link that resumes at a height scans the later blocks again.
+func (Kind) CheckTrust(c *builtin.Call, l *link.Link) error {
+	before, chain, err := ChainOf(l)
+	if err != nil {
+		return err
+	}
+	t, err := witness.Begin(c, l)
+	switch {
+	case err != nil:
+		return err
+	case !t.NeedsWitnesses():
+		return lang.Refuse("a link to Ethereum needs witnesses")
+	case l.Lineage != chain.Lineage():
+		return lang.Refuse("link %s has the lineage of another chain or gateway", l.Name)
+	}
+
+	t.Statements = before.Statements // Begin raises it to the height, as a database needs
+	chain.Scanned = max(chain.Start, min(chain.Scanned, l.Height))
+	l.Trust = chain.Within(t)
+	return nil
+}
+
+// Table implements link.Kind.
+func (Kind) Table(proof []byte) *lang.Table { return witness.ObservedTable(proof) }
+
+// Check implements link.Kind.
+func (Kind) Check(c *builtin.Call, l *link.Link, proof []byte) (*link.Facts, error) {
+	t, chain, err := ChainOf(l)
+	if err != nil {
+		return nil, err
+	}
+	o, err := witness.CertifiedObservation(c, l, t, proof)
+	if err != nil {
+		return nil, err
+	}
+	if o.Rows == nil {
+		if o.IsComplete {
+			chain.Scanned = max(chain.Scanned, o.Height)
+			l.Trust = chain.Within(t)
+		}
+		return &link.Facts{Block: o.Block}, nil
+	}
+
+	// A timeout has to be a row: settle would judge an absence by heights, which the gateway ignores.
+	name := o.Rows.Table.Name
+	lacksRow := slices.ContainsFunc(o.Rows.Rows, func(r link.Row) bool { return r.Values == nil })
+	if lacksRow || !slices.Contains([]string{Logs, message.Inbox, message.Outbox}, name) {
+		return nil, lang.Refuse("witnesses of Ethereum state only logs, messages and outcomes that exist")
+	}
+	return &link.Facts{Block: o.Block, Table: o.Rows.Table, Rows: o.Rows.Rows, IsBuiltIn: name != Logs}, nil
+}
