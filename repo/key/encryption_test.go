@@ -106,4 +106,9 @@ func TestDamagedSealedKeyIsRefused(t *testing.T) {
 			t.Errorf("file %d: %v", i, err)
 		}
 	}
+
+	must.Do(t, util.WriteFile(fs, "ada.key", bytes.Replace(sealed, []byte("sealed "), []byte("device "), 1), 0o600))
+	if _, err := ring.Load(ctx, "ada"); !errors.Is(err, key.ErrLater) {
+		t.Errorf("a seed that is kept in another way: %v", err)
+	}
 }

@@ -15,6 +15,8 @@ import (
 //	name NAME
 //	public HEX
 //	sealed BASE64
+//
+// The last line says how the seed is kept. Other words than "sealed" are left to later releases.
 const (
 	sealedHeader   = fileKind + "2\n"
 	sealedFormat   = sealedHeader + "name %s\npublic %s\nsealed %s\n"
@@ -49,6 +51,9 @@ func decodeSealed(text []byte) (s sealedKey, err error) {
 	words := strings.Fields(string(text))
 	if len(words) != 8 {
 		return s, invalid
+	}
+	if words[6] != "sealed" {
+		return s, fmt.Errorf("4: %w: it keeps the seed in a way that this program does not know", ErrLater)
 	}
 
 	s.name = words[3]
