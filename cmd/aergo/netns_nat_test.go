@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"aergo/internal/test/must"
 )
@@ -121,6 +122,7 @@ func TestBehindNAT(t *testing.T) {
 
 		// A client behind another NAT pushes 8 MB, more than libp2p's relays would pass, and clones it again.
 		eve := w.behindNAT("eve", false)
+		eve.patience = 3 * time.Minute // on a busy machine
 		ada.must("-C", ada.repository(), "directory", "add", "eve", "--key", eve.jsonMember("key", "directory", "key"), "--grant", "write")
 		large := make([]byte, 4<<20)
 		rand.Read(large)

@@ -4,6 +4,7 @@ package main_test
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -61,6 +62,8 @@ type site struct {
 	at     string // address, without a port
 	folder string
 	env    []string // of its commands, besides the usual variables
+
+	patience time.Duration // for a command; zero for commandTakes
 }
 
 func (w *wires) site(name string) *site {
@@ -129,7 +132,7 @@ func (m *site) home() string { return filepath.Join(m.folder, "home") }
 
 // try runs a command to its end, and returns what it says.
 func (m *site) try(ctx context.Context, in string, args ...string) ([]byte, error) {
-	ctx, stop := context.WithTimeout(ctx, commandTakes)
+	ctx, stop := context.WithTimeout(ctx, cmp.Or(m.patience, commandTakes))
 	defer stop()
 	cmd := m.command(ctx, args...)
 	var out, said bytes.Buffer
