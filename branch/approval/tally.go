@@ -55,7 +55,9 @@ func newValidatorsTally(d *directory.Directory, rule directory.Protection, atMil
 	return newTally(d, rule, atMillis, authors, func(name string) []string { return []string{name} })
 }
 
-func newTally(d *directory.Directory, rule directory.Protection, atMillis uint64, authors []directory.Key, holders func(string) []string) *Tally {
+func newTally(
+	d *directory.Directory, rule directory.Protection, atMillis uint64, authors []directory.Key, holders func(string) []string,
+) *Tally {
 	t := &Tally{
 		Needed: int(rule.Approvals), Lacking: slices.Clone(rule.From),
 		directory: d, rule: rule, atMillis: atMillis, authors: map[string]bool{}, from: map[string]int{},

@@ -60,8 +60,8 @@ func MayReceiveBlocks(ctx context.Context, r *plumbing.Repository, d *directory.
 // administrators, who have to be able to correct the governor. A stranger has the empty name.
 func (c *Charter) mayReceiveBlocks(ctx context.Context, who key.Public) (bool, error) {
 	record, _ := c.Directory.Record(who)
-	stands := slices.ContainsFunc(c.Directory.Candidates(), func(x directory.Candidate) bool { return x.Name == record.Identity && !x.Resigned })
-	if stands || c.Directory.Administers(who) {
+	stands := func(x directory.Candidate) bool { return x.Name == record.Identity && !x.Resigned }
+	if slices.ContainsFunc(c.Directory.Candidates(), stands) || c.Directory.Administers(who) {
 		return true, nil
 	}
 	return c.governor.callBool(ctx, mayReceive, encodeText(record.Identity), encodeText(blocksTopic))
