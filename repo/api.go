@@ -134,10 +134,15 @@ type Administrator interface {
 	Upgrade(ctx context.Context, req UpgradeRequest) (UpgradeResult, error)
 }
 
+// ProofRequest asks for the proof of a row, of a range of rows or of a call.
+type ProofRequest = remote.ProofRequest
+
 // Prover makes proofs that others can verify without a repository.
 type Prover interface {
 	Prove(ctx context.Context, rev, tableName, key string) ([]byte, error)
 	ProveCall(ctx context.Context, rev, tx string) ([]byte, error)
+	MakeProof(ctx context.Context, req ProofRequest) ([]byte, error)
+	SignProof(ctx context.Context, proof []byte) ([]byte, error)
 	Checkpoint(ctx context.Context, since uint64) ([]byte, error)
 }
 

@@ -43,7 +43,12 @@ func (d database) verify(ctx context.Context, body []byte) (witness.VoteKind, er
 		keys[i] = row.Key
 	}
 
-	seen, err := d.observe(ctx, stated.Table.Name, keys)
+	var seen []byte
+	if stated.Range == nil {
+		seen, err = d.observe(ctx, stated.Table.Name, keys)
+	} else {
+		seen, err = d.observeRange(ctx, stated.Table.Name, *stated.Range)
+	}
 	switch {
 	case err == nil && bytes.Equal(seen, body):
 		return witness.Yes, nil
@@ -82,6 +87,9 @@ func (d database) newStatements(ctx context.Context, req Request) (bodies [][]by
 	t, err := d.table(ctx, req.Table)
 	if err != nil {
 		return nil, err
+	}
+	if req.IsComplete {
+		return d.appendWhole(ctx, bodies, t)
 	}
 	keys := keysOf(t, req.Keys)
 	if len(req.Keys) == 0 {

@@ -45,6 +45,8 @@ type Request struct {
 	// rows that differ from their quotes are meant.
 	Table string
 	Keys  []string
+	// IsComplete states all rows of the table, and that it has no others.
+	IsComplete bool
 	// Messages makes the witness carry messages into a database or to Ethereum, and back.
 	Messages bool
 	// Note is told what the witness does or cannot do, apart from statements. It may be nil.

@@ -55,7 +55,7 @@ func (c *Client) follow(ctx context.Context, l *link.Link, onlyNews bool) (err e
 
 	proof, err := s.Prove(ctx, "")
 	if err != nil {
-		return err
+		return c.Convict(ctx, err)
 	}
 	return c.Submit(ctx, fmt.Sprintf("Follow %s to height %d", l.Name, b.Height), CallOf("follow", l.Name, proof))
 }
@@ -71,12 +71,12 @@ func (s *Ledger) hasNews(ctx context.Context, l *link.Link) bool {
 		return true
 	}
 
-	followed, news := rowkey.TablePrefix(link.Table), errors.New("news")
+	followed, heads, news := rowkey.TablePrefix(link.Table), rowkey.TablePrefix(link.HeadsTable), errors.New("news")
 	return state.Diff(ctx, StateOf(s.Remote.Objects(), l.State).tree, s.tree, func(k, before, after []byte) error {
-		if !bytes.HasPrefix(k, followed) || before == nil || after == nil {
-			return news
+		if bytes.HasPrefix(k, heads) || bytes.HasPrefix(k, followed) && before != nil && after != nil {
+			return nil
 		}
-		return nil
+		return news
 	}) != nil
 }
 

@@ -8,18 +8,24 @@ import (
 	"aergo/consensus/lightclient"
 	"aergo/contract/link"
 	"aergo/internal/hint"
+	"aergo/repo"
+	"aergo/repo/editions"
 	"aergo/repo/object"
 )
 
 // ledgerFromProof returns the ledger that a proof of aergo prove shows. It has no Remote.
 func ledgerFromProof(p *lightclient.Proof) (s *Ledger, err error) {
 	s = &Ledger{done: func() error { return nil }}
-	s.proof = link.Proof{Finality: p.Finality, Inclusion: p.Inclusion, Headers: p.Headers, Contents: link.Contents{Call: p.Call}}
+	s.proof = link.Proof{Finality: p.Finality, Inclusion: p.Inclusion, Headers: p.Headers, Trail: p.Trail}
+	s.proof.Call = p.Call
 	if p.Owner != nil {
 		s.proof.Seal = p.Owner.Seal
 	}
 	if p.Call == nil {
-		s.proof.Contents = link.Contents{Table: p.Table, Keys: [][]byte{p.Key}, State: p.State}
+		s.proof.Contents = link.Contents{Table: p.Table, State: p.State, Selection: p.Selection}
+	}
+	if p.Call == nil && p.Range == nil {
+		s.proof.Keys = [][]byte{p.Key}
 	}
 
 	if s.head, err = headerOf(p.Headers[0]); err == nil {
@@ -47,68 +53,148 @@ func DiscoverFromProof(l *link.Link, wanted link.Trust, p *lightclient.Proof) er
 	return s.discover(l, wanted)
 }
 
-// QuoteProof quotes the row or the call of a proof that the other ledger has handed over. It contacts that
+// QuoteProof quotes the rows or the call of a proof that the other ledger has handed over. It contacts that
 // ledger only if the link does not accept the proof's block as it is, to fetch a later block that leads
 // there.
-func (c *Client) QuoteProof(ctx context.Context, name string, p *lightclient.Proof) (QuoteResult, error) {
+func (c *Client) QuoteProof(ctx context.Context, name string, p *lightclient.Proof) (out QuoteResult, err error) {
 	l, err := c.Link(ctx, name)
 	if err != nil {
-		return QuoteResult{}, err
+		return out, err
+	}
+	rules, err := c.Rules(ctx)
+	if err != nil {
+		return out, err
+	}
+	if p.Range != nil && !rules.CompleteQuotes || p.Statement != nil && !rules.SignedRows {
+		return out, hint.With(fmt.Errorf("%w: a proof of a range or a statement needs edition 3", repo.ErrRefused), hintUpgrade)
 	}
 	s, err := ledgerFromProof(p)
 	if err != nil {
-		return QuoteResult{}, err
+		return out, err
 	}
-	facts, err := s.proof.Open(s.block.id, s.block.Header)
+	if out, err = s.describe(p); err != nil {
+		return out, err
+	}
+
+	out.Link, s.client, s.isOrdered = name, c, true
+	proofs, err := c.linkProofs(ctx, l, rules, s, &out)
+	if err != nil {
+		return QuoteResult{}, c.Convict(ctx, err)
+	}
+	calls := make([]Call, len(proofs))
+	for i, proof := range proofs {
+		calls[i] = CallOf("quote", name, proof)
+	}
+	return out, c.Submit(ctx, fmt.Sprintf("Quote %s at height %d", name, out.Height), calls...)
+}
+
+// describe returns what the proof shows that s was made from. For a range, it gives s the proof's part of the
+// state instead of listing keys, since that may have to be cut into several proofs.
+func (s *Ledger) describe(p *lightclient.Proof) (QuoteResult, error) {
+	contents := s.proof.Contents
+	contents.Range = nil
+	facts, err := contents.Open(s.block.id, s.block.Header)
 	if err != nil || facts.Table.Key == nil {
 		return QuoteResult{}, hint.With(
 			fmt.Errorf("%w: it contains neither a call nor a row of a table with a declared key", lightclient.ErrUnproven),
 			"ask its sender for a proof of a row in a table that has a key: aergo prove BRANCH TABLE KEY -o FILE")
 	}
+	if p.Statement != nil {
+		if err := p.Statement.Verify(p.Subject(), p.Signers()); err != nil {
+			return QuoteResult{}, fmt.Errorf("%w: %w", lightclient.ErrUnproven, err)
+		}
+	}
 
-	out := QuoteResult{Link: name, Table: facts.Table.Name, Block: facts.Block, Neighbours: neighbours(p.State, p.Table, s.proof.Keys)}
+	out := QuoteResult{Table: facts.Table.Name, Block: facts.Block, Neighbours: countRows(p.Neighbours())}
 	for _, row := range facts.Rows {
 		out.Keys = append(out.Keys, row.Key)
 	}
-
-	proof, err := c.linkProof(ctx, l, s)
-	if err != nil {
-		return QuoteResult{}, c.Convict(ctx, err)
+	if p.Range != nil {
+		s.isPartial = true
+		s.tree, err = p.State.Open(p.State.Root())
 	}
-	if len(proof) > link.MaxProofBytes {
-		return QuoteResult{}, tooLarge(proof)
-	}
-	return out, c.Submit(ctx, fmt.Sprintf("Quote %s at height %d", name, out.Height), CallOf("quote", name, proof))
+	return out, err
 }
 
-// linkProof converts the proof that a ledger has supplied to the form that a link accepts.
-func (c *Client) linkProof(ctx context.Context, l *link.Link, s *Ledger) (_ []byte, err error) {
-	t, foreign := link.ParseTrust(l.Trust)
-	isRecent := s.head.TimeMillis >= t.SinceMillis || s.head.id == t.Start
-	if c.Address(l) == "" || foreign == nil && isRecent && uint64(len(s.proof.Headers)) > l.Depth && s.check(l, t) == nil {
-		if f := s.proof.Finality; f != nil {
-			s.proof.Finality = f.Since(t.Changed)
-		}
-		return s.proof.Encode(), s.checkContradiction(l)
-	}
-
-	source, err := c.Open(ctx, l)
+// linkProofs converts the proof that a ledger has supplied to proofs that a link accepts.
+func (c *Client) linkProofs(ctx context.Context, l *link.Link, rules editions.Rules, s *Ledger, q *QuoteResult) (_ [][]byte, err error) {
+	isAccepted, err := c.acceptsAsItIs(ctx, l, rules, s)
 	if err != nil {
 		return nil, err
 	}
-	defer func() { err = errors.Join(err, source.Close()) }()
+	if !isAccepted {
+		source, err := c.Open(ctx, l)
+		if err != nil {
+			return nil, err
+		}
+		defer source.Close() //nolint:errcheck // nothing was written to it
+		if s, err = leadTo(ctx, l, rules, source, s); err != nil {
+			return nil, err
+		}
+	}
+
+	if r := s.proof.Range; r != nil {
+		return c.proveRanges(ctx, s, &Selection{Ranges: []link.Range{*r}}, q)
+	}
+	proof, err := s.proveContents(ctx, s.proof.Contents)
+	return [][]byte{proof}, err
+}
+
+// acceptsAsItIs reports whether a supplied proof is submitted without asking its ledger, and if so fits it to
+// the link. That is also the case if there is nobody to ask.
+func (c *Client) acceptsAsItIs(ctx context.Context, l *link.Link, rules editions.Rules, s *Ledger) (bool, error) {
+	trail, isContinuous := [][]byte(nil), true
+	switch {
+	case !rules.ContinuousHeads || l.ID.IsZero() || s.block.Height == l.Height:
+	case s.block.Height > l.Height:
+		var end object.Hash
+		trail, end = trimTrail(s.block.Header, s.proof.Trail, l.Height)
+		isContinuous = end == l.ID
+	default:
+		known, err := c.Record(ctx, link.HeadsTable, link.HeadKey(l.Name, s.block.Height)...)
+		if err != nil {
+			return false, err
+		}
+		isContinuous = known.Hash("block") == s.block.id
+	}
+
+	t, foreign := link.ParseTrust(l.Trust)
+	isRecent := s.head.TimeMillis >= t.SinceMillis || s.head.id == t.Start
+	isVouched := foreign == nil && isRecent && uint64(len(s.proof.Headers)) > l.Depth && s.check(l, t) == nil
+	if c.Address(l) != "" && (!isVouched || !isContinuous) {
+		return false, nil
+	}
+
+	if f := s.proof.Finality; f != nil {
+		s.proof.Finality = f.Since(t.Changed)
+	}
+	s.proof.Trail = nil
+	if err := s.checkContradiction(l); err != nil {
+		return false, err
+	}
+	return true, s.setTrail(ctx, l, trail)
+}
+
+// leadTo returns a source at the block of a supplied proof, with that proof's contents.
+func leadTo(ctx context.Context, l *link.Link, rules editions.Rules, source Source, s *Ledger) (*Ledger, error) {
 	now, ok := source.(*Ledger)
 	if !ok {
 		return nil, hint.With(fmt.Errorf("link %s: %w: it does not point to a repository", l.Name, errors.ErrUnsupported),
 			"aergo link lists the links; choose one that points to a repository")
 	}
-
 	if now.block.Height < s.block.Height {
 		return nil, hint.With(fmt.Errorf("%s: %w: the proof is for its commit #%d", l.Name, ErrTooEarly, s.block.Height),
 			"the proof is newer than the commits that the link follows; try again later, or lower --depth or --delay with aergo link set")
 	}
-	if err := now.downTo(ctx, s.block.Height); err != nil {
-		return nil, err
+
+	descend := now.downTo
+	if rules.ContinuousHeads {
+		descend = now.leapTo
+	}
+	for _, height := range []uint64{max(l.Height, s.block.Height), s.block.Height} { // by way of the link's block
+		if err := descend(ctx, height); err != nil {
+			return nil, err
+		}
 	}
 	if now.block.id != s.block.id {
 		return nil, hint.With(fmt.Errorf("%w: branch %s of %s does not contain block %s",
@@ -116,6 +202,6 @@ func (c *Client) linkProof(ctx context.Context, l *link.Link, s *Ledger) (_ []by
 			"the proof is for a commit that the linked branch does not have; ask its sender for a proof from that branch: aergo "+
 				"prove BRANCH TABLE KEY -o FILE")
 	}
-	now.proof.Contents = s.proof.Contents
-	return now.encode(&now.proof), nil
+	now.proof.Contents, now.State, now.isOrdered = s.proof.Contents, s.State, true
+	return now, nil
 }

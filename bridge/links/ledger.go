@@ -29,6 +29,11 @@ type Ledger struct {
 	proof link.Proof   // of that block alone
 	way   *provenRoute // by which others vouch for the head; nil if the link trusts the ledger itself
 	done  func() error
+
+	client  *Client
+	trailTo *link.Link // whose block the proofs need a trail to; nil once they have it
+	// isOrdered says that the proofs will be executed in their order, so that only the first needs the trail.
+	isOrdered bool
 }
 
 // header is a header with its id and encoding.
@@ -58,6 +63,7 @@ func OpenLedger(ctx context.Context, c *Client, l *link.Link) (Source, error) {
 	if err != nil {
 		return nil, errors.Join(err, s.Close())
 	}
+	s.client, s.trailTo = c, l
 	return s, nil
 }
 
@@ -331,22 +337,37 @@ func (s *Ledger) ancestor(ctx context.Context, from header, height uint64) (_ he
 func (s *Ledger) Block() link.Block { return link.BlockOf(s.block.id, s.block.Header) }
 
 // ProveAbsence returns a proof of the block, and that it has no table of a name.
-func (s *Ledger) ProveAbsence(ctx context.Context, table string) (_ []byte, err error) {
-	p := s.proof
-	p.Contents, err = s.Absence(ctx, table)
-	return s.encode(&p), err
+func (s *Ledger) ProveAbsence(ctx context.Context, table string) ([]byte, error) {
+	contents, err := s.Absence(ctx, table)
+	if err != nil {
+		return nil, err
+	}
+	return s.proveContents(ctx, contents)
 }
 
 // Prove implements Source.
-func (s *Ledger) Prove(ctx context.Context, table string, keys ...[]lang.Value) (_ []byte, err error) {
-	p := s.proof
-	if p.Contents, err = s.Contents(ctx, table, keys...); err != nil {
+func (s *Ledger) Prove(ctx context.Context, table string, keys ...[]lang.Value) ([]byte, error) {
+	contents, err := s.Contents(ctx, table, keys...)
+	if err != nil {
 		return nil, err
 	}
+	return s.proveContents(ctx, contents)
+}
+
+// proveContents returns the proof of the block with some contents.
+func (s *Ledger) proveContents(ctx context.Context, contents link.Contents) ([]byte, error) {
+	if err := s.addTrail(ctx); err != nil {
+		return nil, err
+	}
+	p := s.proof
+	p.Contents = contents
 
 	proof := s.encode(&p)
 	if len(proof) > link.MaxProofBytes {
 		return nil, tooLarge(proof)
+	}
+	if s.isOrdered {
+		s.proof.Trail = nil
 	}
 	return proof, nil
 }

@@ -137,7 +137,7 @@ type watcher interface {
 // await waits until the count of changes of a link's ledger is not the known one, or for a while, and returns
 // it.
 func (c *Client) await(ctx context.Context, l *link.Link, known uint64) (uint64, error) {
-	if w, ok := c.remotes[c.Address(l)].(watcher); ok && l.DelayMillis == 0 { // a block gets old without any change
+	if w, ok := c.remotes[c.Address(l)].(watcher); ok && l.DelayMillis+l.MaxAgeMillis == 0 { // blocks and quotes get old without any change
 		if changes, err := w.Watch(ctx, known); !errors.Is(err, errors.ErrUnsupported) {
 			return changes, err
 		}

@@ -9,22 +9,31 @@ import (
 
 	"aergo/contract/lang"
 	"aergo/contract/link"
+	"aergo/internal/hint"
 )
 
 // QuoteResult describes the quotes from one table.
 type QuoteResult struct {
 	Link, Table string
 	link.Block
-	Keys [][]lang.Value // that were asked for
+	Keys [][]lang.Value // that were asked for, or lie in a range that was
+	// IsComplete is set if a range was quoted.
+	IsComplete bool
 	// Neighbours counts the other rows that the proofs show, by their tables.
 	Neighbours map[string]int
 }
 
-// Choice returns the keys of the rows that are to be quoted from a source, by their tables.
-type Choice func(s Source) (map[string][][]lang.Value, error)
+// Selection is some rows of a table: those of some keys, and all in some ranges. Only a Ledger has ranges.
+type Selection struct {
+	Keys   [][]lang.Value
+	Ranges []link.Range
+}
 
-// Quote quotes the rows of a table that words name, as Source.Keys takes them; without words, every row that
-// it has or that was quoted from it.
+// Choice returns the rows that are to be quoted from a source, by their tables.
+type Choice func(s Source) (map[string]Selection, error)
+
+// Quote quotes the rows of a table that words name, as Source.Keys takes them; without words, the whole
+// table.
 func (c *Client) Quote(ctx context.Context, name, table string, words ...string) error {
 	_, err := c.QuoteChosen(ctx, name, c.ChooseNamed(ctx, name, table, words...))
 	return err
@@ -32,39 +41,66 @@ func (c *Client) Quote(ctx context.Context, name, table string, words ...string)
 
 // ChooseNamed returns the Choice that Quote uses.
 func (c *Client) ChooseNamed(ctx context.Context, name, table string, words ...string) Choice {
-	return func(s Source) (map[string][][]lang.Value, error) {
-		keys, err := s.Keys(ctx, table, words...)
-		if err != nil || len(words) > 0 {
-			return map[string][][]lang.Value{table: keys}, err
+	return func(s Source) (map[string]Selection, error) {
+		if _, hasRanges := s.(*Ledger); len(words) > 0 || !hasRanges {
+			keys, err := s.Keys(ctx, table, words...)
+			return map[string]Selection{table: {Keys: keys}}, err
 		}
 		again, err := c.ChooseQuoted(ctx, name, table)(s)
-		return map[string][][]lang.Value{table: append(keys, again[table]...)}, err
+		return map[string]Selection{table: {Keys: again[table].Keys, Ranges: []link.Range{*link.RangeBelow(nil)}}}, err
 	}
 }
 
-// ChooseQuoted returns the Choice of all rows already quoted from a link: from the named tables, or from all
-// if none is named.
+// ChooseRange returns the Choice of all rows of a table from one key to another; see link.ParseRange.
+func ChooseRange(ctx context.Context, table, first, last string) Choice {
+	return func(source Source) (map[string]Selection, error) {
+		s, ok := source.(*Ledger)
+		if !ok {
+			return nil, hint.With(fmt.Errorf("%w: only a link to a repository has ranges of keys", ErrSelect),
+				"name the rows by their keys instead: aergo quote LINK TABLE KEY...")
+		}
+		r, err := s.ParseRange(ctx, table, first, last)
+		return map[string]Selection{table: {Ranges: []link.Range{r}}}, err
+	}
+}
+
+// ChooseQuoted returns the Choice of all rows and ranges already quoted from a link: from the named tables,
+// or from all if none is named.
 func (c *Client) ChooseQuoted(ctx context.Context, name string, tables ...string) Choice {
-	return func(s Source) (map[string][][]lang.Value, error) {
-		quotes, err := c.Quotes(ctx, name)
+	return func(s Source) (map[string]Selection, error) {
+		all, err := c.quotedTables(ctx, name)
 		if err != nil {
 			return nil, err
 		}
-		words := map[string][]string{}
-		for _, q := range quotes {
-			if q.Table != link.EventsTable && (len(tables) == 0 || slices.Contains(tables, q.Table)) {
-				words[q.Table] = append(words[q.Table], q.Key.Plain())
-			}
-		}
 
-		keys := map[string][][]lang.Value{}
-		for table, words := range words {
-			if keys[table], err = s.Keys(ctx, table, words...); err != nil {
+		chosen := map[string]Selection{}
+		for table, quoted := range all {
+			if len(tables) > 0 && !slices.Contains(tables, table) {
+				continue
+			}
+			if chosen[table], err = selectQuoted(ctx, s, table, quoted); err != nil {
 				return nil, err
 			}
 		}
-		return keys, nil
+		return chosen, nil
 	}
+}
+
+func selectQuoted(ctx context.Context, s Source, table string, quoted quotedTable) (rows Selection, err error) {
+	if _, hasRanges := s.(*Ledger); hasRanges {
+		for _, r := range quoted.ranges {
+			rows.Ranges = append(rows.Ranges, r.Range)
+		}
+	}
+
+	var words []string
+	for _, q := range quoted.quotes {
+		words = append(words, q.Key.Plain())
+	}
+	if len(words) > 0 {
+		rows.Keys, err = s.Keys(ctx, table, words...)
+	}
+	return rows, err
 }
 
 // Quotes returns the quotes from a link, by their tables and keys.
@@ -95,27 +131,102 @@ func (c *Client) QuoteChosen(ctx context.Context, name string, choose Choice) (a
 	if err != nil {
 		return nil, err
 	}
+	if ledger, ok := s.(*Ledger); ok {
+		ledger.isOrdered = true
+	}
 	var calls []Call
 	for _, table := range slices.Sorted(maps.Keys(chosen)) {
-		keys := slices.SortedFunc(slices.Values(chosen[table]), lang.CompareAll)
-		keys = slices.CompactFunc(keys, func(a, b []lang.Value) bool { return lang.CompareAll(a, b) == 0 })
-		proofs, err := Proofs(ctx, s, table, keys)
+		q := QuoteResult{Link: name, Table: table}
+		proofs, err := c.proveSelection(ctx, s, chosen[table], &q)
 		if err != nil {
-			return nil, err
+			return nil, c.Convict(ctx, err)
 		}
 		for _, proof := range proofs {
 			calls = append(calls, CallOf("quote", name, proof))
 		}
-
-		q := QuoteResult{Link: name, Table: table, Block: s.Block(), Keys: keys}
-		if ledger, ok := s.(*Ledger); ok {
-			if q.Neighbours, err = ledger.Neighbours(ctx, table, keys); err != nil {
-				return nil, err
-			}
-		}
+		q.Block = s.Block()
 		all = append(all, q)
 	}
 	return all, c.Submit(ctx, fmt.Sprintf("Quote %s at height %d", name, s.Block().Height), calls...)
+}
+
+// proveSelection returns the proofs of some rows of q's table, and describes them in q.
+func (c *Client) proveSelection(ctx context.Context, source Source, rows Selection, q *QuoteResult) (proofs [][]byte, err error) {
+	s, isLedger := source.(*Ledger)
+	if isLedger && len(rows.Ranges) > 0 {
+		if proofs, err = c.proveRanges(ctx, s, &rows, q); err != nil {
+			return nil, err
+		}
+	}
+
+	inRanges := sortKeys(q.Keys)
+	rows.Keys = slices.DeleteFunc(sortKeys(rows.Keys), func(key []lang.Value) bool {
+		_, isProven := slices.BinarySearchFunc(inRanges, key, lang.CompareAll)
+		return isProven
+	})
+	q.Keys = append(inRanges, rows.Keys...)
+	if len(rows.Keys) > 0 || len(proofs) == 0 {
+		more, err := Proofs(ctx, source, q.Table, rows.Keys)
+		if err != nil {
+			return nil, err
+		}
+		proofs = append(proofs, more...)
+	}
+
+	if isLedger {
+		q.Neighbours, err = s.neighbours(ctx, q.Table, rows)
+	}
+	return proofs, err
+}
+
+// proveRanges returns the proofs of the ranges of a selection, and adds their keys to q. If the edition has
+// no ranges, it replaces them by their keys instead.
+func (c *Client) proveRanges(ctx context.Context, s *Ledger, rows *Selection, q *QuoteResult) (proofs [][]byte, err error) {
+	t, err := s.Table(ctx, q.Table)
+	if err != nil {
+		return nil, err
+	}
+	rules, err := c.Rules(ctx)
+	if err != nil {
+		return nil, err
+	}
+	for i := 0; i < len(rows.Ranges) && !s.isPartial; i++ {
+		if rows.Ranges[i], err = s.widen(ctx, t, rows.Ranges[i]); err != nil {
+			return nil, err
+		}
+	}
+
+	rows.Ranges = joinRanges(rows.Ranges)
+	for _, r := range rows.Ranges {
+		tuples, err := c.tuplesIn(ctx, q.Link, s.State, q.Table, r)
+		if err != nil {
+			return nil, err
+		}
+		keys, err := keysOf(t, tuples)
+		if err != nil {
+			return nil, err
+		}
+		if !rules.CompleteQuotes {
+			rows.Keys = append(rows.Keys, keys...)
+			continue
+		}
+
+		more, err := s.proveRange(ctx, t, r, tuples)
+		if err != nil {
+			return nil, err
+		}
+		proofs, q.Keys = append(proofs, more...), append(q.Keys, keys...)
+	}
+	if q.IsComplete = rules.CompleteQuotes; !q.IsComplete {
+		rows.Ranges = nil
+	}
+	return proofs, nil
+}
+
+// sortKeys returns keys in their order, each once.
+func sortKeys(keys [][]lang.Value) [][]lang.Value {
+	keys = slices.SortedFunc(slices.Values(keys), lang.CompareAll)
+	return slices.CompactFunc(keys, func(a, b []lang.Value) bool { return lang.CompareAll(a, b) == 0 })
 }
 
 // Proofs returns proofs of rows of a source, as few as possible. Without keys there is one, of the table's
@@ -132,44 +243,6 @@ func Proofs(ctx context.Context, s Source, table string, keys [][]lang.Value) ([
 	}
 	second, err := Proofs(ctx, s, table, keys[len(keys)/2:])
 	return append(first, second...), err
-}
-
-// Outdated returns the quotes from a link whose rows have changed, in the newest block that it may follow.
-// This proves nothing, and only another repository is asked.
-func (c *Client) Outdated(ctx context.Context, l *link.Link) (outdated []link.Quote, err error) {
-	quotes, err := c.Quotes(ctx, l.Name)
-	if err != nil || len(quotes) == 0 || l.State.IsZero() {
-		return nil, err
-	}
-	source, err := c.Open(ctx, l)
-	if err != nil {
-		return nil, err
-	}
-	defer func() { err = errors.Join(err, source.Close()) }()
-	s, ok := source.(*Ledger)
-	if !ok {
-		return nil, nil
-	}
-
-	for _, q := range quotes {
-		if q.Table == link.EventsTable {
-			continue
-		}
-		there, err := s.Row(ctx, q.Table, q.Key.Plain())
-		if err != nil {
-			return nil, err
-		}
-		var here link.Record
-		if q.Present {
-			if here, err = c.Record(ctx, l.Name+"."+q.Table, q.Key); err != nil {
-				return nil, err
-			}
-		}
-		if !maps.EqualFunc(here, there, func(a, b lang.Value) bool { return lang.Compare(a, link.QuotedValue(b)) == 0 }) {
-			outdated = append(outdated, q)
-		}
-	}
-	return outdated, nil
 }
 
 // Forget removes quoted tables of a link with all their quotes; if none is named, all of them and the link

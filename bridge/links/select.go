@@ -19,7 +19,7 @@ var ErrSelect = problem.New("links.select", "the query does not identify rows to
 // ChooseByQuery returns the Choice of the rows of a table whose keys a query returns. The query is about the
 // tables of the other ledger, and runs here, in a repository that supplies only the SQL engine.
 func ChooseByQuery(ctx context.Context, in *repo.Repo, table, sql string) Choice {
-	return func(source Source) (map[string][][]lang.Value, error) {
+	return func(source Source) (map[string]Selection, error) {
 		s, ok := source.(*Ledger)
 		if !ok {
 			return nil, hint.With(fmt.Errorf("%w: only a link to a repository can be queried with SQL", ErrSelect),
@@ -57,7 +57,7 @@ func ChooseByQuery(ctx context.Context, in *repo.Repo, table, sql string) Choice
 		if err == nil && len(words) > 0 {
 			keys, err = s.Keys(ctx, table, words...)
 		}
-		return map[string][][]lang.Value{table: keys}, err
+		return map[string]Selection{table: {Keys: keys}}, err
 	}
 }
 

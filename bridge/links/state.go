@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"slices"
 
+	"aergo/consensus/lightclient"
 	"aergo/contract/lang"
 	"aergo/contract/link"
 	"aergo/contract/relation"
@@ -20,21 +21,23 @@ import (
 	"aergo/table"
 	"aergo/table/keytext"
 	"aergo/table/normalize"
-	"aergo/table/value"
 )
 
 // ErrNoKey says that a table states no key, so that its rows cannot be quoted.
 var ErrNoKey = problem.New("links.no-key", "it has no declared key")
 
 // State is the state of another repository after a block. It fetches what is read of it.
-type State struct{ tree state.Tree }
+type State struct {
+	tree      state.Tree
+	isPartial bool // it has only the nodes of a proof
+}
 
 // cacheBytes bounds the nodes that a state keeps decoded.
 const cacheBytes = 32 << 20
 
 // StateOf returns the state of a root, whose nodes a repository has.
 func StateOf(objects repo.Source, root object.Hash) State {
-	return State{state.New(state.NewCache(objects, cacheBytes), root)}
+	return State{tree: state.New(state.NewCache(objects, cacheBytes), root)}
 }
 
 // Table returns a table. The error wraps repo.ErrNoTable or ErrNoKey.
@@ -83,13 +86,18 @@ func (s State) Records(ctx context.Context, name string, key []lang.Value, fn fu
 	if err != nil || !ok {
 		return err
 	}
+	return s.recordsIn(ctx, t, *link.RangeBelow(tuple), fn)
+}
 
-	skip, from := len(rowkey.TablePrefix(name)), rowkey.RowFromEncoded(name, tuple)
-	return s.tree.Range(ctx, from, append(slices.Clip(from), 0xff), func(k, data []byte) error {
+// recordsIn calls fn for the rows of a table in a range, in key order.
+func (s State) recordsIn(ctx context.Context, t *relation.Table, keys link.Range, fn func(link.Record) error) error {
+	from, to := keys.StateKeys(t.Name)
+	skip := len(rowkey.TablePrefix(t.Name))
+	return s.tree.Range(ctx, from, to, func(k, data []byte) error {
 		if err := table.CheckRow(data); err != nil {
 			return err
 		}
-		r, err := recordOf(name, t.Schema, k[skip:], data)
+		r, err := recordOf(t.Name, t.Schema, k[skip:], data)
 		if err != nil {
 			return err
 		}
@@ -98,16 +106,38 @@ func (s State) Records(ctx context.Context, name string, key []lang.Value, fn fu
 }
 
 // Row returns the row that a word names, as Keys takes it; nil if there is none. This proves nothing.
-func (s State) Row(ctx context.Context, name, word string) (row link.Record, err error) {
-	keys, err := s.Keys(ctx, name, word)
+func (s State) Row(ctx context.Context, name, word string) (link.Record, error) {
+	_, row, err := s.keyAndRow(ctx, name, word)
+	return row, err
+}
+
+// keyAndRow is like Row, and returns the key too.
+func (s State) keyAndRow(ctx context.Context, name, word string) (key []lang.Value, row link.Record, err error) {
+	t, err := s.Table(ctx, name)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
-	err = s.Records(ctx, name, keys[0], func(r link.Record) error {
+	tuple, err := s.tupleOf(ctx, t, word)
+	if err != nil {
+		return nil, nil, err
+	}
+	if key, err = t.KeyOf(tuple); err != nil {
+		return nil, nil, err
+	}
+	err = s.recordsIn(ctx, t, lightclient.RangeOfKey(tuple), func(r link.Record) error {
 		row = r
 		return nil
 	})
-	return row, err
+	return key, row, err
+}
+
+// tupleOf returns the encoded key that a word names.
+func (s State) tupleOf(ctx context.Context, t *relation.Table, word string) ([]byte, error) {
+	comps, err := keytext.Parse(word, keyTypes(t))
+	if err != nil {
+		return nil, err
+	}
+	return s.storedKey(ctx, t.Name, comps)
 }
 
 // Keys implements Source.
@@ -124,17 +154,8 @@ func (s State) Keys(ctx context.Context, name string, words ...string) (keys [][
 		return keys, err
 	}
 
-	types := make([]value.Type, len(t.Key))
-	for i, column := range t.Key {
-		stated, _ := t.Schema.Column(column)
-		types[i] = stated.Type
-	}
 	for _, word := range words {
-		comps, err := keytext.Parse(word, types)
-		if err != nil {
-			return nil, err
-		}
-		tuple, err := s.storedKey(ctx, name, comps)
+		tuple, err := s.tupleOf(ctx, t, word)
 		if err != nil {
 			return nil, err
 		}
@@ -216,19 +237,34 @@ func (s State) Absence(ctx context.Context, name string) (p link.Contents, err e
 	return p, err
 }
 
-// Neighbours counts the rows that a proof of some rows of a table shows besides, by their tables.
-func (s State) Neighbours(ctx context.Context, name string, keys [][]lang.Value) (map[string]int, error) {
-	tuples, p, err := s.prove(ctx, name, keys)
-	return neighbours(p, name, tuples), err
+// neighbours counts the rows that the proofs of a selection show besides, by their tables.
+func (s State) neighbours(ctx context.Context, name string, rows Selection) (map[string]int, error) {
+	tuples, _, err := s.prove(ctx, name, rows.Keys)
+	if err != nil {
+		return nil, err
+	}
+	schema, _ := rowkey.Schema(name) // which prove has found
+	wanted := [][]byte{schema}
+	for _, tuple := range tuples {
+		wanted = append(wanted, rowkey.RowFromEncoded(name, tuple))
+	}
+	for _, r := range rows.Ranges { // whose other nodes have only its own rows
+		from, to := r.StateKeys(name)
+		wanted = append(wanted, from, to)
+	}
+
+	p, err := s.tree.Prove(ctx, wanted...)
+	return countRows(lightclient.NeighboursIn(p, name, func(tuple []byte) bool {
+		_, isOwn := slices.BinarySearchFunc(tuples, tuple, bytes.Compare)
+		return isOwn || slices.ContainsFunc(rows.Ranges, func(r link.Range) bool { return r.Has(tuple) })
+	})), err
 }
 
-// neighbours counts the rows in a proof by their tables, except for some rows of one table, given as
-// ascending encoded keys.
-func neighbours(p state.Proof, name string, own [][]byte) map[string]int {
+// countRows counts the rows among some state keys, by their tables.
+func countRows(keys [][]byte) map[string]int {
 	counts := map[string]int{}
-	for k := range p.Keys() {
-		kind, table, tuple, err := rowkey.Split(k)
-		if _, isOwn := slices.BinarySearchFunc(own, tuple, bytes.Compare); err == nil && kind == rowkey.KindRow && (!isOwn || table != name) {
+	for _, k := range keys {
+		if kind, table, _, err := rowkey.Split(k); err == nil && kind == rowkey.KindRow {
 			counts[table]++
 		}
 	}

@@ -71,7 +71,7 @@ func OpenVia(ctx context.Context, c *Client, l *link.Link) (Source, error) {
 	if err != nil {
 		return nil, err
 	}
-	s.way = best
+	s.way, s.client, s.trailTo = best, c, l
 
 	// A route that is behind the link is no contradiction: another one may have brought it there.
 	if err = s.descend(ctx, l, c.NowMillis()); err == nil && s.head.Height < l.Height {

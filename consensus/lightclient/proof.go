@@ -1,6 +1,7 @@
 package lightclient
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -22,9 +23,9 @@ const (
 	MaxHeaders    = 1 << 16   // bounds the blocks between a branch's head and the block of the row
 )
 
-// Proof proves the value of a row at a block, or that the row did not exist, or the output of a call in the
-// block. The block is proven by delegates, through the tree that they agreed on, or by the owner of a
-// repository without a network.
+// Proof proves the value of a row at a block, or that the row did not exist, or all rows in a range of keys,
+// or the output of a call in the block. The block is proven by delegates, through the tree that they agreed
+// on, or by the owner of a repository without a network.
 type Proof struct {
 	Finality *Finality // nil if the owner has sealed the block
 	Owner    *Ownership
@@ -37,6 +38,11 @@ type Proof struct {
 	Key       []byte // encoded tuple: see repo/state/key
 	State     state.Proof
 	Call      *CallProof // in place of a row; then Table, Key and State are empty
+	// Selection has a range in place of Key, or a statement that State is proven by.
+	Selection
+	// Trail has the encoded headers below the last of Headers. Only links read them, to see that the block
+	// continues the history which they know.
+	Trail [][]byte
 }
 
 // Ownership proves that the owner of a repository has sealed a block.
@@ -62,9 +68,18 @@ type ProofResult struct {
 	Data       []byte        // row as its table's columns show it, encoded by table; nil if it does not exist
 	Fields     []value.Field // fields of the row, by the names that their columns had at the block
 	Call       *VerifiedCall // by a call, in place of a row; nil for a row
+	Range      *KeyRange     // in place of one row; nil for none
+	Rows       []ProvenRow   // all rows of that range
+	Signers    int           // of the statement that has the rows; 0 if the block's state has them
 	// Final is set if delegates have proven the block, Owner if the owner has.
 	Final *Final
 	Owner object.Identity
+}
+
+// ProvenRow is a row of a proven range.
+type ProvenRow struct {
+	Key  []rowkey.Component
+	Data []byte // as in ProofResult
 }
 
 // Verify verifies p and returns the facts that it proves. The error wraps ErrUnproven.
@@ -114,7 +129,76 @@ func (p *Proof) verify(t Trust) (ProofResult, error) {
 		out.Call, err = p.Call.Verify(last)
 		return out, err
 	}
-	return out, p.verifyRow(&out, last)
+
+	rows, err := p.openRows(&out)
+	if err != nil {
+		return out, err
+	}
+	if p.Range != nil {
+		return out, p.verifyRange(&out, rows, last)
+	}
+	return out, p.verifyRow(&out, rows, last)
+}
+
+// Subject returns what the statement of p is about. p must have a valid last header.
+func (p *Proof) Subject() Subject {
+	raw := p.Headers[len(p.Headers)-1]
+	s := Subject{Block: object.Sum(raw), Table: p.Table, Root: p.State.Root()}
+	if h, err := object.DecodeHeader(raw); err == nil {
+		s.Lineage = h.Lineage
+	}
+	return s
+}
+
+// Signers returns who may sign a statement in p: those who vouch for its block.
+func (p *Proof) Signers() Signers {
+	if f := p.Finality; f != nil {
+		return DelegatesOf(f.Last.Certificate.Delegates, f.Last.Keys)
+	}
+	return OwnerAlone(p.Claim().Owner)
+}
+
+// openRows returns the tree that has the rows: a part of the block's state, or that of a statement.
+func (p *Proof) openRows(out *ProofResult) (state.Tree, error) {
+	if err := rowkey.CheckTable(p.Table); err != nil {
+		return state.Tree{}, err
+	}
+	if p.Statement == nil {
+		return p.State.Open(out.State)
+	}
+
+	err := p.Statement.Verify(p.Subject(), p.Signers())
+	if errors.Is(err, ErrUnsigned) {
+		err = hint.With(err, "ask more delegates to run aergo prove --sign FILE -o FILE")
+	}
+	if err != nil {
+		return state.Tree{}, err
+	}
+	out.Signers = len(p.Statement.Signed)
+	return p.State.Open(p.State.Root())
+}
+
+// verifyRange fills in all rows of p's range.
+func (p *Proof) verifyRange(out *ProofResult, rows state.Tree, last *object.Header) error {
+	schema, err := p.verifySchema(rows, last)
+	if err != nil {
+		return err
+	}
+
+	out.Table, out.Range = p.Table, p.Range
+	from, to := p.Range.StateKeys(p.Table)
+	skip := len(rowkey.TablePrefix(p.Table))
+	return rows.Range(context.Background(), from, to, func(k, data []byte) error {
+		comps, err := rowkey.Decode(k[skip:])
+		if err != nil {
+			return err
+		}
+		if err := table.CheckRow(data); err != nil {
+			return err
+		}
+		out.Rows = append(out.Rows, ProvenRow{Key: comps, Data: schema.Show(data)})
+		return nil
+	})
 }
 
 // checkHead returns an error unless the branch or tag in the tree has a block as its head.
@@ -147,16 +231,9 @@ func (p *Proof) verifyHeaderChain() (*object.Header, error) {
 	return last, nil
 }
 
-// verifyRow verifies the row against the state root and fills it in.
-func (p *Proof) verifyRow(out *ProofResult, last *object.Header) error {
-	if err := rowkey.CheckTable(p.Table); err != nil {
-		return err
-	}
+// verifyRow fills in the row of p's key.
+func (p *Proof) verifyRow(out *ProofResult, rows state.Tree, last *object.Header) error {
 	comps, err := rowkey.Decode(p.Key)
-	if err != nil {
-		return err
-	}
-	rows, err := p.State.Open(out.State)
 	if err != nil {
 		return err
 	}
@@ -250,7 +327,26 @@ func (p *Proof) Claim() Trust {
 
 // Encode returns the canonical encoding of p.
 func (p *Proof) Encode() []byte {
-	b := object.AppendArray(nil, 8)
+	if p.Selection.IsZero() && len(p.Trail) == 0 {
+		return p.appendElements(object.AppendArray(nil, basicElements))
+	}
+
+	b := p.Selection.Append(p.appendElements(object.AppendArray(nil, allElements)))
+	b = object.AppendArray(b, len(p.Trail))
+	for _, raw := range p.Trail {
+		b = object.AppendBytes(b, raw)
+	}
+	return b
+}
+
+// The lengths of an encoded proof: without and with a selection and a trail.
+const (
+	basicElements = 8
+	allElements   = 11
+)
+
+// appendElements appends the elements that every proof has.
+func (p *Proof) appendElements(b []byte) []byte {
 	b = object.AppendText(b, proofMark)
 	if p.Finality != nil {
 		b = object.AppendBytes(b, p.Finality.Encode())
@@ -278,4 +374,23 @@ func (p *Proof) Encode() []byte {
 		return object.AppendBytes(b, p.Call.Encode())
 	}
 	return object.AppendBytes(b, p.State.Append(nil))
+}
+
+// Neighbours returns the state keys of everything that p shows besides its own rows and their schema.
+func (p *Proof) Neighbours() [][]byte {
+	return NeighboursIn(p.State, p.Table, func(tuple []byte) bool {
+		return p.Range != nil && p.Range.Has(tuple) || bytes.Equal(tuple, p.Key)
+	})
+}
+
+// NeighboursIn returns the ascending state keys in the leaves of a proof, except for a table's schema and the
+// rows of that table for whose encoded keys isOwn returns true.
+func NeighboursIn(p state.Proof, table string, isOwn func(tuple []byte) bool) (keys [][]byte) {
+	for k := range p.Keys() {
+		kind, name, tuple, err := rowkey.Split(k)
+		if err != nil || name != table || kind == rowkey.KindRow && !isOwn(tuple) {
+			keys = append(keys, k)
+		}
+	}
+	return keys
 }

@@ -129,7 +129,10 @@ func DecodeProof(data []byte) (*Proof, error) {
 		return nil, fmt.Errorf("%w: proof of %d bytes", object.ErrMalformed, len(data))
 	}
 	r := object.NewReader(data)
-	r.ArrayOf(8)
+	elements := r.Array(allElements)
+	if r.Err() == nil && elements != basicElements && elements != allElements {
+		r.Fail("it has %d elements", elements)
+	}
 	if mark := r.Text(len(proofMark)); r.Err() == nil && mark != proofMark {
 		r.Fail("it begins with %q", mark)
 	}
@@ -169,8 +172,27 @@ func DecodeProof(data []byte) (*Proof, error) {
 	} else {
 		p.State = readNested(r, state.MaxProofBytes, state.DecodeProof)
 	}
+	if elements == allElements {
+		p.readAdditions(r)
+	}
 	if err := r.End(); err != nil {
 		return nil, fmt.Errorf("proof: %w", err)
 	}
 	return p, nil
+}
+
+// readAdditions reads the selection and the trail, of which there is at least one.
+func (p *Proof) readAdditions(r *object.Reader) {
+	if len(p.Key) == 0 {
+		p.Selection = ReadSelection(r)
+	} else {
+		p.Selection = ReadSelection(r, p.Key)
+	}
+	for range r.Array(MaxHeaders) {
+		p.Trail = append(p.Trail, r.Bytes(object.MaxSizeBytes))
+	}
+
+	if p.Selection.IsZero() && len(p.Trail) == 0 || p.Call != nil && !p.Selection.IsZero() {
+		r.Fail("its last elements are empty, or select rows of a call")
+	}
 }

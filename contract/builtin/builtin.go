@@ -23,9 +23,18 @@ type Part struct {
 	Guard     Guard // of the contract; one part at most has one
 }
 
-// Guard may refuse a function of another contract that asks for the row of a key, which exists or not, in a
-// table that has a dot in its name, and that Function.Defines has made or might. It changes nothing.
-type Guard func(in lang.Ledger, t *lang.Table, key []lang.Value, exists bool) error
+// Guard may refuse a function of another contract, or a rule, that reads a table which has a dot in its name,
+// and which Function.Defines has made or might. It changes nothing.
+type Guard func(in Host, r Read) error
+
+// Read is the lookup of one row, or the beginning of a search. Each row that a search finds is a Read, too.
+type Read struct {
+	Table *lang.Table
+	// From is the encoded key of the row. A search finds only keys from From on and below To.
+	From, To []byte
+	Key      []lang.Value // of the row; nil for a search
+	Exists   bool         // the table has the row
+}
 
 // Function is a function of a contract. New gives it its digest.
 type Function struct {

@@ -1,11 +1,25 @@
 package builtin
 
-import "aergo/contract/lang"
+import (
+	"aergo/contract/lang"
+	"aergo/repo/editions"
+)
 
 // Host is a ledger, with what it lets only the functions of this package do.
 type Host interface {
 	lang.Ledger
 
+	// Rules returns those of the block's edition.
+	Rules() editions.Rules
+	// Tuple returns the encoding of a key of a table, or of its first values. It refuses if no row can have
+	// them.
+	Tuple(t *lang.Table, key []lang.Value) ([]byte, error)
+	// RowsBetween calls fn in order for the rows whose encoded keys are at least from and below to, until it
+	// returns false.
+	RowsBetween(t *lang.Table, from, to []byte, fn func(lang.Row) (more bool, err error)) error
+	// SourceRow returns a row as the source of the merge has it that has brought the transaction. It is nil
+	// if there is no such row or merge.
+	SourceRow(t *lang.Table, key []lang.Value) (lang.Row, error)
 	// CallAs is Call in the name of somebody else, which is what the called function has as its caller.
 	CallAs(caller, contract, function string, args []lang.Value, limit int) (answer lang.Value, steps int, err error)
 	// Administers reports whether the author of the transaction is an administrator, and has made this call

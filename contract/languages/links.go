@@ -15,21 +15,22 @@ import (
 // linksContract returns the contract by which ledgers rely on each other, with all its kinds of link and all
 // its parts.
 func linksContract(name string, rules editions.Rules) *builtin.Contract {
-	ledger := link.Ledger{RefusesParts: !rules.SchemaCells}
+	ledger := link.Ledger{RefusesParts: !rules.SchemaCells, Rules: rules}
 	kinds := link.Kinds{}
 	kinds[link.Aergo] = ledger
 	kinds[via.Name] = via.Kind{Kinds: kinds, Ledger: ledger}
-	kinds[witness.DatabaseKind] = witness.Database{}
+	kinds[witness.DatabaseKind] = witness.Database{TakesRanges: rules.CompleteQuotes}
 	kinds[bitcoin.Name] = bitcoin.Kind{TakesUnspent: rules.WitnessedChains}
 	if rules.WitnessedChains {
 		kinds[ethereum.Name] = ethereum.Kind{}
 	}
 
-	return builtin.New(name, link.Comment,
-		kinds.Part(),
-		handover.Part(kinds),
-		message.Part(kinds),
-		witness.Part(),
-		bitcoin.Part(),
-	)
+	parts := []builtin.Part{kinds.Part(), handover.Part(kinds), message.Part(kinds), witness.Part(), bitcoin.Part()}
+	if rules.CompleteQuotes {
+		parts = append(parts, link.RangesPart())
+	}
+	if rules.ContinuousHeads {
+		parts = append(parts, link.ChainPart())
+	}
+	return builtin.New(name, link.Comment, parts...)
 }

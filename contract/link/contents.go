@@ -27,13 +27,15 @@ const (
 	MaxFields = 1 << 10
 )
 
-// Contents proves what a block of an aergo ledger holds, to somebody who believes the block: rows, or the
-// result and events of a call, or nothing. All kinds of links to such ledgers share it.
+// Contents proves what a block of an aergo ledger holds, to somebody who believes the block: rows, all rows
+// of a range, the result and events of a call, or nothing. All kinds of links to such ledgers share it.
 type Contents struct {
 	Table string
 	Keys  [][]byte    // encoded tuples, ascending
 	State state.Proof // of the table's schema, and of the rows
 	Call  *lightclient.CallProof
+	// Selection has a range in place of Keys, or a statement whose tree State is of.
+	lightclient.Selection
 
 	// The encoding repeats the schema, so that the table is known without the work of opening the state.
 	schema []byte
@@ -43,7 +45,15 @@ type Contents struct {
 
 // Append appends the encoding of p.
 func (p *Contents) Append(b []byte) []byte {
-	b = object.AppendArray(object.AppendText(object.AppendArray(b, 4), p.Table), len(p.Keys))
+	if p.Selection.IsZero() {
+		return p.appendElements(object.AppendArray(b, 4))
+	}
+	return p.Selection.Append(p.appendElements(object.AppendArray(b, 6)))
+}
+
+// appendElements appends the elements that all contents have.
+func (p *Contents) appendElements(b []byte) []byte {
+	b = object.AppendArray(object.AppendText(b, p.Table), len(p.Keys))
 	for _, k := range p.Keys {
 		b = object.AppendBytes(b, k)
 	}
@@ -63,7 +73,10 @@ func (p *Contents) Append(b []byte) []byte {
 
 // ReadContents reads what Append has written.
 func ReadContents(r *object.Reader) (p Contents) {
-	r.ArrayOf(4)
+	elements := r.Array(6)
+	if elements != 4 && elements != 6 {
+		r.Fail("the contents have %d elements", elements)
+	}
 	p.Table = r.Text(rowkey.MaxTableBytes)
 	for range r.Array(MaxRows) {
 		k := r.Bytes(rowkey.MaxTupleBytes)
@@ -86,6 +99,12 @@ func ReadContents(r *object.Reader) (p Contents) {
 	if err != nil {
 		r.Fail("%v", err)
 	}
+
+	if elements == 6 {
+		if p.Selection = lightclient.ReadSelection(r, p.Keys...); p.Selection.IsZero() || p.Table == "" {
+			r.Fail("it selects no rows")
+		}
+	}
 	return p
 }
 
@@ -94,7 +113,8 @@ func BlockOf(id object.Hash, h *object.Header) Block {
 	return Block{Height: h.Height, ID: id, TimeMillis: h.TimeMillis, State: h.State}
 }
 
-// Open returns what p shows of the block of a header that has an id, or refuses.
+// Open returns what p shows of the block of a header that has an id, or refuses. It believes a
+// statement: see Proof.CheckStatement.
 func (p *Contents) Open(id object.Hash, h *object.Header) (f *Facts, err error) {
 	f = &Facts{Block: BlockOf(id, h)}
 	if p.Call != nil {
@@ -102,6 +122,7 @@ func (p *Contents) Open(id object.Hash, h *object.Header) (f *Facts, err error) 
 			return nil, lang.Refuse("block %d does not have that call", h.Height)
 		}
 		f.Table = eventsTable()
+		f.Range = RangeBelow(rowkey.Append(nil, rowkey.Text(transactionOf(f.Call))))
 		f.Rows, err = eventRows(f.Call)
 		return f, err
 	}
@@ -109,7 +130,11 @@ func (p *Contents) Open(id object.Hash, h *object.Header) (f *Facts, err error) 
 		return f, nil
 	}
 
-	rows, schema, err := p.open(h.State)
+	root := h.State
+	if p.Statement != nil {
+		root = p.State.Root()
+	}
+	rows, schema, err := p.open(root)
 	if err != nil || p.isRead && !bytes.Equal(schema, p.schema) {
 		return nil, errUnproven()
 	}
@@ -121,12 +146,17 @@ func (p *Contents) Open(id object.Hash, h *object.Header) (f *Facts, err error) 
 		f.Table = &lang.Table{Name: p.Table}
 		return f, nil
 	}
-	if len(p.Keys)*len(there.Columns) > MaxCells {
+	tuples, err := p.tuples(rows)
+	if err != nil {
+		return nil, err
+	}
+	if len(tuples)*len(there.Columns) > MaxCells {
 		return nil, lang.Refuse("a proof covers at most %d cells", MaxCells)
 	}
 
 	f.Table, f.IsBuiltIn = quotedColumns(there), isBuiltIn(there, h)
-	for _, tuple := range p.Keys {
+	f.Range = p.Range
+	for _, tuple := range tuples {
 		row, err := rowOf(rows, there, tuple)
 		if err != nil {
 			return nil, err
@@ -134,6 +164,27 @@ func (p *Contents) Open(id object.Hash, h *object.Header) (f *Facts, err error) 
 		f.Rows = append(f.Rows, row)
 	}
 	return f, nil
+}
+
+// tuples returns the encoded keys that p is about: its own, or those of all rows in its range.
+func (p *Contents) tuples(rows state.Tree) (tuples [][]byte, err error) {
+	if p.Range == nil {
+		return p.Keys, nil
+	}
+
+	tooMany := lang.Refuse("a proof covers at most %d rows", MaxRows)
+	from, to := p.Range.StateKeys(p.Table)
+	skip := len(rowkey.TablePrefix(p.Table))
+	err = rows.Range(context.Background(), from, to, func(k, _ []byte) error {
+		if tuples = append(tuples, bytes.Clone(k[skip:])); len(tuples) > MaxRows {
+			return tooMany
+		}
+		return nil
+	})
+	if err != nil && !errors.Is(err, tooMany) {
+		err = errUnproven()
+	}
+	return tuples, err
 }
 
 // Edition is the first edition of the rules that has the contract.

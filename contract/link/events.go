@@ -15,9 +15,13 @@ func eventsTable() *lang.Table {
 	)}
 }
 
+func transactionOf(call *lightclient.VerifiedCall) string {
+	return call.Batch.String() + "." + Number(call.Index).Plain()
+}
+
 // eventRows returns the result and events of a call as rows.
 func eventRows(call *lightclient.VerifiedCall) (rows []Row, err error) {
-	tx := lang.OfText(call.Batch.String() + "." + Number(call.Index).Plain())
+	tx := lang.OfText(transactionOf(call))
 	add := func(contract, event string, encoded ...[]byte) error {
 		values := make([]lang.Value, len(encoded))
 		for i, enc := range encoded {

@@ -21,7 +21,7 @@ func (k Kinds) Part() builtin.Part {
 
 	return builtin.Part{
 		Tables: []*lang.Table{linksTable(), quotesTable(), tablesTable(), freezesTable(), keepers},
-		Guard:  guardQuotedRow,
+		Guard:  guardQuotes,
 		Functions: []builtin.Function{
 			Function("add", "Adds a link, and sets whom to trust for the other ledger. Times are in milliseconds.", k.add,
 				append([]string{"link text", "kind text", "address text", "lineage text", "branch text", "trust text"}, policy...)...),
@@ -189,7 +189,7 @@ func (k Kinds) follow(c *builtin.Call) error {
 	if f.Contradiction != "" {
 		return Freeze(c, l, f.Contradiction, proof)
 	}
-	return advanceLink(c, l, f.Block)
+	return advanceLink(c, l, f)
 }
 
 func freeze(c *builtin.Call) error {
@@ -220,6 +220,9 @@ func (k Kinds) resume(c *builtin.Call) error {
 	l.Frozen = ""
 	if height < l.Height {
 		l.Block = Block{Height: height} // whose id the next proof need not agree with
+		if err := forgetChain(c, l.Name); err != nil {
+			return err
+		}
 	}
 	if c.Args[2].Kind() != lang.Null {
 		l.Trust = c.Args[2].Text()
@@ -242,6 +245,9 @@ func remove(c *builtin.Call) error {
 		return cmp.Or(err, lang.Refuse("tables of link %s are still quoted and must be forgotten first", l.Name))
 	}
 	if err := recordFreeze(c, l, "it was removed", nil); err != nil {
+		return err
+	}
+	if err := forgetChain(c, l.Name); err != nil {
 		return err
 	}
 	return Delete(c, Table, Text(l.Name))

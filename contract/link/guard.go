@@ -4,12 +4,16 @@ import (
 	"slices"
 	"strings"
 
+	"aergo/consensus/lightclient"
+	"aergo/contract/builtin"
 	"aergo/contract/lang"
 )
 
-// Why a call may not read a row of a quoted table. The words go on with ": LINK.TABLE/KEY".
+// Why a call may not read a quoted table. The words go on with ": LINK.TABLE/KEY", or for a search with
+// ": LINK.TABLE".
 const (
 	NotQuoted    = "not quoted"
+	Incomplete   = "not quoted completely"
 	TooOld       = "quoted too long ago"
 	Dropped      = "quoted from a dropped block"
 	OtherColumns = "quoted with other columns"
@@ -31,11 +35,11 @@ func (q *Quote) Flaw(l *Link, columns string, now func() uint64) string {
 	return ""
 }
 
-// guardQuotedRow refuses a function that reads a row of a quoted table which it cannot rely on. So that it
-// finds no row means that the other ledger has none, and not that nobody has asked. A table that somebody has
-// made by hand under such a name has no quotes, so none of its rows passes.
-func guardQuotedRow(in lang.Ledger, t *lang.Table, key []lang.Value, exists bool) error {
-	name, table, _ := strings.Cut(t.Name, ".")
+// guardQuotes refuses a read of a quoted table that cannot be relied on. So a function that finds no row
+// knows that the other ledger has none, and not just that nobody has asked. A table that somebody has made by
+// hand under such a name has no quotes, so none of its rows passes.
+func guardQuotes(in builtin.Host, read builtin.Read) error {
+	name, table, _ := strings.Cut(read.Table.Name, ".")
 	linked, err := Read(in, Table, lang.OfText(name))
 	if linked == nil { // so it is an ordinary table
 		return err
@@ -44,38 +48,69 @@ func guardQuotedRow(in lang.Ledger, t *lang.Table, key []lang.Value, exists bool
 	if l.Frozen != "" {
 		return errFrozen(l)
 	}
-	r, err := Read(in, QuotesTable, Text(name), Text(table), KeyOf(key))
-	if err != nil {
-		return err
+	flawOf := func(q *Quote) string {
+		return q.Flaw(l, columnsDigest(read.Table), func() uint64 { _, now := in.Block(); return asCount(now) })
 	}
 
+	if read.Key == nil {
+		flaw, err := rangeFlaw(in, name, table, Range{From: read.From, To: read.To}, flawOf)
+		if err != nil || flaw == "" {
+			return err
+		}
+		return lang.Refuse("%s: %s", flaw, read.Table.Name)
+	}
+
+	flaw, err := rowFlaw(in, name, table, read, flawOf)
+	if err != nil || flaw == "" {
+		return err
+	}
+	return lang.Refuse("%s: %s/%s", flaw, read.Table.Name, KeyOf(read.Key).Plain())
+}
+
+// rowFlaw says why a call may not rely on a row or its absence, and nothing if it may.
+func rowFlaw(in builtin.Host, name, table string, read builtin.Read, flawOf func(*Quote) string) (string, error) {
+	r, err := Read(in, QuotesTable, Text(name), Text(table), KeyOf(read.Key))
+	if err != nil {
+		return "", err
+	}
 	q, flaw := QuoteOf(r), NotQuoted
 	if r != nil {
-		flaw = q.Flaw(l, columnsDigest(t), func() uint64 { _, now := in.Block(); return asCount(now) })
+		flaw = flawOf(&q)
 	}
-	if flaw == "" && exists && !q.Present {
+	if flaw == "" && read.Exists && !q.Present {
 		flaw = Gone
 	}
-	if flaw == "" {
-		return nil
+	if flaw == "" || read.Exists && (flaw != TooOld || !q.Present) || !in.Rules().CompleteQuotes {
+		return flaw, nil
 	}
-	return lang.Refuse("%s: %s/%s", flaw, t.Name, KeyOf(key).Plain())
+
+	// A range proves the absence of all keys that it lacks, and its rows are as recent as it is.
+	ofRange, err := rangeFlaw(in, name, table, lightclient.RangeOfKey(read.From), flawOf)
+	if ofRange == Incomplete {
+		return flaw, err
+	}
+	return ofRange, err
 }
 
 // Need is a quote that a call lacks.
 type Need struct {
 	Link, Table string
-	Keys        []string // as the command line takes them; none if the table itself is lacking
+	Keys        []string // as the command line takes them; none for a search, or if the table itself is lacking
+	IsSearch    bool
 }
 
 // NeedOf returns the quote whose absence caused a refusal, given the refusal's text, and reports whether
 // there is one.
 func NeedOf(words string) (n Need, ok bool) {
 	_, table, ok := strings.Cut(words, ": there is no table ")
-	for _, flaw := range []string{NotQuoted, TooOld, Dropped, OtherColumns} {
-		if _, row, found := strings.Cut(words, ": "+flaw+": "); found && !ok {
-			n.Keys = []string{""}
-			table, n.Keys[0], ok = strings.Cut(row, "/")
+	for _, flaw := range []string{NotQuoted, Incomplete, TooOld, Dropped, OtherColumns} {
+		_, row, found := strings.Cut(words, ": "+flaw+": ")
+		if !found || ok {
+			continue
+		}
+		name, key, hasKey := strings.Cut(row, "/")
+		if table, ok, n.IsSearch = name, true, !hasKey; hasKey {
+			n.Keys = []string{key}
 		}
 	}
 
@@ -91,6 +126,10 @@ const NotApproved = "carries no messages until an administrator approves it"
 func Hint(words string) string {
 	if strings.Contains(words, " "+IsFrozen+": ") {
 		return "an administrator can resume it with aergo link resume"
+	}
+	if _, at, ok := strings.Cut(words, " "+NotContinuous+" link "); ok {
+		height := at[strings.LastIndex(at, " ")+1:]
+		return "get a new proof of the other ledger's head, made with aergo prove --since " + height
 	}
 	if strings.HasSuffix(words, NotApproved) {
 		return "an administrator can approve it with aergo relay --link NAME --by-hand, or --always"
@@ -109,9 +148,11 @@ func Hint(words string) string {
 			typed[i] = "'" + strings.ReplaceAll(word, "'", `'\''`) + "'"
 		}
 	}
-	if len(n.Keys) == 0 {
+	switch {
+	case n.IsSearch:
+	case len(n.Keys) == 0:
 		typed = append(typed, "--no-rows")
-	} else if strings.HasPrefix(n.Keys[0], "-") {
+	case strings.HasPrefix(n.Keys[0], "-"):
 		typed = slices.Insert(typed, 2, "--")
 	}
 	return "run aergo quote " + strings.Join(typed, " ") + " to fetch it, or aergo call --quote to fetch everything that the call needs"

@@ -177,7 +177,7 @@ func TestFollowingAContradictionFreezesTheLink(t *testing.T) {
 func TestContractsCannotReadUnreliableQuotes(t *testing.T) {
 	read := func(f *fixture) error {
 		orders, _ := f.Table("acme.orders")
-		return f.contract.GuardOf(orders.Name)(f.Ledger, orders, []lang.Value{lang.OfText("7")}, true)
+		return f.contract.GuardOf(orders.Name)(f.Ledger, builtin.Read{Table: orders, Key: []lang.Value{lang.OfText("7")}, Exists: true})
 	}
 	check := contracttest.Refusals(t, newFixture, read)
 	check("frozen link", link.IsFrozen, (*fixture).freeze)

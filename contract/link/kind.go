@@ -31,6 +31,10 @@ type Facts struct {
 	Table *lang.Table
 	Rows  []Row                     // of that table
 	Call  *lightclient.VerifiedCall // what a call has answered and emitted in the block; nil for none
+	// Range is set if Rows are all rows of the table with such keys.
+	Range *Range
+	// Chain has the blocks before and after this one, if the kind shows them and the edition checks them.
+	Chain *Chain
 	// IsBuiltIn says that the table is one of this contract in the other ledger, so that nobody has written
 	// it by hand.
 	IsBuiltIn bool
@@ -77,7 +81,7 @@ func (k Kinds) Verify(c *builtin.Call, name string, proof []byte) (*Link, *Facts
 	if f.Contradiction != "" {
 		return nil, nil, lang.Refuse("the proof contradicts link %s: %s", name, f.Contradiction)
 	}
-	return l, f, advanceLink(c, l, f.Block)
+	return l, f, advanceLink(c, l, f)
 }
 
 // check returns what a proof shows by the kind and the policy of a link.
@@ -100,9 +104,11 @@ func (k Kinds) check(c *builtin.Call, l *Link, proof []byte) (*Facts, error) {
 	case !isFollowed && l.DelayMillis > 0 && f.TimeMillis+l.DelayMillis > asCount(c.SignedAt()):
 		return nil, lang.Refuse("block %d of %s is not yet %d ms old", f.Height, l.Name, l.DelayMillis)
 	case f.Contradiction == "" && f.Height == l.Height && !l.ID.IsZero() && f.ID != l.ID:
-		f.Contradiction = "it has two blocks at height " + Number(f.Height).Plain() + ", " + l.ID.Short() + " and " + f.ID.Short()
+		f.Contradiction = twoBlocks(f.Height, l.ID, f.ID)
+	case f.Contradiction == "" && f.Chain != nil:
+		f.Contradiction, err = checkContinuity(c, l, f)
 	}
-	return f, nil
+	return f, err
 }
 
 // IsFrozen is part of the words about a link that is frozen.
@@ -110,11 +116,18 @@ const IsFrozen = "is frozen"
 
 func errFrozen(l *Link) error { return lang.Refuse("link %s %s: %s", l.Name, IsFrozen, l.Frozen) }
 
-// advanceLink stores a link, at a block if that is later than its own.
-func advanceLink(c *builtin.Call, l *Link, to Block) error {
-	if to.Height > l.Height || to.Height == l.Height && l.ID.IsZero() {
-		l.Block, l.FollowedMillis = to, asCount(c.SignedAt())
+// advanceLink stores a link, at the block of some facts if that is later than its own.
+func advanceLink(c *builtin.Call, l *Link, to *Facts) error {
+	if to.Height < l.Height || to.Height == l.Height && !l.ID.IsZero() {
+		return Put(c, l)
 	}
+
+	if to.Chain != nil {
+		if err := rememberChain(c, l, to); err != nil {
+			return err
+		}
+	}
+	l.Block, l.FollowedMillis = to.Block, asCount(c.SignedAt())
 	return Put(c, l)
 }
 

@@ -10,6 +10,7 @@ import (
 	"aergo/consensus/lightclient"
 	"aergo/contract/builtin"
 	"aergo/contract/lang"
+	"aergo/repo/editions"
 	"aergo/repo/key"
 	"aergo/repo/object"
 )
@@ -22,12 +23,19 @@ type Ledger struct {
 	// RefusesParts is set for blocks of edition 2. Their rules cannot read the fields that edition 3 has
 	// added to schemas (see table.Part), so a proof of a table that has any proves nothing to them.
 	RefusesParts bool
+	// Rules says which of the later forms of proof the block takes.
+	Rules editions.Rules
 }
 
 // DecodeProof is like the function DecodeProof, but the result opens by the rules of k.
 func (k Ledger) DecodeProof(data []byte) (*Proof, error) {
 	p, err := DecodeProof(data)
 	p.kind = k
+	isTooNew := len(p.Trail) > 0 && !k.Rules.ContinuousHeads || p.Range != nil && !k.Rules.CompleteQuotes ||
+		p.Statement != nil && !k.Rules.SignedRows
+	if err == nil && isTooNew {
+		err = fmt.Errorf("%w: the proof needs a later edition", object.ErrMalformed)
+	}
 	return p, err
 }
 
@@ -101,7 +109,7 @@ func (k Ledger) Check(c *builtin.Call, l *Link, proof []byte) (*Facts, error) {
 	if err != nil || len(p.Headers) == 0 {
 		return nil, lang.Refuse("this is not a proof for link %s", l.Name)
 	}
-	top, last, err := Descend(p.Headers, l.Lineage)
+	top, last, chain, err := p.Descend(l.Lineage)
 	if err != nil {
 		return nil, err
 	}
@@ -112,12 +120,41 @@ func (k Ledger) Check(c *builtin.Call, l *Link, proof []byte) (*Facts, error) {
 	if err != nil {
 		return nil, err
 	}
+	if err := p.CheckStatement(c, l, b.ID); err != nil {
+		return nil, err
+	}
 	f, err := p.Open(b.ID, last)
 	if err != nil {
 		return nil, err
 	}
+	f.Chain = chain
 	f.Contradiction = cmp.Or(contradiction, l.ConflictWith(b))
 	return f, nil
+}
+
+// CheckStatement refuses a proof of a block whose rows come as a statement, unless the owner whom a link
+// trusts has signed that, or a quorum of its delegates.
+func (p *Proof) CheckStatement(c *builtin.Call, l *Link, block object.Hash) error {
+	if p.Statement == nil {
+		return nil
+	}
+	if err := c.Pay(StepsSignature * len(p.Statement.Signed)); err != nil {
+		return err
+	}
+	t, err := ParseTrust(l.Trust)
+	if err != nil {
+		return err
+	}
+
+	signers := lightclient.OwnerAlone(t.Key)
+	if t.Key.IsZero() && p.Finality != nil {
+		signers = lightclient.DelegatesOf(t.Delegates, p.Finality.Last.Keys)
+	}
+	subject := lightclient.Subject{Lineage: l.Lineage, Block: block, Table: p.Table, Root: p.State.Root()}
+	if p.Statement.Verify(subject, signers) != nil {
+		return lang.Refuse("the rows are not signed by the owner, or a quorum of the delegates, that link %s trusts", l.Name)
+	}
+	return nil
 }
 
 // checkVoucher refuses unless whom a link trusts vouches for the first header of a proof, which leads down to
@@ -138,21 +175,6 @@ func checkVoucher(c *builtin.Call, l *Link, p *Proof, top *object.Header, b Bloc
 		return "", t.checkOwner(c, l, p, top)
 	}
 	return t.checkDelegates(c, l, p)
-}
-
-// Descend returns the first and the last of encoded headers of a lineage, and refuses unless each is the
-// parent of the one before. There is at least one.
-func Descend(headers [][]byte, lineage object.Hash) (top, last *object.Header, err error) {
-	for _, raw := range headers {
-		h, err := object.DecodeHeader(raw)
-		if err != nil || h.Lineage != lineage || last != nil && object.Sum(raw) != last.Parent {
-			return nil, nil, lang.Refuse("the headers of the proof do not form a chain of lineage %s", lineage.Short())
-		}
-		if last = h; top == nil {
-			top = h
-		}
-	}
-	return top, last, nil
 }
 
 // ConflictWith says why b and another block of an aergo ledger cannot be of one chain, in which times rise

@@ -23,12 +23,14 @@ type Proof struct {
 	Seal      key.Signature                // of the first header, if the owner vouches
 	// Headers are encoded, from the block that is vouched for down to the one that the proof is about.
 	Headers [][]byte
+	// Trail continues Headers, down to a header that names the link's block.
+	Trail [][]byte
 	Contents
 }
 
 // Encode returns the canonical encoding of p.
 func (p *Proof) Encode() []byte {
-	b := object.AppendText(object.AppendArray(nil, 4), proofMark)
+	b := object.AppendText(object.AppendArray(nil, 4+min(len(p.Trail), 1)), proofMark)
 	if p.Finality == nil {
 		b = object.AppendBytes(b, p.Seal[:])
 	} else {
@@ -36,18 +38,33 @@ func (p *Proof) Encode() []byte {
 		b = p.Then.Append(object.AppendBytes(b, p.Inclusion.Encode()))
 	}
 
-	b = object.AppendArray(b, len(p.Headers))
-	for _, raw := range p.Headers {
+	b = p.Contents.Append(appendHeaders(b, p.Headers))
+	if len(p.Trail) == 0 {
+		return b
+	}
+	return appendHeaders(b, p.Trail)
+}
+
+func appendHeaders(b []byte, headers [][]byte) []byte {
+	b = object.AppendArray(b, len(headers))
+	for _, raw := range headers {
 		b = object.AppendBytes(b, raw)
 	}
-	return p.Contents.Append(b)
+	return b
+}
+
+func readHeaders(r *object.Reader) (headers [][]byte) {
+	for range r.Array(lightclient.MaxHeaders) {
+		headers = append(headers, r.Bytes(MaxProofBytes))
+	}
+	return headers
 }
 
 // DecodeProof decodes a proof without checking it. It keeps data. The error wraps object.ErrMalformed.
 func DecodeProof(data []byte) (*Proof, error) {
 	r, p := object.NewReader(data), &Proof{}
-	r.ArrayOf(4)
-	if r.Text(len(proofMark)) != proofMark {
+	elements := r.Array(5)
+	if elements < 4 || r.Text(len(proofMark)) != proofMark {
 		r.Fail("it is not a proof for a link")
 	}
 
@@ -56,10 +73,13 @@ func DecodeProof(data []byte) (*Proof, error) {
 	} else if copy(p.Seal[:], r.Bytes(len(p.Seal))) != len(p.Seal) {
 		r.Fail("the seal is too short")
 	}
-	for range r.Array(lightclient.MaxHeaders) {
-		p.Headers = append(p.Headers, r.Bytes(MaxProofBytes))
-	}
+	p.Headers = readHeaders(r)
 	p.Contents = ReadContents(r)
+	if elements == 5 {
+		if p.Trail = readHeaders(r); len(p.Trail) == 0 {
+			r.Fail("the trail is empty")
+		}
+	}
 	return p, r.End()
 }
 

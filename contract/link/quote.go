@@ -106,7 +106,10 @@ func (k Kinds) quote(c *builtin.Call) error {
 	if err := recordColumns(c, q); err != nil {
 		return err
 	}
-	return quoteRows(c, t, q, f.Rows)
+	if err := quoteRows(c, l, t, q, f.Rows); err != nil || f.Range == nil || !c.Rules().CompleteQuotes {
+		return err
+	}
+	return quoteRange(c, l, t, QuotedRange{Quote: q, Range: *f.Range})
 }
 
 // TablesTable has a row for each quoted table, which says from which height its columns are.
@@ -128,12 +131,21 @@ func recordColumns(c *builtin.Call, q Quote) error {
 	case was.Number("height") > q.Height:
 		return lang.Refuse("the columns of %s.%s have changed since block %d", q.Link, q.Table, q.Height)
 	}
+
+	// Even if the old columns come back, rows of other columns may lie in a range by then.
+	err = changeRanges(c, q.Link, func(r *QuotedRange) bool {
+		r.Columns = ""
+		return r.Table == q.Table
+	})
+	if err != nil {
+		return err
+	}
 	return Write(c, TablesTable, Text(q.Link), Text(q.Table), Text(q.Columns), Number(q.Height))
 }
 
 // quoteRows puts rows into a table, and takes those out that are gone, unless they were already quoted from a
 // later block.
-func quoteRows(c *builtin.Call, t *lang.Table, from Quote, rows []Row) error {
+func quoteRows(c *builtin.Call, l *Link, t *lang.Table, from Quote, rows []Row) error {
 	var gone [][]lang.Value
 	for _, row := range rows {
 		q := from
@@ -147,6 +159,13 @@ func quoteRows(c *builtin.Call, t *lang.Table, from Quote, rows []Row) error {
 				continue
 			}
 			q.QuotedMillis = max(q.QuotedMillis, was.QuotedMillis)
+		}
+		isLater, err := isInLaterRange(c, l, t, &q, row.Key)
+		if err != nil {
+			return err
+		}
+		if isLater {
+			continue
 		}
 
 		if err := q.write(c); err != nil {
@@ -188,19 +207,27 @@ func deleteUnreferenced(c *builtin.Call, table string, keys [][]lang.Value) erro
 	return deleteUnreferenced(c, table, keys[len(keys)/2:])
 }
 
-// dropQuotesAbove marks the quotes of a link that are from above a height.
+// dropQuotesAbove marks the quotes of a link that are from above a height, and the ranges of their tables.
 func dropQuotesAbove(c *builtin.Call, name string, height uint64) error {
 	quotes, err := readLinkRows(c, QuotesTable, name)
 	if err != nil {
 		return err
 	}
+	hasDropped := map[string]bool{}
 	for _, r := range quotes {
 		if q := QuoteOf(r); q.Height > height && !q.Dropped {
-			q.Dropped = true
+			q.Dropped, hasDropped[q.Table] = true, true
 			if err := q.write(c); err != nil {
 				return err
 			}
 		}
+	}
+	err = changeRanges(c, name, func(r *QuotedRange) bool {
+		r.Dropped = r.Height > height || hasDropped[r.Table]
+		return r.Dropped
+	})
+	if err != nil {
+		return err
 	}
 
 	tables, err := readLinkRows(c, TablesTable, name)
@@ -239,6 +266,11 @@ func forget(c *builtin.Call) error {
 	}
 	if err := DeleteAll(c, QuotesTable, c.Args...); err != nil {
 		return err
+	}
+	if c.Rules().CompleteQuotes {
+		if err := DeleteAll(c, RangesTable, c.Args...); err != nil {
+			return err
+		}
 	}
 	return Delete(c, TablesTable, c.Args...)
 }

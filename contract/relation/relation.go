@@ -6,6 +6,7 @@
 package relation
 
 import (
+	"bytes"
 	"math/big"
 	"slices"
 
@@ -87,6 +88,45 @@ func (t *Table) Tuple(values []lang.Value) ([]byte, bool, error) {
 		return nil, false, &lang.Refusal{Words: err.Error()}
 	}
 	return tuple, true, nil
+}
+
+// Bounds returns encoded keys between which a search finds all its rows: from inclusive, to exclusive. prefix
+// is the encoding of the search's key. Conditions on the next column of the key narrow the bounds, if that is
+// of integers or texts, whose encodings sort as their values do.
+func (t *Table) Bounds(prefix []byte, s lang.Search) (from, to []byte) {
+	from, to = prefix, append(slices.Clip(prefix), 0xff)
+	for _, c := range s.Where {
+		typ := t.types[c.Column]
+		isOrdered := typ == value.TypeInteger && c.Value.Kind() == lang.Number || typ == value.TypeText && c.Value.Kind() == lang.Text
+		if t.inKey[c.Column] != len(s.Key) || !isOrdered {
+			continue
+		}
+		at, ok, err := t.Tuple(append(slices.Clip(s.Key), c.Value))
+		if err != nil || !ok {
+			continue
+		}
+
+		low, high, after := from, to, append(slices.Clip(at), 0xff)
+		switch c.Relation {
+		case lang.Equal:
+			low, high = at, after
+		case lang.Less:
+			high = at
+		case lang.AtMost:
+			high = after
+		case lang.Greater:
+			low = after
+		case lang.AtLeast:
+			low = at
+		}
+		if bytes.Compare(low, from) > 0 {
+			from = low
+		}
+		if bytes.Compare(high, to) < 0 {
+			to = high
+		}
+	}
+	return from, to
 }
 
 // keyComponent returns a value as a key column of a type has it.

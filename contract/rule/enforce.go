@@ -41,6 +41,9 @@ type Enforcer struct {
 	// DefersReferences accepts references to missing rows, and still counts them. No block is executed that
 	// way: it serves drafts, whose writes are checked again when they are committed.
 	DefersReferences bool
+	// CheckReference says why a row may not begin to refer to the row of a state key, and nothing if it may.
+	// It can be nil.
+	CheckReference func(view execution.View, row []byte, out *execution.Outcome) (why string, err error)
 
 	sets sync.Map // of known, by table
 }

@@ -108,6 +108,9 @@ func (h *checker) flushEntries(out *execution.Outcome) error {
 	}
 	for _, k := range h.order {
 		if n := h.refers[k]; n != nil {
+			if err := h.checkReference(n, out); err != nil || h.broken != nil {
+				return err
+			}
 			if err := h.flushRefCount(k, n, put); err != nil || h.broken != nil {
 				return err
 			}
@@ -133,6 +136,18 @@ func (h *checker) flushEntries(out *execution.Outcome) error {
 		}
 	}
 	return nil
+}
+
+// checkReference applies Enforcer.CheckReference to a row that has gained a reference.
+func (h *checker) checkReference(n *refCountDelta, out *execution.Outcome) error {
+	if n.rule == nil || h.enforcer.CheckReference == nil {
+		return nil
+	}
+	why, err := h.enforcer.CheckReference(h.view, n.to, out)
+	if why != "" {
+		h.reportViolation(n.at, n.rule.Columns, "%s", why)
+	}
+	return err
 }
 
 func (h *checker) flushRefCount(k string, n *refCountDelta, put func(string, *rowChange, []byte)) error {

@@ -2,14 +2,15 @@ package vm
 
 import (
 	"bytes"
+	"cmp"
 	"fmt"
 	"slices"
-	"strings"
 
 	"aergo/contract/builtin"
 	"aergo/contract/lang"
 	"aergo/contract/languages"
 	"aergo/contract/relation"
+	"aergo/repo/editions"
 	"aergo/repo/state/key"
 	"aergo/table"
 	"aergo/table/execution"
@@ -169,47 +170,6 @@ func (c *Contract) isForged(t *openTable) bool {
 	return c.builtin != nil && !isOwn && slices.ContainsFunc(c.schemas, func(d tableDefinition) bool { return d.Name == t.Name })
 }
 
-// guardOf returns what has a say when the topmost contract reads a table, nil for nothing.
-func (s *callStack) guardOf(t *openTable) (builtin.Guard, error) {
-	if !strings.Contains(t.Name, ".") || s.top().builtin != nil {
-		return nil, nil
-	}
-
-	// Any writer can make a table under the name that a quoted one would have.
-	name := languages.Quoting
-	if t.set != nil && s.rt.IsBuiltin(t.set.By) {
-		name = t.set.By
-	}
-	by, err := s.rt.builtin(name)
-	if by == nil {
-		return nil, err
-	}
-	return by.builtin.GuardOf(t.Name), nil
-}
-
-// checkRead asks the guard of a table, if it has one, about the row of an encoded key.
-func (w *callState) checkRead(t *openTable, tuple []byte, exists bool) error {
-	guard, err := w.guardOf(t)
-	if guard == nil {
-		return err
-	}
-	k, err := t.KeyOf(tuple)
-	if err != nil {
-		return refuse("that is no key of table %s", t.Name)
-	}
-	return guard(w, t.Table.Table, k, exists)
-}
-
-// withGuard returns fn for the rows of a search, behind the guard of their table.
-func (w *callState) withGuard(t *openTable, fn func(lang.Row) (bool, error)) func(lang.Row) (bool, error) {
-	return func(r lang.Row) (bool, error) {
-		if err := w.checkRead(t, r.(*relation.Row).Tuple, true); err != nil {
-			return false, err
-		}
-		return fn(r)
-	}
-}
-
 // checkBuiltinTable says why an effect on a schema cannot be: the table is a built-in contract's, or is to
 // look like one. It says nothing otherwise. by is who has closed the table so far.
 func (rt *Runtime) checkBuiltinTable(name, by string, e *execution.Effect) string {
@@ -244,6 +204,45 @@ func (rt *Runtime) BuiltinTables(view execution.View) (tables []string, err erro
 }
 
 var _ builtin.Host = (*callState)(nil)
+
+// Rules implements builtin.Host.
+func (w *callState) Rules() editions.Rules { return editions.Of(w.rt.Edition()) }
+
+// Tuple implements builtin.Host.
+func (w *callState) Tuple(of *lang.Table, k []lang.Value) ([]byte, error) {
+	tuple, ok, err := w.tables[of].Tuple(k)
+	if err == nil && !ok {
+		err = refuse("%v is no key of table %s", k, of.Name)
+	}
+	return tuple, err
+}
+
+// RowsBetween implements builtin.Host.
+func (w *callState) RowsBetween(of *lang.Table, from, to []byte, fn func(lang.Row) (bool, error)) error {
+	t := w.tables[of]
+	s := keyRange{from: key.RowFromEncoded(t.Name, from), to: key.RowFromEncoded(t.Name, to)}
+	stored := func(visit func(k, row []byte) (bool, error)) (err error) {
+		failed := s.each(w.view, func(k, row []byte) (more bool) {
+			more, err = visit(k, row)
+			return more && err == nil
+		})
+		return cmp.Or(failed, err)
+	}
+	return w.mergeRows(t, w.changes.within(s), stored, func(r *relation.Row) (bool, error) { return fn(r) })
+}
+
+// SourceRow implements builtin.Host.
+func (w *callState) SourceRow(of *lang.Table, k []lang.Value) (lang.Row, error) {
+	tuple, err := w.Tuple(of, k)
+	if err != nil || w.sourceRow == nil {
+		return nil, err
+	}
+	data, exists, err := w.sourceRow(key.RowFromEncoded(of.Name, tuple))
+	if err != nil || !exists {
+		return nil, err
+	}
+	return w.row(w.tables[of], tuple, data), nil
+}
 
 // CallAs implements builtin.Host.
 func (w *callState) CallAs(caller, name, fn string, args []lang.Value, limit int) (lang.Value, int, error) {

@@ -40,7 +40,8 @@ type callState struct {
 	isMoved    bool // a merge or a replay has brought it
 	tracer     *tracer
 
-	isKeyReplaced bool // that has signed it
+	isKeyReplaced bool                // that has signed it
+	sourceRow     execution.RowReader // of the merge that has brought it; may be nil
 }
 
 type openTable struct {

@@ -81,6 +81,18 @@ func (c *changeSet) withPrefix(prefix []byte) (rows []*stagedRow) {
 	return rows
 }
 
+// within returns the changed rows in a range, ascending.
+func (c *changeSet) within(s keyRange) (rows []*stagedRow) {
+	c.rows.Ascend(string(s.from), func(_ string, r *stagedRow) bool {
+		if !s.has(r.key) {
+			return false
+		}
+		rows = append(rows, r)
+		return true
+	})
+	return rows
+}
+
 // rowsAt returns the changed rows as the first changes have left them.
 func (c *changeSet) rowsAt(first int) []*stagedRow {
 	then := map[*stagedRow]*stagedRow{}

@@ -166,7 +166,11 @@ func (d *declarer) declareRules(ops []table.Op, resolver execution.Resolver, add
 		if repairs { // an answer may be longer than what it answers
 			add(execution.Access{Key: ops[i].Key, Part: execution.PartRow, Mode: execution.Write, GrowBytes: table.MaxRowBytes})
 		}
-		if !s.Declare(&ops[i], add) || repairs && s.AffectsEntries(nil) {
+		isGuarded, err := d.rt.refersToGuarded(dependencyReader{d.base, &accessRecorder{add: add}}, s)
+		if err != nil {
+			return err
+		}
+		if !s.Declare(&ops[i], add) || isGuarded || repairs && s.AffectsEntries(nil) {
 			add(execution.Access{Part: execution.PartAll})
 		}
 	}

@@ -105,6 +105,9 @@ func (f *accessRecorder) Table(name string) (*lang.Table, error) {
 	if guard, err := f.guardOf(t); guard != nil || err != nil { // a guard's reads are known only at run time
 		return nil, cmp.Or(err, errAnything)
 	}
+	if refers, err := f.rt.refersToGuarded(f.reader, t.set); refers || err != nil {
+		return nil, cmp.Or(err, errAnything)
+	}
 	f.tables[t.Table.Table] = t
 	return t.Table.Table, nil
 }

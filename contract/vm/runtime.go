@@ -38,11 +38,15 @@ func Of(edition uint64) *Runtime { return newRuntime(table.RuntimeOf(edition)) }
 
 func newRuntime(tables *table.Runtime) *Runtime {
 	edition := tables.Edition()
-	return &Runtime{
+	rt := &Runtime{
 		Runtime: tables, languages: languages.Of(edition), builtins: languages.Builtins(edition),
 		enforcer:     rule.Enforcer{AllowsMixed: editions.Of(edition).MixedTransactions},
 		contractRows: key.TablePrefix(ContractTable),
 	}
+	if editions.Of(edition).GuardedReferences {
+		rt.enforcer.CheckReference = rt.checkReference
+	}
+	return rt
 }
 
 // WithDeferredReferences returns a runtime for a draft: see rule.Enforcer.DefersReferences.
@@ -64,7 +68,10 @@ func (rt *Runtime) Run(tx *object.Transaction, dict any, view execution.View, m 
 			return nil
 		}
 		w := rt.newCallState(view, nil)
-		w.isMoved = m != nil && m.IsMoved
+		if m != nil {
+			w.isMoved = m.IsMoved
+			w.sourceRow = m.SourceRow
+		}
 		return w.decide(tx, dict, out)
 	}
 	if err := rt.Runtime.Run(tx, dict, view, m, out); err != nil || len(out.Effects) == 0 {
@@ -187,6 +194,7 @@ func (w *callState) finish(answer lang.Value, out *execution.Outcome) (err error
 	addEffects(out, w.changes.order)
 
 	broken, err := w.rt.enforcer.Enforce(w.view, out, rule.Anyone)
+	w.traceReferences()
 	if err == nil && broken != nil {
 		out.Exclude(object.Exclusion{Reason: object.ReasonRule, Found: []byte(broken.Words)})
 	}

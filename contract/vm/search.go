@@ -25,7 +25,10 @@ func (w *callState) Rows(of *lang.Table, s lang.Search, fn func(lang.Row) (bool,
 	if err != nil || !ok {
 		return err
 	}
-	below, fn := key.RowFromEncoded(t.Name, tuple), w.withGuard(t, fn)
+	if fn, err = w.checkSearch(t, tuple, s, fn); err != nil {
+		return err
+	}
+	below := key.RowFromEncoded(t.Name, tuple)
 
 	if len(s.Where)+len(s.Order) > 0 {
 		x := w.indexes.get(below, s)
@@ -123,7 +126,14 @@ func (w *callState) ownEntries(t *openTable, below []byte, x *index, s lang.Sear
 // scan calls fn for the rows below a prefix, the call's own on top of those of the view, in the order of
 // keys.
 func (w *callState) scan(t *openTable, below []byte, fn func(*relation.Row) (bool, error)) error {
-	own := w.changes.withPrefix(below)
+	stored := func(visit func(k, row []byte) (bool, error)) error { return w.view.Rows(below, visit) }
+	return w.mergeRows(t, w.changes.withPrefix(below), stored, fn)
+}
+
+// mergeRows calls fn in the order of keys for the rows that stored visits, with the call's own on top.
+func (w *callState) mergeRows(
+	t *openTable, own []*stagedRow, stored func(visit func(k, row []byte) (bool, error)) error, fn func(*relation.Row) (bool, error),
+) error {
 	// ownUntil gives the call's own rows that come before a key; nil is behind all.
 	ownUntil := func(k []byte) (bool, error) {
 		for len(own) > 0 && (k == nil || bytes.Compare(own[0].key, k) < 0) {
@@ -140,7 +150,7 @@ func (w *callState) scan(t *openTable, below []byte, fn func(*relation.Row) (boo
 	}
 
 	more := true
-	err := w.view.Rows(below, func(k, row []byte) (_ bool, err error) {
+	err := stored(func(k, row []byte) (_ bool, err error) {
 		if more, err = ownUntil(k); err != nil || !more {
 			return false, err
 		}

@@ -19,6 +19,7 @@ const (
 	StepUpdate StepKind = "update"
 	StepDelete StepKind = "delete"
 	StepEmit   StepKind = "emit"
+	StepRead   StepKind = "read"   // it reads a table that may be quoted
 	StepUndo   StepKind = "undo"   // it has caught a refusal, and what led to that is undone
 	StepReturn StepKind = "return" // it ends, with an answer
 	StepRefuse StepKind = "refuse" // it ends, refused
@@ -32,6 +33,16 @@ type Step struct {
 	Line     int    // of StepLine
 	Steps    int    // that the contract's function has taken so far; of StepLine, StepReturn and StepRefuse
 	Text     string // for people: the function, row or event with its values, the answer, or the words
+
+	Read *GuardedRead `json:",omitempty"` // of StepRead
+}
+
+// GuardedRead is a lookup or a search in a table that may be quoted.
+type GuardedRead struct {
+	Table string
+	// From is the encoded key of a row. A search has To, and finds only keys from From on and below To.
+	From, To  []byte
+	IsRefused bool // its quote is missing or unusable
 }
 
 // tracer passes the steps of a call to a callback. A nil tracer does nothing.
@@ -71,6 +82,13 @@ func (t *tracer) traceChange(s *callStack, of *openTable, r *stagedRow, now []by
 		step.Text += "/" + c.String()
 	}
 	t.emit(s, step)
+}
+
+func (t *tracer) traceRead(s *callStack, r GuardedRead, err error) {
+	if t != nil {
+		r.IsRefused = err != nil
+		t.emit(s, Step{Kind: StepRead, Read: &r})
+	}
 }
 
 func (t *tracer) traceEvent(s *callStack, event string, args []lang.Value) {

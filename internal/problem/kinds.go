@@ -423,6 +423,7 @@ func linkKinds() []Kind {
 		{ID: "links.contradicted", Exit: ExitIntegrity, Code: "contradicted", Hint: "an administrator can freeze the link with aergo link follow, or resume it with aergo link resume"},
 		{ID: "links.untrusted", Exit: ExitIntegrity, Code: "untrusted", Summary: "the data does not come from the ledger that the link trusts",
 			Hint: "ask the other ledger's operator; to trust different signers, run aergo link resume with --key or --delegates"},
+		{ID: "links.unreliable-quote", Exit: ExitNo, Code: "refused", Hint: "aergo link shows the frozen links and the dropped quotes"},
 		{ID: "links.dropped", Exit: ExitNo, Code: "dropped", Hint: "give a lower height: aergo link resume NAME --height HEIGHT"},
 		{ID: "links.too-early", Exit: ExitBusy, Code: "too-early", Summary: "the linked ledger cannot prove this yet",
 			Hint: "try again later; aergo link shows what the link is waiting for"},

@@ -312,6 +312,12 @@ func (c *Client) Log(ctx context.Context, rev string, limit int, fn func(repo.Bl
 	return c.do(ctx, request{verb: "Log", items: itemsFor(fn), args: []any{rev, limit}})
 }
 
+// MakeProof implements repo.API.
+func (c *Client) MakeProof(ctx context.Context, req repo.ProofRequest) (out []byte, err error) {
+	err = c.do(ctx, request{verb: "MakeProof", args: []any{req}, out: []any{&out}})
+	return out, err
+}
+
 // Merge implements repo.API.
 func (c *Client) Merge(ctx context.Context, req repo.MergeRequest) (out repo.MergeResult, err error) {
 	err = c.do(ctx, request{verb: "Merge", args: []any{req}, out: []any{&out}})
@@ -538,6 +544,12 @@ func (c *Client) SetRule(ctx context.Context, req proposal.RuleRequest) (out []d
 // Show implements repo.API.
 func (c *Client) Show(ctx context.Context, rev string) (out repo.Block, err error) {
 	err = c.do(ctx, request{verb: "Show", args: []any{rev}, out: []any{&out}})
+	return out, err
+}
+
+// SignProof implements repo.API.
+func (c *Client) SignProof(ctx context.Context, proof []byte) (out []byte, err error) {
+	err = c.do(ctx, request{verb: "SignProof", args: []any{proof}, out: []any{&out}})
 	return out, err
 }
 

@@ -31,6 +31,7 @@ type DirectoryInfo struct {
 	Keys       []directory.KeyRecord // present and former keys, by identity
 	Grants     []directory.Grant     // by subject and pattern
 	Limits     *directory.Limits     // nil in a repository of an edition that has none
+	Edition    uint64                `json:",omitempty"` // of the repository's next block
 
 	Network    *directory.Network    // nil if the owner runs the repository alone; then the fields below are empty
 	Tokens     []directory.Allotment // by name
@@ -74,7 +75,7 @@ func Directory(ctx context.Context, r *plumbing.Repository) (DirectoryInfo, erro
 	d := l.Directory
 	out := DirectoryInfo{
 		Genesis: d.Genesis, Block: d.ID, Height: d.Height, Time: exchange.TimeOf(head.TimeMillis),
-		Lineage: d.Lineage, Owner: d.Owner, Grants: d.Grants(),
+		Lineage: d.Lineage, Owner: d.Owner, Grants: d.Grants(), Edition: l.Edition,
 	}
 	if d.Upstream != nil {
 		out.Upstream = d.Upstream.ID

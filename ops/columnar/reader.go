@@ -52,6 +52,8 @@ type Reader struct {
 	back   bool
 	to     []byte
 	parts  *scan // nil unless it has come to whole parts
+	// refusal is set if the search is of quotes that cannot be relied on.
+	refusal error
 }
 
 // NewReader returns a reader of some fields. It returns no rows until Range or Keys is called. ctx bounds
@@ -68,6 +70,9 @@ func (t *Table) NewReader(ctx context.Context, fields []Field) *Reader {
 func (r *Reader) Range(from, to []byte, backwards bool, where []Condition) {
 	r.Stop()
 	r.filter.where, r.back, r.to = where, backwards, to
+	if r.refusal = r.table.rows.CheckQuotes(r.ctx, from, to); r.refusal != nil {
+		return
+	}
 	if backwards {
 		r.ok = r.cursor.SeekBack(from, to)
 	} else {
@@ -79,6 +84,9 @@ func (r *Reader) Range(from, to []byte, backwards bool, where []Condition) {
 func (r *Reader) Keys(tuples [][]byte, where []Condition) {
 	r.Stop()
 	r.filter.where, r.tuples = where, tuples
+	for i := 0; i < len(tuples) && r.refusal == nil; i++ {
+		r.refusal = r.table.rows.CheckQuote(r.ctx, tuples[i])
+	}
 }
 
 // Stop ends a search, and waits for what is being read ahead.
@@ -87,6 +95,7 @@ func (r *Reader) Stop() {
 		r.parts.stop()
 	}
 	r.size, r.tuples, r.ok, r.parts = firstBatchRows, nil, false, nil
+	r.refusal = nil
 }
 
 // Read returns how many rows the reader has looked at in all searches.
@@ -107,6 +116,9 @@ func (r *Reader) Next() (*Batch, error) {
 
 // next is like Next, but may return an empty batch.
 func (r *Reader) next() (*Batch, error) {
+	if r.refusal != nil {
+		return nil, r.refusal
+	}
 	if r.ok && !r.back && r.size > lastBatchRows {
 		r.parts, r.ok = newScan(r, r.cursor.Tuple(), r.to), false
 	}

@@ -37,6 +37,8 @@ type CallResult struct {
 	Trace   []vm.Step          `json:",omitempty"`
 	Refusal string             `json:",omitempty"`
 	Changes []query.Difference // in the order in which the rows were first changed
+	// Reads lists the distinct reads of a traced call in tables that may be quoted.
+	Reads []vm.GuardedRead `json:",omitempty"`
 }
 
 // TryCall runs a call on a snapshot from query.StateNow, and discards its effects. The error wraps ErrRefused
@@ -70,9 +72,18 @@ func TraceCall(
 		Ledger:    s.Ledger,
 		Overlay:   branch.NewOverlay(ctx, s.Ledger.Runtime, s.Tree).WithBlock(s.Next),
 	}
+	var reads []vm.GuardedRead
+	isListed := map[[3]string]bool{}
 	w.trace = func(step vm.Step) {
-		if len(trace) < MaxTraced {
-			trace = append(trace, step)
+		if step.Read == nil {
+			if len(trace) < MaxTraced {
+				trace = append(trace, step)
+			}
+			return
+		}
+		if id := [3]string{step.Read.Table, string(step.Read.From), string(step.Read.To)}; !isListed[id] {
+			isListed[id] = true
+			reads = append(reads, *step.Read)
 		}
 	}
 
@@ -82,6 +93,7 @@ func TraceCall(
 		err = nil
 	}
 	out.Trace = trace
+	out.Reads = reads
 	return out, err
 }
 

@@ -110,7 +110,8 @@ type TableReader struct {
 	tree   state.Tree
 	id     string
 	prefix []byte
-	end    []byte // behind all rows
+	end    []byte      // behind all rows
+	flaws  *quoteFlaws // nil until CheckQuotes has read them
 }
 
 // Repository returns the repository that the table is in.
@@ -125,7 +126,7 @@ func (t *TableReader) State() (state.Tree, state.Span) {
 // In returns the rows that the table has in another state, with the schema that it has here.
 func (t *TableReader) In(other state.Tree) *TableReader {
 	out := *t
-	out.tree = other
+	out.tree, out.flaws = other, nil
 	return &out
 }
 

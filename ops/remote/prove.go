@@ -14,10 +14,8 @@ import (
 	"aergo/ops/explain"
 	"aergo/ops/finality"
 	"aergo/ops/plumbing"
-	"aergo/ops/query"
 	"aergo/repo/object"
 	"aergo/repo/ref"
-	rowkey "aergo/repo/state/key"
 	"aergo/repo/store"
 )
 
@@ -31,72 +29,35 @@ func ProofsOf(r *plumbing.Repository) Proofs { return Proofs{r} }
 // runs the repository or its upstream, the delegates vouch for the block, and the error wraps
 // finality.ErrNoFinality if it is not final. Otherwise the block's producer vouches for it.
 func (v Proofs) Prove(ctx context.Context, rev, tableName, key string) ([]byte, error) {
-	r := v.repo
-	if err := query.CheckCanRead(ctx, r, tableName, rev); err != nil {
-		return nil, err
-	}
-	b, err := r.Resolve(ctx, rev)
-	if err != nil {
-		return nil, err
-	}
-	l, err := r.Ledger(ctx)
-	if err != nil {
-		return nil, err
-	}
-	s, err := query.ViewOf(ctx, r, l, b)
-	if err != nil {
-		return nil, err
-	}
-	tableName, err = s.TableID(ctx, tableName)
-	if err != nil {
-		return nil, err
-	}
-	k, comps, err := query.ParseKeyAt(ctx, r, s, tableName, key)
-	if err != nil {
-		return nil, err
-	}
-
-	p := &lightclient.Proof{Table: tableName}
-	p.Key, err = rowkey.Encode(comps...)
-	if err != nil {
-		return nil, err
-	}
-	schema, err := rowkey.Schema(tableName)
-	if err != nil {
-		return nil, err
-	}
-	p.State, err = s.Tree.Prove(ctx, k, schema)
-	if err != nil {
-		return nil, err
-	}
-	return finishProof(ctx, r, l, b, p)
+	return v.MakeProof(ctx, ProofRequest{Rev: rev, Table: tableName, Key: key})
 }
 
 // ProveCall returns an encoded lightclient.Proof of the result and events of a contract call, from its last
 // execution in the history of rev. The block is vouched for as in Prove.
 func (v Proofs) ProveCall(ctx context.Context, rev, tx string) ([]byte, error) {
+	return v.MakeProof(ctx, ProofRequest{Rev: rev, Tx: tx})
+}
+
+// proveCall returns the proof of a call, without a voucher for its block.
+func (v Proofs) proveCall(ctx context.Context, l *branch.Ledger, req ProofRequest) (p *lightclient.Proof, b branch.Block, err error) {
 	r := v.repo
 	if err := r.CheckCanExecute(); err != nil {
-		return nil, err
+		return nil, b, err
 	}
-	head, err := r.Resolve(ctx, rev)
+	head, err := r.Resolve(ctx, req.Rev)
 	if err != nil {
-		return nil, err
+		return nil, b, err
 	}
-	l, err := r.Ledger(ctx)
+	id, at, err := explain.DecidedBy(ctx, r, l, head, req.Tx)
 	if err != nil {
-		return nil, err
-	}
-	id, at, err := explain.DecidedBy(ctx, r, l, head, tx)
-	if err != nil {
-		return nil, err
+		return nil, b, err
 	}
 
-	p := &lightclient.Proof{}
+	p = &lightclient.Proof{}
 	if !at.IsZero() {
-		b, err := l.Block(ctx, at)
+		b, err = l.Block(ctx, at)
 		if err != nil {
-			return nil, err
+			return nil, b, err
 		}
 		err = l.Trace(ctx, b, func(t branch.TxTrace) error {
 			if t.Batch.ID == id.Batch && t.Index == id.Index && t.Output != nil {
@@ -105,33 +66,33 @@ func (v Proofs) ProveCall(ctx context.Context, rev, tx string) ([]byte, error) {
 			return nil
 		})
 		if err != nil {
-			return nil, err
+			return nil, b, err
 		}
 		if p.Call != nil {
 			p.Call.Receipts, err = object.Join(ctx, l.Objects, b.Receipts, object.MaxLargeBytes)
 			if err != nil {
-				return nil, err
+				return nil, b, err
 			}
 			p.Call.Body, err = object.Join(ctx, l.Objects, b.Entries, object.MaxLargeBytes)
 			if err != nil {
-				return nil, err
+				return nil, b, err
 			}
-			return finishProof(ctx, r, l, b, p)
+			return p, b, nil
 		}
 	}
-	return nil, hint.With(fmt.Errorf("transaction %s: %w: it is not a call that returned a result or emitted an event up to commit %s",
+	return nil, b, hint.With(fmt.Errorf("transaction %s: %w: it is not a call that returned a result or emitted an event up to commit %s",
 		id, plumbing.ErrNothing, head.ID.Short()), "name a contract call; aergo events lists the events with their transactions")
 }
 
-// finishProof adds the evidence that b is authentic to p, and encodes p.
-func finishProof(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, b branch.Block, p *lightclient.Proof) ([]byte, error) {
+// vouch adds the evidence that b is authentic to p.
+func vouch(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, b branch.Block, p *lightclient.Proof) error {
 	finalities, isOurs, err := knownFinalities(ctx, r)
 	if err != nil {
-		return nil, err
+		return err
 	}
 	cited, err := r.Directories.At(ctx, l.Objects, b.Directory)
 	if err != nil {
-		return nil, err
+		return err
 	}
 	err = vouchDelegates(ctx, l.Chain, finalities, b, p)
 	// The owner vouches if there are no delegates, and in a clone for the blocks that were made there.
@@ -139,10 +100,7 @@ func finishProof(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, 
 	if errors.Is(err, finality.ErrNoFinality) && ownerVouches {
 		err = vouchOwner(ctx, r, l, cited, b, p)
 	}
-	if err != nil {
-		return nil, err
-	}
-	return p.Encode(), nil
+	return err
 }
 
 // knownFinalities returns the newest Finality of the network that runs r, with isOurs set. If there is no

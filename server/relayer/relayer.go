@@ -8,6 +8,7 @@
 package relayer
 
 import (
+	"cmp"
 	"context"
 	"log/slog"
 	"os"
@@ -18,6 +19,7 @@ import (
 	"aergo/bridge/fetchers"
 	"aergo/bridge/links"
 	"aergo/bridge/relay"
+	"aergo/contract/link"
 	"aergo/net/transfer"
 	"aergo/repo"
 	"aergo/server/daemon/service"
@@ -42,6 +44,7 @@ type Service struct {
 	Repositories []string
 	Addresses    string   // path of a file with lines REPOSITORY LINK ADDRESS; may be empty
 	Forward      []string // patterns of REPOSITORY/LINK, as of path.Match
+	Renew        []string // likewise
 	Witness      []string // rules, as parseDuty reads them
 
 	host      service.Host
@@ -53,6 +56,10 @@ func (s *Service) Settings() []setting.Setting {
 	return []setting.Setting{
 		{Name: "links", Help: "follow the links of `REPOSITORY`, with the daemon's key; may be repeated", Into: &s.Repositories},
 		{Name: "links_at", Help: "read the addresses of linked ledgers from `FILE`, with lines REPOSITORY LINK ADDRESS", Into: &s.Addresses, IsPath: true},
+		{
+			Name: "links_renew", Into: &s.Renew,
+			Help: "keep the quotes up to date of the followed links that match `PATTERN`, such as shop/acme or shop/*; may be repeated",
+		},
 		{
 			Name: "links_forward", Into: &s.Forward,
 			Help: "let a repository's readers read the linked ledgers that match `PATTERN`, such as shop/eu or shop/*; may be repeated",
@@ -71,13 +78,47 @@ func (s *Service) Check() error {
 			return setting.Invalidf("links", "%q is not a repository name", name)
 		}
 	}
-	for _, pattern := range s.Forward {
-		if _, err := path.Match(pattern, ""); err != nil || !strings.Contains(pattern, "/") {
-			return setting.Invalidf("links_forward", "%q is not a pattern of REPOSITORY/LINK, such as shop/eu or shop/*", pattern)
+	if err := cmp.Or(checkPatterns("links_forward", s.Forward), checkPatterns("links_renew", s.Renew)); err != nil {
+		return err
+	}
+	for _, pattern := range s.Renew {
+		followed := func(name string) bool { return matchesAny([]string{path.Dir(pattern)}, name) }
+		if !slices.ContainsFunc(s.Repositories, followed) {
+			return setting.Invalidf("links_renew", "%q matches no repository that links names", pattern)
 		}
 	}
 	_, err := s.witnesses()
 	return err
+}
+
+func checkPatterns(name string, patterns []string) error {
+	for _, pattern := range patterns {
+		if _, err := path.Match(pattern, ""); err != nil || !strings.Contains(pattern, "/") {
+			return setting.Invalidf(name, "%q is not a pattern of REPOSITORY/LINK, such as shop/eu or shop/*", pattern)
+		}
+	}
+	return nil
+}
+
+func matchesAny(patterns []string, name string) bool {
+	return slices.ContainsFunc(patterns, func(pattern string) bool {
+		matches, _ := path.Match(pattern, name) // Check has refused malformed patterns
+		return matches
+	})
+}
+
+// renewals returns the task that renews the quotes of a repository, or none if no link may match.
+func (s *Service) renewals(repository string) []links.Task {
+	if len(s.Renew) == 0 {
+		return nil
+	}
+	renew := links.RenewTask()
+	return []links.Task{func(ctx context.Context, c *links.Client, l *link.Link) error {
+		if !matchesAny(s.Renew, repository+"/"+l.Name) {
+			return nil
+		}
+		return renew(ctx, c, l)
+	}}
 }
 
 // Start implements service.Service.
@@ -138,7 +179,7 @@ func (s *Service) addresses() (map[string]map[string]string, error) {
 // loop returns the loop of a repository.
 func (s *Service) loop(repository string, addresses map[string]string) *links.Loop {
 	return &links.Loop{
-		Chores: chores(s.host.Log().With("repository", repository)),
+		Chores: append(chores(s.host.Log().With("repository", repository)), s.renewals(repository)...),
 		Client: func() *links.Client {
 			c := fetchers.Client(nil, repo.Options{})
 			c.From = addresses

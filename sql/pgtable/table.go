@@ -136,6 +136,9 @@ func isKeyed(c *pgschema.Column) bool {
 	return isOrdered(c) && c.Type != pgtype.Numeric && c.Type != pgtype.TimestampZ && c.Type != pgtype.Bool
 }
 
+// MayRefuse reports whether a search of the whole table is refused, although Count is not.
+func (t *storedTable) MayRefuse() bool { return t.rows.CheckQuotes(t.db.ctx, nil, nil) != nil }
+
 // Count implements pgquery.Table.
 func (t *storedTable) Count() (uint64, error) {
 	if t.count == nil {

@@ -262,7 +262,7 @@ func (s *Session) Count(described *dialect.Table, all []dialect.Condition) (n ui
 		return 0, false, nil
 	}
 	from, to, known := t.keysOf(all)
-	if !known {
+	if !known || t.rows.CheckQuotes(s.ctx, from, to) != nil { // the search reports the refusal
 		return 0, false, nil
 	}
 	n, err = t.rows.Count(s.ctx, from, to)

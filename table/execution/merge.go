@@ -16,7 +16,7 @@ var ErrResolver = problem.New("contract.resolver", "merge logic")
 type MergeContext struct {
 	// IsMoved is set if a merge or replay brought the transaction from the block that first decided it.
 	IsMoved bool
-	// SourceRow reads the state of the merge's source. It is nil if the edition does not let calls look there.
+	// SourceRow reads the state of the merge's source. It is nil if the edition hides that from calls.
 	SourceRow RowReader
 	// Ruling, if not nil, replaces the transaction's operations with precomputed effects.
 	Ruling  *Ruling

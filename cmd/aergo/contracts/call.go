@@ -43,7 +43,7 @@ parameter of type FILE, write @PATH; the file's content is stored with the call.
 	}
 	c.Flags().BoolVarP(&req.DryRun, "dry-run", "n", false, "only show what the call would do")
 	c.Flags().BoolVar(&req.Record, "record", false, "record the call even if it writes nothing, so that its result can be proved")
-	c.Flags().BoolVar(&quotes, "quote", false, "first quote the rows of linked ledgers that it needs")
+	c.Flags().BoolVar(&quotes, "quote", false, "first quote or renew the rows of linked ledgers that it reads")
 	c.Flags().Uint64Var(&req.Steps, "steps", 0, "allow the call at most `STEPS` steps")
 	a.RevisionFlag(c, &req.At, "run as of `REV`; only with --dry-run, or for a function that writes nothing")
 	c.MarkFlagsMutuallyExclusive("quote", "dry-run")

@@ -62,10 +62,10 @@ func (a Commands) followOne(ctx context.Context, c *links.Client, name string) e
 		return err
 	}
 
-	if outdated, err := c.Outdated(ctx, l); err != nil {
+	if outdated, err := c.CountOutdated(ctx, l); err != nil {
 		a.UI.Note("the quotes from %s cannot be compared with their rows: %v", name, err)
-	} else if len(outdated) > 0 {
-		a.UI.Note("%s has changed, deleted or erased %s; to update, run aergo quote %[1]s", name, cli.Count(len(outdated), "quoted row", ""))
+	} else if outdated > 0 {
+		a.UI.Note("%s has changed, deleted or erased %s; to update, run aergo quote %[1]s", name, cli.Count(outdated, "quoted row", ""))
 	}
 	if l.Block == was.Block {
 		return a.printLink(ctx, c, l, "%s is up to date%s", name, formatPosition(l))

@@ -2,7 +2,6 @@ package ledgers
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"maps"
 	"regexp"
@@ -15,7 +14,6 @@ import (
 	"aergo/bridge/links"
 	"aergo/cmd/aergo/cli"
 	"aergo/cmd/aergo/ui"
-	"aergo/contract/lang"
 	"aergo/contract/link"
 	"aergo/repo"
 	"aergo/repo/object"
@@ -25,6 +23,7 @@ import (
 type quoteOptions struct {
 	link, table, sql string
 	keys             []string
+	first, last      string // of a range
 	noRows           bool
 	proof            string
 }
@@ -39,12 +38,14 @@ func (a Commands) Quote() *cobra.Command {
 LINK.TABLE. They stay uncommitted until you run aergo commit. The table
 aergo.quotes records the source block of each row.
 
-Without keys, all rows of the table are quoted. Without a table, all existing
-quotes are renewed. A QUERY runs on the other ledger, and returns keys of TABLE
-or of the first table after FROM.
+Without keys, the whole table is quoted, or the range --from one key --to
+another. The proof then shows that no row is missing, so that functions may
+search these rows. Without a table, all existing quotes are renewed. A QUERY
+runs on the other ledger, and returns keys of TABLE or of the first table after
+FROM.
 
 A proof reveals some neighbouring rows to everyone who can read this repository.`,
-		Example: "  aergo quote acme orders 4711\n  aergo quote acme \"SELECT id FROM orders WHERE state = 'confirmed'\"\n  aergo quote acme --proof order.proof",
+		Example: "  aergo quote acme orders 4711\n  aergo quote acme \"SELECT id FROM orders WHERE state = 'confirmed'\"\n  aergo quote acme orders --from 4000 --to 4999\n  aergo quote acme --proof order.proof",
 		Args:    cli.ExpectArgs(1, -1),
 		RunE: func(c *cobra.Command, args []string) error {
 			if err := req.parseArgs(args); err != nil {
@@ -61,7 +62,9 @@ A proof reveals some neighbouring rows to everyone who can read this repository.
 		},
 	}
 	c.Flags().BoolVar(&req.noRows, "no-rows", false, "create the table without rows, so that contracts and rules can refer to it")
-	c.Flags().StringVar(&req.proof, "proof", "", "quote the row or call from the proof in `FILE`")
+	c.Flags().StringVar(&req.proof, "proof", "", "quote the rows or the call from the proof in `FILE`")
+	c.Flags().StringVar(&req.first, "from", "", "quote all rows from `KEY` on, which may lack its last values")
+	c.Flags().StringVar(&req.last, "to", "", "quote all rows up to and including `KEY`")
 	return c
 }
 
@@ -80,6 +83,8 @@ func (q *quoteOptions) parseArgs(args []string) error {
 	}
 
 	switch {
+	case q.first+q.last != "" && (q.table == "" || q.sql != "" || len(q.keys) > 0 || q.noRows):
+		return cli.Usagef("usage: aergo quote LINK TABLE --from KEY --to KEY", "--from and --to take a table, and no keys or query")
 	case q.proof != "" && (q.table != "" || q.noRows):
 		return cli.Usagef("usage: aergo quote LINK --proof FILE", "--proof takes no table or key, since the proof names them")
 	case q.table == "" && (q.sql != "" || q.noRows):
@@ -100,7 +105,7 @@ func (a Commands) quote(ctx context.Context, c *links.Client, req quoteOptions) 
 		one, err := c.QuoteProof(ctx, req.link, p)
 		return []links.QuoteResult{one}, err
 	case req.sql != "":
-		return c.QuoteChosen(ctx, req.link, func(s links.Source) (keys map[string][][]lang.Value, err error) {
+		return c.QuoteChosen(ctx, req.link, func(s links.Source) (keys map[string]links.Selection, err error) {
 			err = a.WithFolder(ctx, func(r *repo.Repo) (err error) {
 				r.Inside().Opts.DerivedPath = "" // nothing of the other ledger is to stay here
 				keys, err = links.ChooseByQuery(ctx, r, req.table, req.sql)(s)
@@ -109,9 +114,11 @@ func (a Commands) quote(ctx context.Context, c *links.Client, req quoteOptions) 
 			return keys, err
 		})
 	case req.noRows:
-		return c.QuoteChosen(ctx, req.link, func(links.Source) (map[string][][]lang.Value, error) {
-			return map[string][][]lang.Value{req.table: nil}, nil
+		return c.QuoteChosen(ctx, req.link, func(links.Source) (map[string]links.Selection, error) {
+			return map[string]links.Selection{req.table: {}}, nil
 		})
+	case req.first+req.last != "":
+		return c.QuoteChosen(ctx, req.link, links.ChooseRange(ctx, req.table, req.first, req.last))
 	case req.table == "":
 		return c.QuoteChosen(ctx, req.link, c.ChooseQuoted(ctx, req.link))
 	}
@@ -126,6 +133,7 @@ type QuotedJSON struct {
 	Block      object.Hash    `json:"block"`
 	Time       time.Time      `json:"time,omitzero"`
 	Rows       uint64         `json:"rows"`
+	Complete   bool           `json:"complete,omitempty"` // a range or the whole table is proven to lack no row
 	Absent     []string       `json:"absent,omitempty"`
 	Superseded uint64         `json:"superseded,omitempty"`
 	Omitted    []string       `json:"omitted,omitempty"`
@@ -136,6 +144,7 @@ type QuotedJSON struct {
 func quotedShape(ctx context.Context, c *links.Client, q links.QuoteResult) (QuotedJSON, error) {
 	out := QuotedJSON{
 		Link: q.Link, Table: q.Table, Height: q.Height, Block: q.ID, Time: timeFromMillis(q.TimeMillis), Neighbours: q.Neighbours,
+		Complete: q.IsComplete,
 	}
 	asked := map[string]bool{}
 	for _, key := range q.Keys {
@@ -208,38 +217,4 @@ func (a Commands) noteQuoted(q QuotedJSON) {
 	if len(shown) > 0 {
 		a.UI.Note("the proof also shows %s to everybody who can read this repository", strings.Join(shown, ", "))
 	}
-}
-
-// maxNeeds bounds how many quotes one call is given.
-const maxNeeds = 1000
-
-// Supply quotes what a call needs, until a dry run is not refused for the lack of a quote. The quotes are
-// pending.
-func (a Commands) Supply(ctx context.Context, r repo.API, call repo.CallRequest) error {
-	call.DryRun, call.Trace = true, true
-	return a.withClientOf(r, func(c *links.Client) error {
-		c.Pending = true
-		before := ""
-		for range maxNeeds {
-			done, err := r.Call(ctx, call)
-			need, isNeeded := link.NeedOf(done.Refusal)
-			if err != nil || !isNeeded || done.Refusal == before {
-				return err
-			}
-			before = done.Refusal
-
-			all, err := a.quote(ctx, c, quoteOptions{link: need.Link, table: need.Table, keys: need.Keys, noRows: need.Keys == nil})
-			if errors.Is(err, links.ErrNoLink) {
-				return nil // the table has a dot in its name for another reason
-			}
-			if err != nil {
-				return err
-			}
-			if shown, err := quotedShape(ctx, c, all[0]); err == nil && need.Keys != nil {
-				a.UI.Note("quoted %s", formatQuoted(shown))
-				a.noteQuoted(shown)
-			}
-		}
-		return nil
-	})
 }

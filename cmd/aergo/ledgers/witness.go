@@ -128,6 +128,9 @@ either job.`,
 				req.Table, req.Keys = args[1], args[2:]
 			}
 			return a.withLink(c.Context(), req.Link, func(client *links.Client, l *link.Link) error {
+				if req.IsComplete && (len(args) != 2 || l.Kind != witness.DatabaseKind) {
+					return cli.Usagef("usage: aergo link witness NAME TABLE --complete", "--complete takes a table of a database, and no keys")
+				}
 				if isHub, err := attestor.IsHubLink(c.Context(), client, l); err != nil {
 					return err
 				} else if isHub {
@@ -147,6 +150,7 @@ either job.`,
 			})
 		},
 	}
+	c.Flags().BoolVar(&req.IsComplete, "complete", false, "state all rows of TABLE and that it has no others, so that functions may search it")
 	c.Flags().BoolVar(&req.Messages, "messages", false, "carry messages: through a database's tables aergo_inbox and aergo_outbox, or to and from Ethereum")
 	return c
 }

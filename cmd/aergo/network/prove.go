@@ -5,6 +5,8 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
+	"maps"
+	"slices"
 	"strings"
 	"time"
 
@@ -17,22 +19,35 @@ import (
 	"aergo/repo"
 	"aergo/repo/shape"
 	rowkey "aergo/repo/state/key"
+	"aergo/table"
 )
 
 // ProvedJSON is a proof that was written.
 type ProvedJSON struct {
 	File  string `json:"file"`
 	Bytes int    `json:"bytes"`
+	// Neighbours has the keys of the other rows that the proof shows, by their tables.
+	Neighbours map[string][]json.RawMessage `json:"neighbours,omitempty"`
+	Signatures int                          `json:"signatures,omitempty"` // that its statement has
+	Quorum     int                          `json:"quorum,omitempty"`     // how many it needs
+}
+
+// proveOptions holds the flags of aergo prove.
+type proveOptions struct {
+	repo.ProofRequest
+	output, sign string
+	since        uint64
 }
 
 // Prove returns the command aergo prove.
 func (a Commands) Prove() *cobra.Command {
-	var output string
+	var o proveOptions
 	c := &cobra.Command{
-		Use:   "prove REV TABLE KEY -o FILE | prove REV TX -o FILE",
-		Short: "Write a proof of a row or of a call's result",
+		Use:   "prove REV TABLE [KEY] -o FILE | prove REV TX -o FILE",
+		Short: "Write a proof of rows or of a call's result",
 		Long: `Write a file that proves a row's values at a revision, or that the row did not
-exist. Anyone can check it with aergo verify-proof, without the repository.
+exist. With --all, --from or --to, it proves all rows of a table or of a range
+of keys. Anyone can check it with aergo verify-proof, without the repository.
 
 Given a transaction instead of a row, it proves the result and events of a
 contract call, as it last ran up to the revision. aergo events shows the IDs of
@@ -41,37 +56,152 @@ such transactions.
 The proof rests on the owner's signature or, in a network, on the delegates'
 certificate once they have issued it.
 
-A proof contains parts of the stored data, so anyone who has it can also see
-some neighbouring rows.`,
-		Example:           "  aergo prove master accounts ada -o ada.proof\n  aergo prove master 3f2a9c1e.17 -o paid.proof\n  aergo verify-proof ada.proof",
-		Args:              cli.ExpectArgs(2, 3),
+A proof contains parts of the stored data, so anyone who has it can also read
+some neighbouring rows, which the command names. A --statement has none: the
+owner signs the rows themselves. In a network a quorum of the delegates must
+sign, one after the other, with --sign.`,
+		Example: "  aergo prove master accounts ada -o ada.proof\n  aergo prove master barred --all --statement -o barred.proof\n" +
+			"  aergo prove master 3f2a9c1e.17 -o paid.proof\n  aergo verify-proof ada.proof",
+		Args: func(c *cobra.Command, args []string) error {
+			if o.sign != "" {
+				return cli.ExpectArgs(0, 0)(c, args)
+			}
+			return cli.ExpectArgs(2, 3)(c, args)
+		},
 		ValidArgsFunction: a.Complete(cli.RevisionNames, cli.TableNames),
-		RunE: a.InRepository(func(ctx context.Context, r repo.API, args []string) error {
-			return a.prove(ctx, r, args[0], args[1:], output)
-		}),
 	}
-	c.Flags().StringVarP(&output, "output", "o", "", "write to `FILE`; - is standard output")
+	c.RunE = a.InRepository(func(ctx context.Context, r repo.API, args []string) error {
+		if c.Flags().Changed("since") {
+			o.Since = &o.since
+		}
+		proof, about, err := a.makeProof(ctx, r, o, args)
+		if err != nil {
+			return err
+		}
+		return a.writeProof(proof, about, o.output)
+	})
+	c.Flags().StringVarP(&o.output, "output", "o", "", "write to `FILE`; - is standard output")
+	c.Flags().BoolVar(&o.IsRange, "all", false, "prove the whole table")
+	c.Flags().StringVar(&o.First, "from", "", "prove all rows from `KEY` on, which may lack its last values")
+	c.Flags().StringVar(&o.Last, "to", "", "prove all rows up to and including `KEY`")
+	c.Flags().BoolVar(&o.IsStatement, "statement", false, "sign the rows, so that the proof shows no others")
+	c.Flags().StringVar(&o.sign, "sign", "", "check the statement in `FILE`, and add your signature as a delegate")
+	c.Flags().Uint64Var(&o.since, "since", 0, "show a link at `HEIGHT` that the history continues from there")
 	_ = c.MarkFlagRequired("output")
+	for _, other := range []string{"all", "from", "to", "statement", "since"} {
+		c.MarkFlagsMutuallyExclusive("sign", other)
+	}
 	return c
 }
 
-// prove writes the proof of a transaction, or of a row that is named by its table and key.
-func (a Commands) prove(ctx context.Context, r repo.API, rev string, what []string, output string) (err error) {
-	var proof []byte
-	if len(what) == 1 {
-		proof, err = r.ProveCall(ctx, rev, what[0])
-	} else {
-		proof, err = r.Prove(ctx, rev, what[0], what[1])
+// makeProof returns the proof that the arguments ask for, and their name for it.
+func (a Commands) makeProof(ctx context.Context, r repo.API, o proveOptions, args []string) (proof []byte, about string, err error) {
+	if o.sign != "" {
+		if proof, err = a.ReadInput(o.sign, lightclient.MaxProofBytes); err != nil {
+			return nil, "", err
+		}
+		p, err := lightclient.DecodeProof(proof)
+		if err != nil {
+			return nil, "", unreadableFileError(o.sign, err)
+		}
+		proof, err = r.SignProof(ctx, proof)
+		return proof, "rows of " + p.Table, err
+	}
+
+	req := o.ProofRequest
+	req.Rev, req.IsRange = args[0], req.IsRange || req.First+req.Last != ""
+	switch {
+	case req.IsRange && len(args) == 3:
+		return nil, "", cli.Usagef("usage: aergo prove REV TABLE --from KEY --to KEY -o FILE", "--all, --from and --to take no other key")
+	case req.IsRange:
+		req.Table = args[1]
+	case len(args) == 3:
+		req.Table, req.Key = args[1], args[2]
+	case req.IsStatement:
+		return nil, "", cli.Usagef("name a row, or add --all", "--statement is for rows, not for a call")
+	default:
+		req.Tx = args[1]
+	}
+
+	switch { // the first two work with a daemon of an earlier release
+	case req == repo.ProofRequest{Rev: req.Rev, Tx: args[1]}:
+		proof, err = r.ProveCall(ctx, req.Rev, req.Tx)
+	case req == repo.ProofRequest{Rev: req.Rev, Table: req.Table, Key: req.Key}:
+		proof, err = r.Prove(ctx, req.Rev, req.Table, req.Key)
+	default:
+		proof, err = r.MakeProof(ctx, req)
 	}
 	if err != nil {
-		return cli.SuggestName(ctx, r, rev, cli.RevisionNames, err)
+		return nil, "", cli.SuggestName(ctx, r, req.Rev, cli.RevisionNames, err)
 	}
-	path, err := a.writeOutput(output, proof)
-	if err != nil || path == "" {
+	return proof, strings.Join(args[1:], "/"), nil
+}
+
+// writeProof writes a proof, and says what else it shows or lacks.
+func (a Commands) writeProof(proof []byte, about, output string) error {
+	p, err := lightclient.DecodeProof(proof)
+	if err != nil {
 		return err
 	}
-	return a.UI.Result(ProvedJSON{path, len(proof)}, "Wrote a proof of %s to %s, %s\n",
-		ui.Clean(strings.Join(what, "/")), output, ui.Bytes(int64(len(proof))))
+	out := ProvedJSON{Bytes: len(proof)}
+	if out.File, err = a.writeOutput(output, proof); err != nil {
+		return err
+	}
+
+	out.Neighbours = a.noteNeighbours(p.Neighbours())
+	if p.Statement != nil {
+		out.Signatures, out.Quorum = len(p.Statement.Signed), p.Signers().Quorum
+	}
+	if out.Signatures < out.Quorum {
+		a.UI.Note("the statement has %d of the %d signatures that it needs; the next delegate runs aergo prove --sign FILE -o FILE",
+			out.Signatures, out.Quorum)
+	}
+	if out.File == "" {
+		return nil
+	}
+	return a.UI.Result(out, "Wrote a proof of %s to %s, %s\n", ui.Clean(about), output, ui.Bytes(int64(len(proof))))
+}
+
+// maxNamedKeys bounds the keys of one table that a note names.
+const maxNamedKeys = 5
+
+// noteNeighbours names what a proof shows besides, given its state keys, and returns the keys of the rows
+// among that.
+func (a Commands) noteNeighbours(stateKeys [][]byte) map[string][]json.RawMessage {
+	keys, names := map[string][]json.RawMessage{}, map[string][]string{}
+	var schemas, shown []string
+	records := 0
+	for _, k := range stateKeys {
+		kind, table, tuple, err := rowkey.Split(k)
+		comps, malformed := rowkey.Decode(tuple)
+		switch {
+		case err == nil && kind == rowkey.KindSchema:
+			schemas = append(schemas, table)
+		case err != nil || malformed != nil || kind != rowkey.KindRow:
+			records++
+		default:
+			keys[table] = append(keys[table], shape.Key(comps))
+			names[table] = append(names[table], cli.RowName(table, comps))
+		}
+	}
+
+	for _, table := range slices.Sorted(maps.Keys(names)) {
+		some := strings.Join(names[table][:min(len(names[table]), maxNamedKeys)], ", ")
+		if more := len(names[table]) - maxNamedKeys; more > 0 {
+			some += fmt.Sprintf(" and %d more of that table", more)
+		}
+		shown = append(shown, some)
+	}
+	if len(schemas) > 0 {
+		shown = append(shown, "the columns of "+strings.Join(schemas, ", "))
+	}
+	if records > 0 {
+		shown = append(shown, cli.Count(records, "record", "")+" of rules or merges")
+	}
+	if len(shown) > 0 {
+		a.UI.Note("the proof also shows %s; --statement leaves that out", strings.Join(shown, "; "))
+	}
+	return keys
 }
 
 // writeOutput writes what others are to have to a file, whose path it returns, or to standard output.
@@ -153,6 +283,14 @@ func (a Commands) verifyProof(file string, trust lightclient.Trust) error {
 		for _, e := range output.Events {
 			t.Row("  emitted", ui.Clean(e.String()))
 		}
+	case shown.Range != nil:
+		t.Row("range", formatRange(shown.Table, *shown.Range)+": "+cli.Count(len(shown.Rows), "row", ""))
+		for _, row := range shown.Rows {
+			t.Row("row", cli.RowName(shown.Table, row.Key))
+			for _, f := range table.FieldList(row.Data) {
+				t.Row("  "+f.Name, cli.Plain(f.Enc))
+			}
+		}
 	case !shown.Exists:
 		t.Row("row", cli.RowName(shown.Table, shown.Key))
 		t.Row("", "there was no such row")
@@ -174,16 +312,67 @@ func (a Commands) verifyProof(file string, trust lightclient.Trust) error {
 	} else {
 		t.Row("proven by", "the signature of "+cli.FormatIdentity(shown.Owner))
 	}
+	if shown.Signers > 0 {
+		t.Row("rows", "are a statement with "+cli.Count(shown.Signers, "signature", ""))
+	}
 	printTrust(t, trust, given)
 	t.Close()
 	a.noteTrust(given)
 	return nil
 }
 
-func (a Commands) printProvenJSON(shown lightclient.ProofResult, trust TrustJSON) error {
+// RangeJSON is a proven range of keys with all its rows. A bound may have only the first values of a key.
+type RangeJSON struct {
+	After  json.RawMessage `json:"after,omitempty"`
+	From   json.RawMessage `json:"from,omitempty"`
+	To     json.RawMessage `json:"to,omitempty"`
+	Before json.RawMessage `json:"before,omitempty"`
+	Rows   []RangeRowJSON  `json:"rows"`
+}
+
+// RangeRowJSON is a row of a proven range.
+type RangeRowJSON struct {
+	Key    json.RawMessage `json:"key"`
+	Fields json.RawMessage `json:"fields"`
+}
+
+// boundShape returns one end of a range: in front of the keys that begin with some values, or behind them.
+// Both are nil at the end of the table.
+func boundShape(bound []byte, isEnd bool) (inFront, behind json.RawMessage) {
+	if len(bound) == 0 || isEnd && string(bound) == "\xff" {
+		return nil, nil
+	}
+	if comps, err := rowkey.Decode(bound); err == nil {
+		return shape.Key(comps), nil
+	}
+	if comps, err := rowkey.Decode(bound[:len(bound)-1]); err == nil && len(comps) > 0 && bound[len(bound)-1] == 0xff {
+		return nil, shape.Key(comps)
+	}
+	return fmt.Appendf(nil, `{"encoded":"%x"}`, bound), nil // aergo prove writes no such bound
+}
+
+func rangeShape(r lightclient.KeyRange) *RangeJSON {
+	out := &RangeJSON{Rows: []RangeRowJSON{}}
+	out.From, out.After = boundShape(r.From, false)
+	out.Before, out.To = boundShape(r.To, true)
+	return out
+}
+
+func formatRange(tableName string, r lightclient.KeyRange) string {
+	text, bounds := "all of "+tableName, rangeShape(r)
+	for i, bound := range []json.RawMessage{bounds.From, bounds.After, bounds.To, bounds.Before} {
+		if bound != nil {
+			text += []string{" from ", " after ", " to ", " before "}[i] + string(bound)
+		}
+	}
+	return ui.Clean(text)
+}
+
+func (a Commands) printProvenJSON(shown lightclient.ProofResult, trust TrustJSON) (err error) {
 	out := ProvenJSON{
 		Trust: trust, Lineage: shown.Lineage, Table: shown.Table, Key: shape.Key(shown.Key), Exists: shown.Exists, Branch: string(shown.Branch),
 		Block: shown.Block, Height: shown.Height, Time: time.UnixMilli(int64(shown.TimeMillis)).UTC(), Finality: finalShape(shown.Final),
+		Signatures: shown.Signers,
 	}
 	if shown.Final == nil {
 		out.Owner = &shape.Person{Name: shown.Owner.Name, Key: shape.PublicKey(shown.Owner)}
@@ -193,21 +382,36 @@ func (a Commands) printProvenJSON(shown lightclient.ProofResult, trust TrustJSON
 		out.Call = &output
 	}
 	if shown.Exists {
-		tuple, err := rowkey.Encode(shown.Key...)
+		if out.Fields, err = fieldsShape(shown.Key, shown.Data); err != nil {
+			return err
+		}
+	}
+	if shown.Range != nil {
+		out.Range = rangeShape(*shown.Range)
+	}
+	for _, row := range shown.Rows {
+		fields, err := fieldsShape(row.Key, row.Data)
 		if err != nil {
 			return err
 		}
-		line, err := format.AppendRowJSON(nil, tuple, shown.Data)
-		if err != nil {
-			return err
-		}
-		var row struct {
-			Fields json.RawMessage `json:"fields"`
-		}
-		if err := json.Unmarshal(line, &row); err != nil {
-			return err
-		}
-		out.Fields = row.Fields
+		out.Range.Rows = append(out.Range.Rows, RangeRowJSON{Key: shape.Key(row.Key), Fields: fields})
 	}
 	return a.UI.PrintJSON(out)
+}
+
+// fieldsShape returns the fields of a row as a JSON object.
+func fieldsShape(key []rowkey.Component, data []byte) (json.RawMessage, error) {
+	tuple, err := rowkey.Encode(key...)
+	if err != nil {
+		return nil, err
+	}
+	line, err := format.AppendRowJSON(nil, tuple, data)
+	if err != nil {
+		return nil, err
+	}
+	var row struct {
+		Fields json.RawMessage `json:"fields"`
+	}
+	err = json.Unmarshal(line, &row)
+	return row.Fields, err
 }

@@ -106,19 +106,21 @@ func unreadableFileError(file string, err error) error {
 
 // ProvenJSON is what a valid proof shows.
 type ProvenJSON struct {
-	Trust    TrustJSON         `json:"trust"`
-	Lineage  object.Hash       `json:"lineage"`
-	Table    string            `json:"table"`
-	Key      json.RawMessage   `json:"key"`
-	Exists   bool              `json:"exists"`
-	Fields   json.RawMessage   `json:"fields,omitempty"`
-	Call     *shape.CallOutput `json:"call,omitempty"` // in place of a row
-	Branch   string            `json:"branch,omitempty"`
-	Block    object.Hash       `json:"block"`
-	Height   uint64            `json:"height"`
-	Time     time.Time         `json:"time"`
-	Owner    *shape.Person     `json:"owner,omitempty"`
-	Finality *FinalJSON        `json:"finality,omitempty"`
+	Trust      TrustJSON         `json:"trust"`
+	Lineage    object.Hash       `json:"lineage"`
+	Table      string            `json:"table"`
+	Key        json.RawMessage   `json:"key"`
+	Exists     bool              `json:"exists"`
+	Fields     json.RawMessage   `json:"fields,omitempty"`
+	Call       *shape.CallOutput `json:"call,omitempty"`       // in place of a row
+	Range      *RangeJSON        `json:"range,omitempty"`      // in place of a row
+	Signatures int               `json:"signatures,omitempty"` // of the statement that has the rows
+	Branch     string            `json:"branch,omitempty"`
+	Block      object.Hash       `json:"block"`
+	Height     uint64            `json:"height"`
+	Time       time.Time         `json:"time"`
+	Owner      *shape.Person     `json:"owner,omitempty"`
+	Finality   *FinalJSON        `json:"finality,omitempty"`
 }
 
 // EvidenceJSON is two blocks that contradict each other.

@@ -18,6 +18,7 @@ import (
 	"aergo/contract/link/bitcoin/block"
 	"aergo/contract/link/witness"
 	"aergo/repo/object"
+	rowkey "aergo/repo/state/key"
 )
 
 // Name is the kind's name.
@@ -155,6 +156,7 @@ func (h *headerStore) outputs(p *Proof) (*link.Facts, error) {
 	}
 
 	f, id := &link.Facts{Block: e.Block(), Table: outputsTable()}, link.Text(t.ID().String())
+	f.Range = link.RangeBelow(rowkey.Append(nil, rowkey.Text(id.Text())))
 	for n, o := range t.Outputs {
 		r := link.Record{
 			"txid": id, "n": lang.OfInt(int64(n)), "satoshis": lang.OfInt(o.Satoshis), "script": lang.OfText(hex.EncodeToString(o.Script)),

@@ -131,7 +131,7 @@ func (k Kind) Check(c *builtin.Call, l *link.Link, proof []byte) (*link.Facts, e
 		if next, err = linkIn(f, r.Links[i-1], r.Links[i]); err != nil {
 			return nil, err
 		}
-		if f, err = k.open(next, p.Hops[i]); err != nil {
+		if f, err = k.open(c, next, p.Hops[i]); err != nil {
 			return nil, err
 		}
 		if f.ID != next.ID && i < len(r.Links)-1 {
@@ -174,14 +174,24 @@ func linkIn(f *link.Facts, ledger, name string) (*link.Link, error) {
 }
 
 // open returns what a proof shows of the block that a link has followed, or of one before it.
-func (k Kind) open(l *link.Link, proof []byte) (*link.Facts, error) {
+func (k Kind) open(c *builtin.Call, l *link.Link, proof []byte) (*link.Facts, error) {
 	p, err := k.Ledger.DecodeProof(proof)
 	if err != nil || len(p.Headers) == 0 || object.Sum(p.Headers[0]) != l.ID {
 		return nil, lang.Refuse("%s is followed up to height %d, and the proof does not begin there", l.Name, l.Height)
 	}
-	_, last, err := link.Descend(p.Headers, l.Lineage)
+	_, last, chain, err := p.Descend(l.Lineage)
 	if err != nil {
 		return nil, err
 	}
-	return p.Open(object.Sum(p.Headers[len(p.Headers)-1]), last)
+
+	id := object.Sum(p.Headers[len(p.Headers)-1])
+	if err := p.CheckStatement(c, l, id); err != nil {
+		return nil, err
+	}
+	f, err := p.Open(id, last)
+	if err != nil {
+		return nil, err
+	}
+	f.Chain = chain
+	return f, nil
 }

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"aergo/consensus/lightclient"
 	"aergo/contract/builtin"
 	"aergo/contract/lang"
 	"aergo/contract/link"
@@ -16,7 +17,21 @@ const DatabaseKind = "database"
 
 // Database is the kind of a link to anything that has rows and no blocks. A proof is a statement whose body
 // is Rows. Its number serves as the height, and its id as that of the block.
-type Database struct{}
+type Database struct {
+	// TakesRanges is set from edition 3 on, whose statements may be about all rows in a range.
+	TakesRanges bool
+}
+
+// decode is DecodeRows by the rules of the edition.
+func (k Database) decode(body []byte) (*Rows, error) {
+	rows, err := DecodeRows(body)
+	if err == nil && rows.Range != nil && !k.TakesRanges {
+		return nil, errNoRows()
+	}
+	return rows, err
+}
+
+func errNoRows() error { return lang.Refuse("the statement has no rows of a table") }
 
 // CheckTrust implements link.Kind.
 func (Database) CheckTrust(c *builtin.Call, l *link.Link) error {
@@ -34,12 +49,12 @@ func (Database) CheckTrust(c *builtin.Call, l *link.Link) error {
 }
 
 // Table implements link.Kind.
-func (Database) Table(proof []byte) *lang.Table {
+func (k Database) Table(proof []byte) *lang.Table {
 	s, err := DecodeStatement(proof)
 	if err != nil {
 		return nil
 	}
-	rows, err := DecodeRows(s.Body)
+	rows, err := k.decode(s.Body)
 	if err != nil {
 		return nil
 	}
@@ -53,7 +68,7 @@ const (
 )
 
 // Check implements link.Kind.
-func (Database) Check(c *builtin.Call, l *link.Link, proof []byte) (*link.Facts, error) {
+func (k Database) Check(c *builtin.Call, l *link.Link, proof []byte) (*link.Facts, error) {
 	t, err := TrustOf(l)
 	if err != nil {
 		return nil, err
@@ -62,7 +77,7 @@ func (Database) Check(c *builtin.Call, l *link.Link, proof []byte) (*link.Facts,
 	if err != nil {
 		return nil, err
 	}
-	rows, err := DecodeRows(s.Body)
+	rows, err := k.decode(s.Body)
 	if err != nil {
 		return nil, err
 	}
@@ -73,7 +88,7 @@ func (Database) Check(c *builtin.Call, l *link.Link, proof []byte) (*link.Facts,
 	}
 	return &link.Facts{
 		Block: link.Block{Height: s.Number, ID: s.ID(), TimeMillis: s.TimeMillis},
-		Table: rows.Table, Rows: rows.Rows, IsBuiltIn: rows.Table.Name == inbox || rows.Table.Name == outbox,
+		Table: rows.Table, Rows: rows.Rows, Range: rows.Range, IsBuiltIn: rows.Table.Name == inbox || rows.Table.Name == outbox,
 	}, nil
 }
 
@@ -87,12 +102,16 @@ const (
 type Rows struct {
 	Table *lang.Table
 	Rows  []link.Row
+	Range *link.Range // in which the table has no other rows; may be nil
 }
 
 // Encode returns the body of a statement. It refuses a number that no row can hold.
 func (r *Rows) Encode() ([]byte, error) {
-	t := r.Table
-	b := object.AppendArray(object.AppendText(object.AppendArray(nil, 4), t.Name), 2*len(t.Columns))
+	t, elements := r.Table, 4
+	if r.Range != nil {
+		elements++
+	}
+	b := object.AppendArray(object.AppendText(object.AppendArray(nil, elements), t.Name), 2*len(t.Columns))
 	for _, c := range t.Columns {
 		b = object.AppendText(object.AppendText(b, c.Name), c.Type)
 	}
@@ -117,6 +136,9 @@ func (r *Rows) Encode() ([]byte, error) {
 			b = object.AppendBytes(b, enc)
 		}
 	}
+	if r.Range != nil {
+		b = r.Range.Append(b)
+	}
 	return b, nil
 }
 
@@ -130,13 +152,16 @@ func namesOf(t *lang.Table) (names []string) {
 // DecodeRows reads what Encode returns, and refuses all else.
 func DecodeRows(body []byte) (*Rows, error) {
 	r := object.NewReader(body)
-	r.ArrayOf(4)
+	elements := r.Array(5)
 	out := &Rows{Table: readTable(r)}
 	for range r.Array(MaxRows) {
 		out.Rows = append(out.Rows, readRow(r, out.Table))
 	}
-	if r.End() != nil {
-		return nil, lang.Refuse("the statement has no rows of a table")
+	if elements == 5 {
+		out.Range = new(lightclient.ReadKeyRange(r))
+	}
+	if r.End() != nil || elements < 4 {
+		return nil, errNoRows()
 	}
 	return out, nil
 }

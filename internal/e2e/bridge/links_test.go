@@ -99,6 +99,8 @@ func TestCallsReadOnlyWhatTheyCanRelyOn(t *testing.T) {
 		t.Errorf("a row that is proven to be absent: %v", err)
 	}
 
+	answers(t, shop, link.Incomplete, "shop.total")
+	shop.Quote("acme", "orders")
 	acme.SQL("ALTER TABLE orders ADD COLUMN note TEXT")
 	shop.Quote("acme", "orders", "2")
 	answers(t, shop, link.OtherColumns, "shop.total")

@@ -6,6 +6,8 @@ import (
 	"strings"
 
 	"aergo/contract/lang"
+	"aergo/contract/relation"
+	"aergo/repo/editions"
 )
 
 // Table implements builtin.Host.
@@ -36,6 +38,42 @@ func (l *Ledger) Rows(t *lang.Table, s lang.Search, fn func(lang.Row) (bool, err
 	return nil
 }
 
+// Rules implements builtin.Host.
+func (l *Ledger) Rules() editions.Rules { return editions.Of(l.Edition) }
+
+// Tuple implements builtin.Host. It ignores the types of the key's columns.
+func (*Ledger) Tuple(_ *lang.Table, key []lang.Value) ([]byte, error) {
+	tuple, _, err := (&relation.Table{}).Tuple(key)
+	return tuple, err
+}
+
+// RowsBetween implements builtin.Host.
+func (l *Ledger) RowsBetween(t *lang.Table, from, to []byte, fn func(lang.Row) (bool, error)) error {
+	found := map[string]lang.Row{}
+	for id, row := range l.rows {
+		if id.table != t.Name {
+			continue
+		}
+		tuple, err := l.Tuple(t, row.(storedRow).key(t))
+		if err != nil {
+			return err
+		}
+		if string(tuple) >= string(from) && string(tuple) < string(to) {
+			found[string(tuple)] = row
+		}
+	}
+
+	for _, tuple := range slices.Sorted(maps.Keys(found)) {
+		if more, err := fn(found[tuple]); err != nil || !more {
+			return err
+		}
+	}
+	return nil
+}
+
+// SourceRow implements builtin.Host. There is no source.
+func (*Ledger) SourceRow(*lang.Table, []lang.Value) (lang.Row, error) { return nil, nil }
+
 // Insert implements builtin.Host.
 func (l *Ledger) Insert(t *lang.Table, columns []string, values []lang.Value) error {
 	return l.Update(t, make(storedRow, len(t.Columns)), columns, values)
@@ -57,12 +95,13 @@ func (l *Ledger) Delete(t *lang.Table, row lang.Row) error {
 	return nil
 }
 
-func (r storedRow) id(t *lang.Table) rowID {
-	var key []lang.Value
+func (r storedRow) id(t *lang.Table) rowID { return idOf(t, r.key(t)) }
+
+func (r storedRow) key(t *lang.Table) (key []lang.Value) {
 	for _, name := range t.Key {
 		key = append(key, r[t.ColumnIndex(name)])
 	}
-	return idOf(t, key)
+	return key
 }
 
 // HandOver implements builtin.Host. Every row meets the condition, and none is deleted.

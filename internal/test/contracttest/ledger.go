@@ -11,6 +11,7 @@ import (
 	"aergo/contract/builtin"
 	"aergo/contract/lang"
 	"aergo/internal/test/must"
+	"aergo/repo/editions"
 	"aergo/repo/object"
 )
 
@@ -22,6 +23,7 @@ type Ledger struct {
 	builtin.Host // for the methods that no built-in contract calls
 
 	T              *testing.T
+	Edition        uint64 // of the block
 	CallerName     string
 	IsAdmin        bool
 	Height, Millis int // of the block; the call is signed at the same time
@@ -53,7 +55,7 @@ func (r storedRow) Value(column int) (lang.Value, error) { return r[column], nil
 // New returns a ledger with the empty tables of a contract. The administrator ada makes the calls.
 func New(t *testing.T, contract *builtin.Contract) *Ledger {
 	l := &Ledger{
-		T: t, CallerName: "ada", IsAdmin: true, Height: 10, Millis: 1_800_000_000_000, Steps: 1_000_000,
+		T: t, Edition: editions.Edition2, CallerName: "ada", IsAdmin: true, Height: 10, Millis: 1_800_000_000_000, Steps: 1_000_000,
 		contract: contract, tables: map[string]*lang.Table{}, rows: map[rowID]lang.Row{},
 	}
 	l.Define(contract.Tables...)

@@ -17,7 +17,8 @@ import (
 var readOnlyMethods = []string{
 	"Blame", "Branches", "Checkpoint", "Close", "CommandOperations", "Conflicts", "Contract", "Contracts", "Diff", "Directory",
 	"Distances", "DoubledKeys", "Events", "Evidence", "Excluded", "Fsck", "Get", "InTheWay", "ListFiles", "Log", "MergeLogic",
-	"Network", "OpenCells", "Operations", "ParseKey", "Prove", "ProveCall", "Query", "ReadFile", "ReadValue", "Remotes", "Resolve", "Rows",
+	"Network", "OpenCells", "Operations", "ParseKey", "Prove", "ProveCall",
+	"MakeProof", "SignProof", "Query", "ReadFile", "ReadValue", "Remotes", "Resolve", "Rows",
 	"Schedule", "Schema", "SearchLog", "Show", "StaleResults", "Stashes", "Status", "Submission", "Tables", "Tags", "Transaction", "Verify",
 	"DataKeys", "PreviewPush", "Volumes", "Why",
 }

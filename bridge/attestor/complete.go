@@ -1,0 +1,108 @@
+package attestor
+
+import (
+	"bytes"
+	"context"
+	"fmt"
+	"slices"
+
+	"aergo/contract/lang"
+	"aergo/contract/link"
+	"aergo/contract/link/witness"
+	"aergo/contract/relation"
+	"aergo/internal/hint"
+	"aergo/repo"
+)
+
+// keyedRow is a row of a database with its encoded key.
+type keyedRow struct {
+	link.Row
+	tuple []byte
+}
+
+// allRows returns the rows of a table in the order of their encoded keys, which a database does not know.
+func (d database) allRows(ctx context.Context, t *lang.Table) ([]keyedRow, error) {
+	records, err := d.query(ctx, "SELECT * FROM "+identifier(t.Name))
+	if err != nil {
+		return nil, err
+	}
+	keys := make([][]lang.Value, len(records))
+	for i, r := range records {
+		keys[i] = r.Values(t.Key)
+	}
+
+	var all []keyedRow
+	for some := range slices.Chunk(keys, witness.MaxRows) {
+		rows, err := d.rows(ctx, t, some)
+		if err != nil {
+			return nil, err
+		}
+		for _, row := range rows {
+			tuple, ok, err := (&relation.Table{}).Tuple(row.Key)
+			if err != nil || !ok {
+				return nil, fmt.Errorf("key %s of %s: %w", link.KeyOf(row.Key), t.Name, ErrValue)
+			}
+			all = append(all, keyedRow{Row: row, tuple: tuple})
+		}
+	}
+	slices.SortFunc(all, func(a, b keyedRow) int { return bytes.Compare(a.tuple, b.tuple) })
+	return all, nil
+}
+
+// encodeRange returns the body of the statement that a range has exactly those of some rows which lie in it.
+func encodeRange(t *lang.Table, keys link.Range, rows []keyedRow) ([]byte, error) {
+	stated := &witness.Rows{Table: t, Range: &keys}
+	for _, row := range rows {
+		if keys.Has(row.tuple) {
+			stated.Rows = append(stated.Rows, row.Row)
+		}
+	}
+	return stated.Encode()
+}
+
+// observeRange returns the body of a statement about a range of a table.
+func (d database) observeRange(ctx context.Context, name string, keys link.Range) ([]byte, error) {
+	t, err := d.table(ctx, name)
+	if err != nil {
+		return nil, err
+	}
+	rows, err := d.allRows(ctx, t)
+	if err != nil {
+		return nil, err
+	}
+	return encodeRange(t, keys, rows)
+}
+
+// appendWhole appends the bodies of statements about ranges that together are a whole table.
+func (d database) appendWhole(ctx context.Context, bodies [][]byte, t *lang.Table) ([][]byte, error) {
+	rules, err := d.client.Rules(ctx)
+	if err != nil {
+		return nil, err
+	}
+	if !rules.CompleteQuotes {
+		return nil, hint.With(fmt.Errorf("%w: a statement about a whole table needs edition 3", repo.ErrRefused), "run aergo upgrade")
+	}
+	rows, err := d.allRows(ctx, t)
+	if err != nil {
+		return nil, err
+	}
+
+	for left, size := *link.RangeBelow(nil), witness.MaxRows; !left.IsEmpty(); {
+		piece, count := left, min(size, len(rows))
+		if count < len(rows) {
+			piece.To = rows[count].tuple
+		}
+		body, err := encodeRange(t, piece, rows[:count])
+		switch {
+		case err != nil:
+			return nil, err
+		case len(body) <= witness.MaxBodyBytes:
+			bodies, left.From, rows = append(bodies, body), piece.To, rows[count:]
+		case count <= 1:
+			return nil, fmt.Errorf("a row of %s: %w: it has more than %d bytes", t.Name, ErrValue, witness.MaxBodyBytes)
+		default:
+			size = count / 2
+		}
+	}
+	return bodies, nil
+}

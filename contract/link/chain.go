@@ -1,0 +1,305 @@
+package link
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+
+	"aergo/branch/ancestry"
+	"aergo/consensus/lightclient"
+	"aergo/contract/builtin"
+	"aergo/contract/lang"
+	"aergo/repo/object"
+)
+
+// A signature shows that a block was made, not that it is still part of its branch. So from edition 3 on, all
+// blocks that a link accepts lie on one chain of parents. A proof of a later block has a trail of headers
+// down to the link's block, and a proof of an earlier one begins at or above a block that the link knows.
+//
+// The link may have moved between the making of a proof and its execution, as it does in a merge:
+//
+//	acme:    1 - 2 - 3 - 4 - 5
+//	master:  follows 1 -> 4
+//	side:    quotes at 3 with a trail to 1, then at 5 with a trail to 3
+//
+// On master the first quote is of an earlier block. It holds because the link has remembered the blocks of
+// its own trail, 3 among them. The second holds because its trail passes through 4.
+
+// HeadsTable has the recent blocks of each link's chain.
+const HeadsTable = "aergo.heads"
+
+const (
+	// headSlots bounds the blocks that a link remembers. A block replaces the one that many heights below it.
+	headSlots = 1024
+	// approachSlot has the block at which calls of approach have arrived.
+	approachSlot = -1
+)
+
+// NotContinuous is part of the refusal of a block that is not known to be on the link's chain.
+const NotContinuous = "is not shown to be on one chain with"
+
+// ChainPart returns the table and the function by which links check that their blocks form a chain.
+func ChainPart() builtin.Part {
+	heads := &lang.Table{Name: HeadsTable, Key: []string{"link", "slot"}, Columns: Columns(
+		"link text", "slot integer", "height integer", "block text",
+	)}
+	return builtin.Part{Tables: []*lang.Table{heads}, Functions: []builtin.Function{
+		Function("approach", "Takes the lower part of a trail of headers that is too long for one proof.",
+			approach, "link text", "trail bytes"),
+	}}
+}
+
+// HeadKey returns the key of the row of HeadsTable that would have a link's block of a height.
+func HeadKey(name string, height uint64) []lang.Value {
+	return []lang.Value{Text(name), Number(height % headSlots)}
+}
+
+// NamedBlocks returns the earlier blocks of its chain that a header names, by their heights: its parent, and
+// the ends of its shortcuts.
+func NamedBlocks(h *object.Header) map[uint64]object.Hash {
+	named := map[uint64]object.Hash{}
+	if h.Height > 0 {
+		named[h.Height-1] = h.Parent
+	}
+	data, _ := object.FindExtension(h.Extensions, object.ExtensionShortcuts)
+	for i, s := range ancestry.ShortcutList(data).Decode() {
+		if span := ancestry.Span(i); span <= h.Height {
+			named[h.Height-span] = s.To
+		}
+	}
+	return named
+}
+
+// Chain is the blocks that some headers show to lie on one chain.
+type Chain struct {
+	ids   map[uint64]object.Hash // of the headers and the blocks that they name, by height
+	above []uint64               // the heights of the proof's block, and of the headers that lead down to it
+	last  *object.Header
+}
+
+// Add appends an encoded header, and refuses unless it is of the lineage and the previous header names it.
+func (ch *Chain) Add(raw []byte, lineage object.Hash) (*object.Header, error) {
+	id := object.Sum(raw)
+	h, err := object.DecodeHeader(raw)
+	if err != nil || h.Lineage != lineage || ch.last != nil && NamedBlocks(ch.last)[h.Height] != id {
+		return nil, errNoChain(lineage)
+	}
+
+	if ch.ids == nil {
+		ch.ids = map[uint64]object.Hash{}
+	}
+	maps.Copy(ch.ids, NamedBlocks(h))
+	ch.ids[h.Height] = id
+	ch.last = h
+	return h, nil
+}
+
+// Has reports whether the chain has a block.
+func (ch *Chain) Has(b Block) bool { return !b.ID.IsZero() && ch.ids[b.Height] == b.ID }
+
+// ConflictWith says why the chain cannot have a block. It says nothing if it can.
+func (ch *Chain) ConflictWith(b Block) string {
+	if id, ok := ch.ids[b.Height]; ok && !b.ID.IsZero() && id != b.ID {
+		return twoBlocks(b.Height, b.ID, id)
+	}
+	return ""
+}
+
+func twoBlocks(height uint64, a, b object.Hash) string {
+	return "it has two blocks at height " + Number(height).Plain() + ", " + a.Short() + " and " + b.Short()
+}
+
+func errNoChain(lineage object.Hash) error {
+	return lang.Refuse("the headers of the proof do not form a chain of lineage %s", lineage.Short())
+}
+
+// Descend returns the first of p's headers and the one that p is about, and refuses unless they form a chain
+// of a lineage. There is at least one. The chain is nil if the edition does not check continuity.
+func (p *Proof) Descend(lineage object.Hash) (top, last *object.Header, ch *Chain, err error) {
+	if !p.kind.Rules.ContinuousHeads {
+		top, last, err = descendParents(p.Headers, lineage)
+		return top, last, nil, err
+	}
+
+	ch = &Chain{}
+	for i, raw := range slices.Concat(p.Headers, p.Trail) {
+		h, err := ch.Add(raw, lineage)
+		if err != nil {
+			return nil, nil, nil, err
+		}
+		if i == 0 {
+			top = h
+		}
+		if i < len(p.Headers) {
+			last, ch.above = h, append(ch.above, h.Height)
+		}
+	}
+	return top, last, ch, nil
+}
+
+// descendParents returns the first and the last of encoded headers of a lineage, and refuses unless each is
+// the parent of the one before.
+func descendParents(headers [][]byte, lineage object.Hash) (top, last *object.Header, err error) {
+	for _, raw := range headers {
+		h, err := object.DecodeHeader(raw)
+		if err != nil || h.Lineage != lineage || last != nil && object.Sum(raw) != last.Parent {
+			return nil, nil, errNoChain(lineage)
+		}
+		if last = h; top == nil {
+			top = h
+		}
+	}
+	return top, last, nil
+}
+
+// checkContinuity refuses facts whose block is not shown to be on one chain with the link's, or says why it
+// cannot be. An earlier block of a dropped side is only refused: the link has not relied on it.
+func checkContinuity(c *builtin.Call, l *Link, f *Facts) (contradiction string, err error) {
+	if l.ID.IsZero() || f.ID == l.ID {
+		return "", nil
+	}
+
+	var isKnown bool
+	if f.Height < l.Height {
+		isKnown, err = isBelowKnownBlock(c, l, f.Chain)
+	} else {
+		contradiction = f.Chain.ConflictWith(l.Block)
+		isKnown, err = reachesLink(c, l, f.Chain)
+	}
+	if err == nil && !isKnown && contradiction == "" {
+		err = errNotContinuous(l, f.Height)
+	}
+	return contradiction, err
+}
+
+func errNotContinuous(l *Link, height uint64) error {
+	return lang.Refuse("block %d %s link %s at height %d", height, NotContinuous, l.Name, l.Height)
+}
+
+// isBelowKnownBlock reports whether the link has or remembers the block of a proof, or a block above it.
+func isBelowKnownBlock(c *builtin.Call, l *Link, ch *Chain) (bool, error) {
+	for _, height := range ch.above {
+		if height == l.Height && ch.Has(l.Block) {
+			return true, nil
+		}
+		known, err := Read(c, HeadsTable, HeadKey(l.Name, height)...)
+		if err != nil || known.Hash("block") == ch.ids[height] {
+			return err == nil, err
+		}
+	}
+	return false, nil
+}
+
+// reachesLink reports whether a chain has the link's block, or the block at which approach has arrived.
+func reachesLink(c *builtin.Call, l *Link, ch *Chain) (bool, error) {
+	if ch.Has(l.Block) {
+		return true, nil
+	}
+	near, err := Read(c, HeadsTable, Text(l.Name), lang.OfInt(approachSlot))
+	return ch.Has(Block{Height: near.Number("height"), ID: near.Hash("block")}), err
+}
+
+// approach notes a header that descends from the link's block. Nobody has vouched for it, and it need not be
+// genuine: it counts only once the trail of a proof leads to it.
+func approach(c *builtin.Call) error {
+	l, err := Get(c, c.Args[0].Text())
+	if err != nil {
+		return err
+	}
+	data := []byte(c.Args[1].Text())
+	if err := c.Pay(len(data) / bytesPerStep); err != nil {
+		return err
+	}
+	r := object.NewReader(data)
+	headers := readHeaders(r)
+	if r.End() != nil {
+		return errNoChain(l.Lineage)
+	}
+
+	var ch Chain
+	var top Block
+	for i, raw := range headers {
+		h, err := ch.Add(raw, l.Lineage)
+		if err != nil {
+			return err
+		}
+		if i == 0 {
+			top = BlockOf(object.Sum(raw), h)
+		}
+	}
+
+	reaches, err := reachesLink(c, l, &ch)
+	switch {
+	case err != nil:
+		return err
+	case !reaches || !top.fits():
+		return errNotContinuous(l, top.Height)
+	}
+	return Write(c, HeadsTable, Text(l.Name), lang.OfInt(approachSlot), Number(top.Height), Hex(top.ID))
+}
+
+// EncodeTrail returns encoded headers as approach takes them.
+func EncodeTrail(headers [][]byte) []byte { return appendHeaders(nil, headers) }
+
+// rememberChain records the blocks of a chain from the link's block up to the one that the link moves to.
+func rememberChain(c *builtin.Call, l *Link, f *Facts) error {
+	for _, height := range slices.Sorted(maps.Keys(f.Chain.ids)) {
+		if height < l.Height || height > f.Height || f.Height-height >= headSlots {
+			continue
+		}
+		if err := Write(c, HeadsTable, append(HeadKey(l.Name, height), Number(height), Hex(f.Chain.ids[height]))...); err != nil {
+			return err
+		}
+	}
+	return Delete(c, HeadsTable, Text(l.Name), lang.OfInt(approachSlot))
+}
+
+// forgetChain forgets the blocks of a link that starts anew.
+func forgetChain(c *builtin.Call, name string) error {
+	if !c.Rules().ContinuousHeads {
+		return nil
+	}
+	t, err := c.Table(HeadsTable)
+	if t == nil { // a contract calls, and no transaction has since the upgrade
+		return err
+	}
+	return DeleteAll(c, HeadsTable, Text(name))
+}
+
+// fullTrail is the distance up to which a trail has every block. A link then knows each of them, and can
+// place the proofs that other branches have made meanwhile.
+const fullTrail = 64
+
+// FindTrail returns the encoded headers below from, down to the first that names the block of a height, and
+// the id of that block. read returns an encoded header. The height is below that of from.
+func FindTrail(
+	ctx context.Context, read func(context.Context, object.Hash) ([]byte, error), from *object.Header, height uint64,
+) (trail [][]byte, end object.Hash, err error) {
+	takesShortcuts := from.Height-height > fullTrail
+	for len(trail) <= lightclient.MaxHeaders {
+		next, id := from.Height-1, from.Parent
+		for at, named := range NamedBlocks(from) {
+			if takesShortcuts && at >= height && at < next {
+				next, id = at, named
+			}
+		}
+		if next == height {
+			return trail, id, nil
+		}
+
+		raw, err := read(ctx, id)
+		if err != nil {
+			return nil, end, err
+		}
+		if from, err = object.DecodeHeader(raw); err != nil {
+			return nil, end, err
+		}
+		if from.Height != next {
+			return nil, end, fmt.Errorf("block %s: %w: its height is not %d", id.Short(), object.ErrMalformed, next)
+		}
+		trail = append(trail, raw)
+	}
+	return nil, end, fmt.Errorf("%w: more than %d blocks without shortcuts lead to height %d",
+		lightclient.ErrUnproven, lightclient.MaxHeaders, height)
+}

@@ -1,0 +1,78 @@
+package link
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"aergo/repo/state"
+	rowkey "aergo/repo/state/key"
+	"aergo/table/inputerr"
+	"aergo/table/keytext"
+	"aergo/table/value"
+)
+
+// ParseRange returns the range from one key to another, both included, given the types of the key's columns.
+// Each is written as on the command line, and may lack its last values. An empty one is the table's end.
+func ParseRange(first, last string, types []value.Type) (r Range, err error) {
+	if r.From, err = parseBound(first, types); err != nil {
+		return r, err
+	}
+	if r.To, err = parseBound(last, types); err != nil {
+		return r, err
+	}
+
+	if r.To = RangeBelow(r.To).To; r.IsEmpty() {
+		return r, inputerr.New(inputerr.ErrSyntax, "key %s comes after key %s", inputerr.Abbreviate(first), inputerr.Abbreviate(last))
+	}
+	return r, nil
+}
+
+func parseBound(text string, types []value.Type) ([]byte, error) {
+	if text == "" {
+		return nil, nil
+	}
+
+	var comps []rowkey.Component
+	list, err := value.ParseJSON([]byte(text))
+	if err == nil && len(types) != 1 && value.KindOf(list) == value.KindList {
+		types = types[:min(len(slices.Collect(value.Elements(list))), len(types))]
+		comps, err = keytext.FromJSON(types, list)
+	} else {
+		types = types[:min(1, len(types))]
+		comps, err = keytext.Parse(text, types)
+	}
+	if err != nil {
+		return nil, err
+	}
+
+	if slices.Contains(types, value.TypeDecimal) {
+		return nil, inputerr.New(inputerr.ErrType, "keys of decimals are not stored in their order, so they have no ranges")
+	}
+	return rowkey.Encode(comps...)
+}
+
+// maxProvenRows bounds the rows of a range that ProveRange lists before it knows the proof's size.
+const maxProvenRows = 1 << 20
+
+// ProveRange returns the proof of a table's schema, and of all its rows in a range. The error wraps
+// state.ErrTooLarge if there are too many.
+func ProveRange(ctx context.Context, tree state.Tree, table string, r Range) (state.Proof, error) {
+	schema, err := rowkey.Schema(table)
+	if err != nil {
+		return state.Proof{}, err
+	}
+
+	from, to := r.StateKeys(table)
+	keys := [][]byte{schema, from, to}
+	err = tree.Range(ctx, from, to, func(k, _ []byte) error {
+		if keys = append(keys, append([]byte{}, k...)); len(keys) > maxProvenRows {
+			return fmt.Errorf("proof: %w of %d rows", state.ErrTooLarge, maxProvenRows)
+		}
+		return nil
+	})
+	if err != nil {
+		return state.Proof{}, err
+	}
+	return tree.Prove(ctx, keys...)
+}

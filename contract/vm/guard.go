@@ -1,0 +1,175 @@
+package vm
+
+import (
+	"bytes"
+	"errors"
+	"slices"
+	"strings"
+
+	"aergo/contract/builtin"
+	"aergo/contract/lang"
+	"aergo/contract/languages"
+	"aergo/contract/relation"
+	"aergo/contract/rule"
+	"aergo/repo/editions"
+	"aergo/repo/state/key"
+	"aergo/table/execution"
+)
+
+// guardOf returns the built-in contract that has a say when the topmost contract reads a table, nil for none.
+func (s *callStack) guardOf(t *openTable) (*Contract, error) {
+	if !strings.Contains(t.Name, ".") || s.top().builtin != nil {
+		return nil, nil
+	}
+
+	// Any writer can make a table under the name that a quoted one would have.
+	name := languages.Quoting
+	if t.set != nil && s.rt.IsBuiltin(t.set.By) {
+		name = t.set.By
+	}
+	by, err := s.rt.builtin(name)
+	if by == nil || by.builtin.GuardOf(t.Name) == nil {
+		return nil, err
+	}
+	return by, nil
+}
+
+// askGuard runs the guard of a contract. From edition 3 on it reads as that contract, and so cannot be misled
+// by a table that a writer has made under one of its names.
+func (w *callState) askGuard(by *Contract, r builtin.Read) error {
+	if w.Rules().CompleteQuotes {
+		w.frames = append(w.frames, frame{Contract: by})
+		defer func() { w.frames = w.frames[:len(w.frames)-1] }()
+	}
+	return by.builtin.GuardOf(r.Table.Name)(w, r)
+}
+
+// checkRead asks the guard of a table, if it has one, about the row of an encoded key.
+func (w *callState) checkRead(t *openTable, tuple []byte, exists bool) error {
+	by, err := w.guardOf(t)
+	if by == nil {
+		return err
+	}
+	err = w.checkRow(by, t, tuple, exists)
+	w.tracer.traceRead(&w.callStack, GuardedRead{Table: t.Name, From: tuple}, err)
+	return err
+}
+
+func (w *callState) checkRow(by *Contract, t *openTable, tuple []byte, exists bool) error {
+	k, err := t.KeyOf(tuple)
+	if err != nil {
+		return refuse("that is no key of table %s", t.Name)
+	}
+	return w.askGuard(by, builtin.Read{Table: t.Table.Table, Key: k, From: tuple, Exists: exists})
+}
+
+// checkSearch asks the guard of a table, if it has one, about a search whose key is encoded as prefix. It
+// returns fn behind that guard.
+func (w *callState) checkSearch(t *openTable, prefix []byte, s lang.Search, fn rowFunc) (rowFunc, error) {
+	by, err := w.guardOf(t)
+	if by == nil {
+		return fn, err
+	}
+
+	if from, to := t.Bounds(prefix, s); bytes.Compare(from, to) < 0 {
+		if w.Rules().CompleteQuotes {
+			err = w.askGuard(by, builtin.Read{Table: t.Table.Table, From: from, To: to})
+		}
+		w.tracer.traceRead(&w.callStack, GuardedRead{Table: t.Name, From: from, To: to}, err)
+	}
+	return func(r lang.Row) (bool, error) {
+		tuple := r.(*relation.Row).Tuple
+		if err := w.checkRow(by, t, tuple, true); err != nil {
+			w.tracer.traceRead(&w.callStack, GuardedRead{Table: t.Name, From: tuple}, err)
+			return false, err
+		}
+		return fn(r)
+	}, err
+}
+
+type rowFunc = func(lang.Row) (more bool, err error)
+
+// checkReference implements rule.Enforcer.CheckReference: it refuses a reference to a quoted row that a
+// function could not read.
+func (rt *Runtime) checkReference(view execution.View, row []byte, out *execution.Outcome) (why string, err error) {
+	_, name, tuple, err := key.Split(row)
+	if err != nil || !strings.Contains(name, ".") {
+		return "", nil //nolint:nilerr // no table has such a row, which the rule says itself
+	}
+	by, t, err := rt.guardOfReferences(view, name)
+	if by == nil {
+		return "", err
+	}
+	exists, err := view.Exists(row)
+	if err != nil {
+		return "", err
+	}
+
+	w := rt.newCallState(view, nil)
+	err = w.checkRow(by, t, tuple, exists)
+	out.Timed = out.Timed || w.isTimed
+	if refused, ok := errors.AsType[*lang.Refusal](err); ok {
+		return refused.Words, nil
+	}
+	return "", err
+}
+
+// guardOfReferences returns a table, and the built-in contract that has made it and guards it; nil for none.
+func (rt *Runtime) guardOfReferences(view execution.Reader, name string) (*Contract, *openTable, error) {
+	t, err := rt.open(view, name)
+	if errors.As(err, new(*lang.Refusal)) {
+		return nil, nil, nil
+	}
+	if t == nil || t.set == nil {
+		return nil, nil, err
+	}
+	by, err := rt.builtin(t.set.By)
+	if by == nil || by.builtin.GuardOf(name) == nil {
+		return nil, nil, err
+	}
+	return by, t, nil
+}
+
+// refersToGuarded reports whether a table's rules refer to a guarded table, whose guard may read anything.
+// It reads the schema of each table that might be one, which the caller has to declare.
+func (rt *Runtime) refersToGuarded(view execution.Reader, set *rule.Set) (bool, error) {
+	if set == nil || !editions.Of(rt.Edition()).GuardedReferences {
+		return false, nil
+	}
+	for _, r := range set.Rules {
+		if r.Kind != lang.RuleReferences || !strings.Contains(r.Table, ".") {
+			continue
+		}
+		if by, _, err := rt.guardOfReferences(view, r.Table); by != nil || err != nil {
+			return by != nil, err
+		}
+	}
+	return false, nil
+}
+
+// traceReferences traces the guarded rows that the call's new and changed rows refer to.
+func (w *callState) traceReferences() {
+	if w.tracer == nil {
+		return
+	}
+	for _, r := range w.changes.order {
+		_, name, _, _ := key.Split(r.key)
+		t := w.byName[name]
+		if !r.exists || t == nil || t.set == nil {
+			continue
+		}
+
+		var before []rule.Reference
+		if r.existed {
+			before, _ = t.set.References(r.tuple, r.before)
+		}
+		now, _ := t.set.References(r.tuple, r.now) // the rules report the error
+		for _, ref := range now {
+			isOld := slices.ContainsFunc(before, func(old rule.Reference) bool { return bytes.Equal(old.Row, ref.Row) })
+			if _, to, tuple, err := key.Split(ref.Row); err == nil && !isOld && strings.Contains(to, ".") {
+				why, _ := w.rt.checkReference(w.view, ref.Row, &execution.Outcome{})
+				w.tracer.emit(&w.callStack, Step{Kind: StepRead, Read: &GuardedRead{Table: to, From: tuple, IsRefused: why != ""}})
+			}
+		}
+	}
+}
