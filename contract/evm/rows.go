@@ -30,6 +30,7 @@ const (
 	accountBalance, accountNonce, accountCode, accountOwner = 1, 2, 3, 4
 	codeBytes                                               = 1
 	storageValue                                            = 2
+	transactionStatus, transactionGas                       = 4, 5
 	personAddress, personKey, personClaims                  = 1, 2, 3
 )
 

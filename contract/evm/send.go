@@ -2,6 +2,7 @@ package evm
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 
 	"aergo/contract/aergosql/crypt"
@@ -41,13 +42,36 @@ func sendAs(l ledger) (lang.Value, error) {
 		return lang.Value{}, err
 	}
 
-	sender, err := l.account(r.job.Sender)
+	hash, err := r.hashUnsigned()
 	if err != nil {
 		return lang.Value{}, err
 	}
+	return r.transact(hash)
+}
+
+// hashUnsigned returns the hash of a transaction that has no signature. Edition 2 tells equal messages apart
+// by the nonce, which a merge may change. Later editions count them, so that the hash is the same on every
+// branch.
+func (r *run) hashUnsigned() (ipc.Word, error) {
 	m := &r.job.Message
-	return r.transact(crypt.Keccak256(fmt.Appendf(nil, "%x %d %x %t %x %x %s",
-		m.Sender, sender.Nonce, m.To, m.Creates, m.Value, m.Data, l.SignedAt().Plain())))
+	hashOf := func(number uint64) ipc.Word {
+		return crypt.Keccak256(fmt.Appendf(nil, "%x %d %x %t %x %x %s", m.Sender, number, m.To, m.Creates, m.Value, m.Data, r.SignedAt().Plain()))
+	}
+	if !r.Rules().KeepsEthereumFailures {
+		sender, err := r.account(m.Sender)
+		return hashOf(sender.Nonce), err
+	}
+
+	for repeats := uint64(0); ; repeats++ {
+		hash := hashOf(repeats)
+		_, known, err := r.find(TransactionTable, hexValue(hash[:]))
+		if err != nil || known == nil {
+			return hash, err
+		}
+		if err := r.Pay(stepsOfCall + len(m.Data)/bytesPerStep); err != nil {
+			return hash, err
+		}
+	}
 }
 
 func simulate(l ledger) (lang.Value, error) {
@@ -100,12 +124,9 @@ func (r *run) transact(hash ipc.Word) (none lang.Value, err error) {
 		return none, lang.Refuse("already known: transaction %s has run", r.hash.Text())
 	}
 
-	result, err := r.finish(false)
+	result, err := r.finishOrKeepFailure(transactions)
 	if err != nil {
 		return none, err
-	}
-	if result.Failure != "" && r.IsMoved() { // a merge returns no receipt, so it must report the failure
-		return none, refusalFor(result)
 	}
 
 	receipt := r.receipt(result, maxOutput)
@@ -114,6 +135,45 @@ func (r *run) transact(hash ipc.Word) (none lang.Value, err error) {
 		return none, err
 	}
 	return lang.OfList(receipt)
+}
+
+// FailedBefore is the failure in the receipt of a merged transaction that had failed on the source.
+const FailedBefore = "it failed on the branch where it first ran"
+
+// finishOrKeepFailure runs a transaction, unless a merge brings it from a branch where it has failed. Its
+// sender has seen that failure and may have sent it again, so it must not take effect now.
+func (r *run) finishOrKeepFailure(transactions *lang.Table) (*ipc.Result, error) {
+	row, err := r.SourceRow(transactions, []lang.Value{r.hash})
+	if err != nil {
+		return nil, err
+	}
+	there, err := cellsOf(transactions, row, r.hash)
+	if err != nil {
+		return nil, err
+	}
+	if there != nil && lang.Compare(there.at(transactionStatus), lang.OfInt(0)) == 0 {
+		return r.keepFailure(there)
+	}
+
+	result, err := r.finish(false)
+	if err == nil && result.Failure != "" && r.IsMoved() { // a merge returns no receipt, so it must report the failure
+		err = refusalFor(result)
+	}
+	return result, err
+}
+
+// keepFailure uses up the nonce of a transaction that has failed on the source, given its row there. It is
+// recorded rather than refused, because a refused call can be tried again, and its nonce would still be free.
+func (r *run) keepFailure(there cells) (*ipc.Result, error) {
+	// Only the machine reads signed transactions. It need not get further than admitting this one.
+	if _, err := r.finish(true); err != nil && (r.admitted.Gas == 0 || !errors.As(err, new(*lang.Refusal))) {
+		return nil, err
+	}
+
+	var read valueReader
+	result := &ipc.Result{CallResult: ipc.CallResult{Failure: FailedBefore, Gas: read.uint(there.at(transactionGas))}}
+	err := r.editAccount(r.admitted.Sender, func(a *account) { a.Nonce = max(a.Nonce, r.admitted.Nonce+1) })
+	return result, cmp.Or(read.err, err)
 }
 
 // receipt returns the values that the constant of this name lists.

@@ -16,6 +16,7 @@ import (
 	"aergo/internal/test/repotest"
 	"aergo/repo"
 	"aergo/repo/object"
+	"aergo/repo/ref"
 	"aergo/table"
 )
 
@@ -59,6 +60,33 @@ func TestBranchesUseTheSameNonces(t *testing.T) {
 	c.hasBalance("8", deployed, c.do("aergo.evm.address", "ada"))
 	c.finds("5", "SELECT nonce FROM evm_accounts WHERE address = '%s'", ann)
 	c.refuses("nonce too low", "aergo.evm.send", c.signed(ann, 3, token, nil))
+	repotest.Sound(t, c)
+}
+
+func TestARevertedTransactionStaysRevertedInAMerge(t *testing.T) {
+	const till, slotZeroOrRevert = "0x00000000000000000000000000000000000000c1", "0x5f546008575f5ffd5b00"
+	c, ann, ben := newChain(t), walletOf("ann"), walletOf("ben")
+	c.do("aergo.evm.set_code", till, slotZeroOrRevert)
+	c.do("aergo.evm.fund", ben, 100)
+	early := c.signed(ann, 0, till, nil)
+
+	repotest.CheckoutNew(t, c, "phone")
+	c.send(early)
+	c.do("aergo.evm.send_as", ben, till, nil, 5, nil)
+	repotest.Checkout(t, c, "master")
+	c.do("aergo.evm.set_storage", till, "0x00", "0x01")
+	c.do("aergo.evm.send_as", ben, ann, nil, 1, nil)
+	repotest.CheckoutNew(t, c, "third")
+	c.do("aergo.evm.fund", ann, 1)
+
+	for _, merge := range [][2]ref.Name{{"master", "phone"}, {"third", "master"}} {
+		repotest.Checkout(t, c, merge[0])
+		c.excludes(c.merge(string(merge[1])))
+		c.finds("0 2, 1 1", "SELECT status, count(*) FROM evm_transactions GROUP BY status")
+		c.finds("99 2", "SELECT balance, nonce FROM evm_accounts WHERE address = '%s'", ben)
+		c.finds("1", "SELECT nonce FROM evm_accounts WHERE address = '%s'", ann)
+		c.refuses("already known", "aergo.evm.send", early)
+	}
 	repotest.Sound(t, c)
 }
 
