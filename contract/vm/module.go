@@ -2,6 +2,7 @@ package vm
 
 import (
 	"bytes"
+	"errors"
 
 	"aergo/contract/lang"
 	"aergo/contract/wasm"
@@ -21,6 +22,44 @@ func (w *callState) Offers(name string) (*lang.Interface, error) {
 		return nil, err
 	}
 	return c.Interface, nil
+}
+
+// EachContract implements wasm.Ledger.
+func (w *callState) EachContract(fn func(name string, callable *lang.Interface) error) error {
+	var names []string
+	err := w.view.Rows(w.rt.contractRows, func(k, _ []byte) (bool, error) {
+		if comps, err := key.Decode(k[len(w.rt.contractRows):]); err == nil && len(comps) == 1 && comps[0].Type() == key.TypeText {
+			names = append(names, comps[0].String())
+		}
+		return true, nil
+	})
+	if err != nil {
+		return err
+	}
+
+	for _, name := range names {
+		callable, err := w.callableInterface(name)
+		if err != nil {
+			return err
+		}
+		if err := fn(name, callable); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// callableInterface returns the interface of a contract, nil if the topmost contract may not call it.
+func (w *callState) callableInterface(name string) (*lang.Interface, error) {
+	c, err := w.rt.Find(w.view, name)
+	if c == nil {
+		return nil, err
+	}
+	_, err = w.checkClosedCaller(c)
+	if errors.As(err, new(*lang.Refusal)) {
+		return nil, nil
+	}
+	return c.Interface, err
 }
 
 // Emitted implements wasm.Ledger.

@@ -9,6 +9,7 @@ import (
 
 	"aergo/contract/lang"
 	"aergo/contract/wasm/interp"
+	"aergo/repo/editions"
 	"aergo/table/execution"
 )
 
@@ -22,6 +23,11 @@ type Ledger interface {
 	Lineage() [32]byte
 	// Offers returns the interface of a contract, nil if there is none.
 	Offers(contract string) (*lang.Interface, error)
+	// EachContract calls fn for all stored contracts, by ascending names. The interface is nil for a contract
+	// that the running one may not call.
+	EachContract(fn func(name string, callable *lang.Interface) error) error
+	// Rules returns those of the block's edition.
+	Rules() editions.Rules
 	// Emitted returns the events since a mark. The caller must not change them.
 	Emitted(since lang.Mark) []execution.Event
 	// First returns the first row, or the last, whose key is a text that is not below from and below to; nil

@@ -71,16 +71,21 @@ func (c *call) transferCoins(coins []coin, function string, addresses ...string)
 	return nil
 }
 
-// queryCoin returns the answer to a query of the bank: a coin of as many tokens as a function of their
-// contract says.
+// queryCoin returns the result of coinOf as the answer to a query of the bank.
 func (c *call) queryCoin(denom, function string, addresses ...string) ([]byte, error) {
+	k, err := c.coinOf(denom, function, addresses...)
+	return encode(object{"amount": k}), err
+}
+
+// coinOf returns a coin of as many tokens as a function of their contract says.
+func (c *call) coinOf(denom, function string, addresses ...string) (coin, error) {
 	answer, err := c.invoke(denom, function, textsOf(addresses)...)
 	if err != nil {
-		return nil, err
+		return coin{}, err
 	}
 	k := coin{Denom: denom, Amount: answer.Plain()}
 	_, err = k.amount()
-	return encode(object{"amount": k}), err
+	return k, err
 }
 
 func textsOf(texts []string) (values []lang.Value) {

@@ -5,7 +5,9 @@ import (
 	"strings"
 	"testing"
 
+	"aergo/contract/vm"
 	"aergo/internal/test/modules"
+	"aergo/repo/editions"
 )
 
 func smart(contract, message string) string {
@@ -234,4 +236,39 @@ func TestCoinsAreTokens(t *testing.T) {
 	balances(70, 20, 3, 5)
 	w.answers(answered(`{"amount":{"denom":"gold","amount":"5"}}`), "a.query", `ask {"bank":{"balance":{"address":"ben","denom":"gold"}}}`)
 	w.answers(answered(`{"amount":{"denom":"gold","amount":"98"}}`), "a.query", `ask {"bank":{"supply":{"denom":"gold"}}}`)
+}
+
+func TestTheBankKnowsAllTokens(t *testing.T) {
+	w := withPuppets(t, "a")
+	for _, token := range []string{"tin", "gold", "silver"} {
+		w.mint(token)
+	}
+	w.answers("true", "gold.transfer", "ben", 5)
+	w.answers("true", "tin.transfer", "ben", 7)
+	metadata := func(token string) string {
+		return `{"base":"` + token + `","denom_units":[{"aliases":[],"denom":"` + token + `","exponent":0}],` +
+			`"description":"","display":"` + token + `","name":"` + token + `","symbol":"` + strings.ToUpper(token) + `","uri":"","uri_hash":""}`
+	}
+	page := func(pagination string) string { return `{"all_denom_metadata":{"pagination":` + pagination + `}}` }
+	all := metadata("gold") + "," + metadata("silver") + "," + metadata("tin")
+	silver := `"` + modules.Base64("silver") + `"`
+	for query, want := range map[string]string{
+		`{"all_balances":{"address":"ben"}}`:           `{"amount":[{"denom":"gold","amount":"5"},{"denom":"tin","amount":"7"}]}`,
+		`{"all_balances":{"address":"cy"}}`:            `{"amount":[]}`,
+		`{"balance":{"address":"ben","denom":"atom"}}`: `{"amount":{"denom":"atom","amount":"0"}}`,
+		`{"supply":{"denom":"atom"}}`:                  `{"amount":{"denom":"atom","amount":"0"}}`,
+		`{"denom_metadata":{"denom":"gold"}}`:          `{"metadata":` + metadata("gold") + `}`,
+
+		page("null"):                                  `{"metadata":[` + all + `],"next_key":null}`,
+		page(`{"limit":1}`):                           `{"metadata":[` + metadata("gold") + `],"next_key":` + silver + `}`,
+		page(`{"key":` + silver + `,"limit":9}`):      `{"metadata":[` + metadata("silver") + `,` + metadata("tin") + `],"next_key":null}`,
+		page(`{"key":` + silver + `,"reverse":true}`): `{"metadata":[` + metadata("silver") + `,` + metadata("gold") + `],"next_key":null}`,
+	} {
+		w.answers(answered(want), "a.query", `ask {"bank":`+query+`}`)
+	}
+	w.answers(`{"ok":{"error":"there is no token a"}}`, "a.query", `ask {"bank":{"denom_metadata":{"denom":"a"}}}`)
+	w.answers(`{"ok":{"error":"the pagination of the query is not in CosmWasm's format"}}`, "a.query", `ask {"bank":`+page("1")+`}`)
+
+	w.rt = vm.Of(editions.Edition2)
+	w.answers(`{"error":{"unsupported_request":{"kind":"bank.all_balances"}}}`, "a.query", `ask {"bank":{"all_balances":{"address":"ben"}}}`)
 }

@@ -50,8 +50,9 @@ func (c *call) answerQuery(text []byte) (result object, err error) {
 		return queryFailure("no_such_contract", object{"addr": f.Contract}), nil
 	}
 
-	var data []byte
+	data, isAnswered, err := c.queryBank(kind, text)
 	switch {
+	case isAnswered:
 	case kind == "wasm.smart" && to.Interface != nil:
 		data, err = c.deliver(to, query, f.Message)
 	case kind == "wasm.raw" && to.Interface != nil:
