@@ -84,7 +84,7 @@ func (j *jobSettings) check(ctx context.Context, l *ledger) error {
 }
 
 func (j *jobSettings) hasResult() bool {
-	return j.HTTP != nil || j.LDAP != nil || j.OIDC != nil || j.SQL != nil && j.SQL.Query != ""
+	return j.HTTP != nil || j.LDAP != nil || j.OIDC != nil || j.SQL != nil
 }
 
 // names returns the names of the values that a job's trigger gives.

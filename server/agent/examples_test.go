@@ -228,7 +228,8 @@ func checkDatabase(w *world, address string) {
 	w.mortal().left = 1
 	w.wants("a death behind the statement", w.dies(), "true")
 	w.wants("the answers", w.ask("take", "x' OR 'a'='a", "bolt", "bolt"),
-		"taken; taken; the database refuses these values, or answers too much")
+		"0; 1; the database refuses these values, or answers too much")
+	w.wants("the answer that was repeated", w.question("result", "ada", "first"), "1")
 
 	w.settings(`[job.look]
 		on = "oracle.Asked"

@@ -2,13 +2,17 @@ package agent
 
 import (
 	"context"
+	"database/sql"
 	"encoding/hex"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"os"
 	"regexp"
+	"slices"
+	"strconv"
 	"strings"
+	"unicode/utf8"
 
 	"aergo/bridge/sqlsource"
 )
@@ -22,6 +26,7 @@ type sqlAction struct {
 	db     *sqlsource.Database
 	text   string   // with parameters
 	params []string // the names of their values
+	job    *jobSettings
 }
 
 func (q *sqlAction) read(s *Settings, j *jobSettings) (source string, err error) {
@@ -35,6 +40,7 @@ func (q *sqlAction) read(s *Settings, j *jobSettings) (source string, err error)
 		return "", err
 	}
 
+	q.job = j
 	p, err := j.pattern("sql", q.Query+q.Execute, nil)
 	for _, each := range p {
 		if q.text += each.text; each.name == "" {
@@ -87,7 +93,7 @@ func (q *sqlAction) act(ctx context.Context, t task) (result any, err error) {
 	}
 
 	if q.Execute != "" {
-		err = q.execute(ctx, t.id, args)
+		result, err = q.execute(ctx, t.id, args)
 	} else {
 		result, err = q.query(ctx, args)
 	}
@@ -126,24 +132,64 @@ func (q *sqlAction) query(ctx context.Context, args []any) ([]any, error) {
 	return rows, err
 }
 
-// execute runs the statement and notes its id in one transaction, unless the id is there.
-func (q *sqlAction) execute(ctx context.Context, id string, args []any) error {
+// countMark stands between a task's id and the number of rows that it has changed, in the table Done.
+const countMark = " changed "
+
+// execute runs the statement and notes its id in one transaction, unless the id is there. If the job's answer
+// needs it, it returns how many rows the statement has changed. That is noted too, so that a task which is
+// repeated after a crash has the same result.
+func (q *sqlAction) execute(ctx context.Context, id string, args []any) (changed any, err error) {
 	tx, err := q.db.BeginTx(ctx, nil)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	defer func() { _ = tx.Rollback() }() // which does nothing after a commit
 
-	noted, err := tx.ExecContext(ctx, "INSERT INTO "+q.Done+" (id) VALUES ("+q.db.Parameter(1)+") ON CONFLICT (id) DO NOTHING", id)
-	if err != nil {
-		return errors.New("sql.done: " + err.Error()) // whatever it is, the values are not to blame
-	}
-	if n, err := noted.RowsAffected(); n == 0 {
-		return err
+	counts := slices.ContainsFunc(q.job.uses, func(u placeholderUse) bool { return u.name == "@result" })
+	isNew, err := q.noteDone(ctx, tx, id)
+	switch {
+	case err != nil || !isNew && !counts:
+		return nil, err
+	case !isNew:
+		return q.readCount(ctx, tx, id)
 	}
 
-	if _, err := tx.ExecContext(ctx, q.text, args...); err != nil {
-		return err
+	done, err := tx.ExecContext(ctx, q.text, args...)
+	if err != nil {
+		return nil, err
 	}
-	return tx.Commit()
+	if !counts {
+		return nil, tx.Commit()
+	}
+	n, err := done.RowsAffected()
+	if err != nil {
+		return nil, err
+	}
+	count := strconv.FormatInt(n, 10)
+	if _, err := q.noteDone(ctx, tx, id+countMark+count); err != nil {
+		return nil, err
+	}
+	return json.Number(count), tx.Commit()
+}
+
+// noteDone adds a row to the table Done, and reports whether it is new.
+func (q *sqlAction) noteDone(ctx context.Context, tx *sql.Tx, id string) (bool, error) {
+	noted, err := tx.ExecContext(ctx, "INSERT INTO "+q.Done+" (id) VALUES ("+q.db.Parameter(1)+") ON CONFLICT (id) DO NOTHING", id)
+	if err != nil {
+		return false, errors.New("sql.done: " + err.Error()) // whatever it is, the values are not to blame
+	}
+	n, err := noted.RowsAffected()
+	return n > 0, err
+}
+
+// readCount returns the number of rows that a finished task has changed.
+func (q *sqlAction) readCount(ctx context.Context, tx *sql.Tx, id string) (any, error) {
+	var note string
+	prefix := id + countMark
+	query := fmt.Sprintf("SELECT id FROM %s WHERE substr(id, 1, %d) = %s", q.Done, utf8.RuneCountInString(prefix), q.db.Parameter(1))
+	err := tx.QueryRowContext(ctx, query, prefix).Scan(&note)
+	if errors.Is(err, sql.ErrNoRows) {
+		return nil, failf("the statement has run before, and the number of its rows was not recorded")
+	}
+	return json.Number(strings.TrimPrefix(note, prefix)), err
 }
