@@ -56,15 +56,7 @@ func (k *checker) checkRepository(ctx context.Context) (err error) {
 }
 
 // checkFinality tests whether several parties agree on one order of the blocks, which none can take back.
-func (k *checker) checkFinality(ctx context.Context, l *link.Link, ledger *links.Ledger) (Result, string, error) {
-	trust, err := link.ParseTrust(l.Trust)
-	if err != nil {
-		return Failed, "", err
-	}
-	if !trust.Key.IsZero() {
-		return Warning, "its owner alone vouches for it, and can drop blocks", nil
-	}
-
+func (k *checker) checkFinality(ctx context.Context, _ *link.Link, ledger *links.Ledger) (Result, string, error) {
 	encoded, err := ledger.Prove(ctx, "")
 	if err != nil {
 		return Failed, "", err
@@ -74,7 +66,7 @@ func (k *checker) checkFinality(ctx context.Context, l *link.Link, ledger *links
 		return Failed, "", err
 	}
 	if proof.Finality == nil {
-		return Failed, "", fmt.Errorf("%w: its delegates have certified nothing", links.ErrUntrusted)
+		return Warning, "no delegates certify it, so whoever seals its blocks can drop them", nil
 	}
 	n := len(proof.Finality.Last.Keys)
 	if n < leastDelegates {
