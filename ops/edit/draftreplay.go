@@ -40,7 +40,7 @@ type draftReplay struct {
 
 // changeSchema writes the rows so far, and then a schema change. Rows that still lack their parents wait
 // until after the change, if that is about another table.
-func (r *draftReplay) changeSchema(req SchemaChange) error {
+func (r *draftReplay) changeSchema(req schemaStep) error {
 	if refusal := r.flush(); refusal != nil {
 		if !r.defersReferences || !errors.Is(refusal, ErrBreaksRule) {
 			return refusal
@@ -57,7 +57,7 @@ func (r *draftReplay) changeSchema(req SchemaChange) error {
 			return refusal
 		}
 	}
-	_, err := r.script.ChangeSchema(req)
+	_, err := r.script.applySchemaStep(req)
 	return err
 }
 

@@ -302,7 +302,8 @@ func (k *keySetter) setKeys(onBranch object.Hash, head branch.Block, isMerged bo
 		names := columnNames(schema, fields)
 		message = fmt.Sprintf("Table %s has the key %s", t.table, strings.Join(names, ", "))
 		on := Base{Ledger: k.ledger, Head: head, Pending: p}
-		if err := changeSchema(k.ctx, change, on, tree, SchemaChange{Table: t.table, Key: names}, new(SchemaChangeResult)); err != nil {
+		rekey := newSchemaStep(SchemaChange{Table: t.table, Key: names})
+		if err := changeSchema(k.ctx, change, on, tree, rekey, new(SchemaChangeResult)); err != nil {
 			return head, k.explainMisfits(&t, names, err)
 		}
 		if isMerged && t.dropsGeneratedKey() {
@@ -330,7 +331,8 @@ func (k *keySetter) dropGeneratedKey(change *plumbing.Change, on Base, tableName
 	if err != nil {
 		return err
 	}
-	return changeSchema(k.ctx, change, on, tree, SchemaChange{Table: tableName, Drop: []string{keyless.Column}}, new(SchemaChangeResult))
+	drop := newSchemaStep(SchemaChange{Table: tableName, Drop: []string{keyless.Column}})
+	return changeSchema(k.ctx, change, on, tree, drop, new(SchemaChangeResult))
 }
 
 // explainMisfits returns the error of a merge whose rows could not be moved to the given key. The user has

@@ -17,7 +17,8 @@ func (ch *schemaChanger) matchReferencedKeys() error {
 		return nil
 	}
 	first := *ch
-	first.req, first.next = SchemaChange{Table: ch.req.Table, Columns: columns}, ch.before.Copy()
+	first.req = newSchemaStep(SchemaChange{Table: ch.req.Table, Columns: columns})
+	first.next = ch.before.Copy()
 	if err := first.run(); err != nil {
 		return err
 	}

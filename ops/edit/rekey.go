@@ -108,6 +108,25 @@ func (ch *schemaChanger) declareGeneratedKey() error {
 	return nil
 }
 
+// generatedKeys gives keys to the rows of a table that loses its own key.
+type generatedKeys struct {
+	next  func() string
+	byRow map[string]string // by the encoded former key
+}
+
+// keyFor returns the key for a row, which is the same each time.
+func (g *generatedKeys) keyFor(former []rowkey.Component) string {
+	if g.next == nil {
+		g.next = keyless.KeysAfter("")
+		g.byRow = map[string]string{}
+	}
+	row := string(rowkey.Append(nil, former...))
+	if g.byRow[row] == "" {
+		g.byRow[row] = g.next()
+	}
+	return g.byRow[row]
+}
+
 // fieldOf returns the name under which rows store a column.
 func (ch *schemaChanger) fieldOf(name string) string {
 	if c, ok := ch.next.Column(name); ok {
@@ -123,9 +142,6 @@ func (ch *schemaChanger) moveRows(old []string) ([][]table.Spec, error) {
 	taken := map[string][]rowkey.Component{}
 	oldKeys := map[string]bool{}
 	spelling := query.SpellingOf(ch.next)
-	if keyless.Is(ch.req.Key) {
-		ch.nextKey = keyless.KeysAfter("")
-	}
 	err := ch.eachRow(func(tuple, row []byte) error {
 		comps, err := rowkey.Decode(tuple)
 		if err != nil {
@@ -201,8 +217,8 @@ func (ch *schemaChanger) rekeyRow(
 		}
 		field := ch.fieldOf(name)
 		at := slices.IndexFunc(fields, func(f value.Field) bool { return f.Name == field })
-		if at < 0 && ch.nextKey != nil {
-			key = append(key, rowkey.Text(ch.nextKey()))
+		if at < 0 && keyless.Is(ch.req.Key) {
+			key = append(key, rowkey.Text(ch.req.generated.keyFor(comps)))
 			continue
 		}
 		if at < 0 {

@@ -50,6 +50,15 @@ type SchemaChange struct {
 	RenameTo string `json:",omitempty"`
 }
 
+// schemaStep is a SchemaChange with the keys that it has made up. A draft applies a change more than once,
+// and its later writes name the rows by these keys.
+type schemaStep struct {
+	SchemaChange
+	generated *generatedKeys
+}
+
+func newSchemaStep(req SchemaChange) schemaStep { return schemaStep{req, new(generatedKeys)} }
+
 // ColumnRename gives a column another name.
 type ColumnRename struct{ From, To string }
 
@@ -77,14 +86,14 @@ func ChangeSchema(ctx context.Context, r *plumbing.Repository, req SchemaChange)
 					return err
 				}
 			}
-			return changeSchema(ctx, c, Base{Ledger: l, Head: head, Pending: p}, tree, req, &out)
+			return changeSchema(ctx, c, Base{Ledger: l, Head: head, Pending: p}, tree, newSchemaStep(req), &out)
 		})
 	})
 	return out, err
 }
 
 // changeSchema adds the transactions for req to on.Pending, whose state is tree.
-func changeSchema(ctx context.Context, c *plumbing.Change, on Base, tree state.Tree, req SchemaChange, out *SchemaChangeResult) error {
+func changeSchema(ctx context.Context, c *plumbing.Change, on Base, tree state.Tree, req schemaStep, out *SchemaChangeResult) error {
 	tree = tree.Cached(state.NewCache(on.Ledger.Objects, authorCacheBytes))
 	overlay := branch.NewOverlay(ctx, on.Ledger.Runtime, tree)
 	writer, err := newSpecWriter(ctx, c, on, tree, overlay)
@@ -113,7 +122,7 @@ func changeSchema(ctx context.Context, c *plumbing.Change, on Base, tree state.T
 // schemaChanger holds the state of one SchemaChange.
 type schemaChanger struct {
 	ctx     context.Context
-	req     SchemaChange
+	req     schemaStep
 	edition uint64
 	tree    state.Tree
 	schemas *query.Schemas
@@ -123,7 +132,6 @@ type schemaChanger struct {
 	retyped []string               // columns whose values must be checked
 	dates   map[string]*dateColumn // the retyped columns that become dates
 	moving  map[string]bool        // encoded keys of the rows that move to a new key
-	nextKey func() string          // for rows that move to generated keys and have none yet
 	out     *SchemaChangeResult
 	write   func(i int, specs []table.Spec) (bool, error)
 }

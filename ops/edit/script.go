@@ -44,7 +44,7 @@ type level struct {
 	tree      state.Tree
 	isCurrent bool // tree is up to date with pending
 
-	schemas []SchemaChange
+	schemas []schemaStep
 	rows    [][]table.Spec // as requested
 	counted [][]table.Spec // the same, with counter edits rewritten as additions
 
@@ -239,6 +239,10 @@ var ErrRowsFirst = errors.New("the transaction has already changed rows")
 
 // ChangeSchema changes the schema of a table, and describes the values that were discarded.
 func (s *Script) ChangeSchema(req SchemaChange) (lost []string, err error) {
+	return s.applySchemaStep(newSchemaStep(req))
+}
+
+func (s *Script) applySchemaStep(req schemaStep) (lost []string, err error) {
 	t := s.top()
 	if len(t.rows) > 0 { // Commit changes schemas before rows, which is equivalent only for a new table
 		known, err := s.Schema(req.Table)
@@ -337,7 +341,7 @@ func (s *Script) Commit() error {
 	t := s.top()
 	s.levels = s.levels[:len(s.levels)-1]
 	for _, req := range t.schemas {
-		if _, err := s.ChangeSchema(req); err != nil {
+		if _, err := s.applySchemaStep(req); err != nil {
 			return err
 		}
 	}
