@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io/fs"
 	"path"
 	"slices"
 
@@ -39,28 +40,76 @@ func (t *Tree) create(ctx context.Context, out WriteResult) (WriteResult, error)
 	if err == nil && !t.isTable(ctx, w, shown, data) {
 		return out, fmt.Errorf("%w: another file of that name already exists", ErrUntracked)
 	}
-	var draft *bookDraft
+	if err == nil {
+		return out, t.recordNew(out.Path, w, data)
+	}
+	out.Created = true
+	err = t.writeAnew(ctx, &out, w, shown)
+	return out, err
+}
+
+// writeAnew writes a whole file from its table, and replaces its record with w.
+func (t *Tree) writeAnew(ctx context.Context, out *WriteResult, w *fileState, shown *importer.Table) error {
+	data, draft, err := t.firstFile(ctx, out, w, shown)
 	if err != nil {
-		if data, draft, err = t.firstFile(ctx, &out, w, shown); err != nil {
+		return err
+	}
+	if err := t.root.MkdirAll(path.Dir(out.Path), 0o755); err != nil {
+		return err
+	}
+	if err := t.put(out.Path, data); err != nil {
+		return err
+	}
+
+	t.forget(out.Path)
+	if draft == nil {
+		return t.recordNew(out.Path, w, data)
+	}
+	shared, err := t.sharedDetails(ctx, out.Path)
+	draft.share(t.sharedForm(out.Path), shared)
+	return errors.Join(err, t.recordDraft(draft))
+}
+
+func (t *Tree) recordNew(name string, w *fileState, data []byte) error {
+	err := t.recordCopy(name, w, data)
+	if err == nil {
+		t.record.Files[name] = w
+	}
+	return err
+}
+
+// hasNewKeyColumn reports whether a table's key has a column that is newer than the copy of its file, such as
+// an added serial column or a generated key. The copy's rows cannot be matched with the table's then.
+func (t *Tree) hasNewKeyColumn(ctx context.Context, w *fileState) bool {
+	schema, _ := t.api.Schema(ctx, w.Table, "") // reading the rows reports the error
+	return schema != nil && len(w.Columns) > 0 && slices.ContainsFunc(schema.Key, func(name string) bool {
+		c, isStated := schema.Column(name)
+		return isStated && w.Columns[c.Field()] == "" && w.Columns.Reversed()[name] == ""
+	})
+}
+
+// recreate writes a file again as a new clone would get it, unless it has edits.
+func (t *Tree) recreate(ctx context.Context, out WriteResult) (WriteResult, error) {
+	main := pathOf(out.Path)
+	for _, name := range t.withOtherTables(main) {
+		w := t.record.Files[name]
+		_, isEdited, err := t.file(name, w)
+		if err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return out, err
 		}
-		out.Created = true
-		if err := t.root.MkdirAll(path.Dir(out.Path), 0o755); err != nil {
-			return out, err
-		}
-		if err := t.put(out.Path, data); err != nil {
-			return out, err
+		if isEdited {
+			return out, hint.With(fmt.Errorf("%w, and table %s has another key now", ErrEdited, out.Table),
+				"note your edits, delete the file, run aergo restore FILE, and repeat the edits")
 		}
 	}
 
-	if draft != nil {
-		shared, err := t.sharedDetails(ctx, out.Path)
-		draft.share(t.sharedForm(out.Path), shared)
-		return out, errors.Join(err, t.recordDraft(draft))
+	shown, w, err := t.newFileState(ctx, main, t.record.Files[main].Table)
+	if err != nil {
+		return out, err
 	}
-	if err = t.recordCopy(out.Path, w, data); err == nil {
-		t.record.Files[out.Path] = w
-	}
+	written := WriteResult{Path: main}
+	err = t.writeAnew(ctx, &written, w, shown)
+	out.Rows, out.Notes = written.Rows, written.Notes
 	return out, err
 }
 

@@ -212,6 +212,9 @@ func (t *Tree) writeAs(ctx context.Context, name, tableName string) (out WriteRe
 			return out, err
 		}
 	}
+	if t.hasNewKeyColumn(ctx, w) {
+		return t.recreate(ctx, out)
+	}
 	since, _ := importer.ChangedSince(ctx, t.api, w.Table, w.Shows.Block) // without it, all rows are compared
 	if out.Created || !since.IsAll || len(since.Changes) > 0 {
 		err = t.catchUp(ctx, &out, at.Block, since)
