@@ -41,6 +41,13 @@ type aggregate struct {
 
 func (g *grouping) isGrouped() bool { return g.sets != nil || g.aggregates != nil || g.having != nil }
 
+// hasOnlyExtremes reports whether all rows are one group, whose aggregates each pick the first or last value.
+func (g *grouping) hasOnlyExtremes() bool {
+	return g.keys == nil && g.aggregates != nil && !slices.ContainsFunc(g.aggregates, func(a *aggregate) bool {
+		return !slices.Contains([]string{"min", "max", "bool_and", "bool_or", "every"}, a.source.Text)
+	})
+}
+
 // groupBy compiles the keys. A name there is a column of FROM if possible, and else that of an item.
 func (c *compiler) groupBy(s *selection, q *pgparse.Select) {
 	g, sc := s.grouping, s.input.in("GROUP BY")

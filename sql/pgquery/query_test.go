@@ -36,6 +36,9 @@ func TestMissingFeaturesAreRefused(t *testing.T) {
 		"SELECT sum(id) OVER (ORDER BY name RANGE 1 PRECEDING) FROM people", "SELECT 1 UNION SELECT 2 FOR UPDATE",
 		"WITH RECURSIVE t(n) AS (SELECT 1 UNION SELECT n FROM t LIMIT 1) TABLE t", "SELECT (1, 2) + (3, 4)",
 		"WITH RECURSIVE a AS (TABLE sales), sales AS (SELECT 1) TABLE a", "SELECT ctid FROM people",
+		"SELECT min(1) FROM people ORDER BY 1 FETCH FIRST 2 ROWS WITH TIES", "SELECT '/infinity'::date", "SELECT 'epoch 5'::timestamp",
+		"SELECT 'P4.5'::interval", "SELECT 'P1DT4'::interval", "SELECT 'PT8e1M'::interval", "SELECT '2026-01-31 10:00 ab5cd'::timestamptz",
+		`SELECT regexp_match('banana', '(\w+)+')`, "SELECT regexp_match('ab', '(a|ab)(b?)')", "SELECT regexp_match('aa', '(a*)+')",
 	} {
 		s.check(t, sql, "ERROR 0A000")
 	}

@@ -25,9 +25,6 @@ func (c *compiler) selectQuery(q *pgparse.Query, outer *scope) (r *relation) {
 	c.record(func() frames {
 		s := &selection{from: c.newJoin(), sets: newSetCalls()}
 		s.input = &scope{parent: outer, names: c.from(s.from, q.Select.From, place{outer: outer})}
-		if q.Select.Where != nil {
-			s.from.where(c.boolean(c.expr(q.Select.Where, s.input.in("WHERE")), "WHERE"))
-		}
 		s.grouping = &grouping{frame: newFrame(0), expanded: newSetCalls()}
 		s.windows = &windows{frame: newFrame(0), named: q.Select.Windows}
 		r = c.project(s, q, outer)
@@ -36,7 +33,8 @@ func (c *compiler) selectQuery(q *pgparse.Query, outer *scope) (r *relation) {
 	return r
 }
 
-// project compiles all that follows WHERE.
+// project compiles all but FROM. As in Postgres the items come before WHERE, which decides the types of
+// parameters and which of two errors is reported.
 func (c *compiler) project(s *selection, q *pgparse.Query, outer *scope) *relation {
 	sc := &scope{parent: outer, names: s.input.names, output: s, sets: s.sets}
 	c.groupBy(s, q.Select)
@@ -45,6 +43,9 @@ func (c *compiler) project(s *selection, q *pgparse.Query, outer *scope) *relati
 	for _, item := range s.items {
 		x := c.expr(item.Value, sc)
 		s.sources, s.outputs = append(s.sources, item.Value), append(s.outputs, x)
+	}
+	if q.Select.Where != nil {
+		s.from.where(c.boolean(c.expr(q.Select.Where, s.input.in("WHERE")), "WHERE"))
 	}
 	if having := q.Select.Having; having != nil {
 		s.windows.isForbidden = true
@@ -79,6 +80,9 @@ func (c *compiler) project(s *selection, q *pgparse.Query, outer *scope) *relati
 	}
 
 	window := c.rowWindow(q, outer, keys)
+	if q.WithTies && s.grouping.hasOnlyExtremes() { // Postgres 15 may look them up WITH TIES too, and then fails
+		panic(unsupported("WITH TIES in a query for only minimums and maximums"))
+	}
 	isPlain := !s.grouping.isGrouped() && s.windows.calls == nil && s.sets.count() == 0
 	r.run = c.outputRows(s)
 	if q.Select.Distinct {

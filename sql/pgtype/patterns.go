@@ -83,7 +83,7 @@ func groupsOf(text string, match []int) Array {
 }
 
 func matchGroups(c *Call, v []Value, flags string) Array {
-	for match := range c.compile(v[1].(string), flags).All(v[0].(string), 0) {
+	for match := range c.compile(v[1].(string), flags).AllGroups(v[0].(string), 0) {
 		return groupsOf(v[0].(string), match)
 	}
 	return Array{}
@@ -95,7 +95,7 @@ func cutGlobalFlag(flags string) (rest string, isGlobal bool) {
 
 func allMatchGroups(c *Call, v []Value) (all Array) {
 	flags, isGlobal := cutGlobalFlag(optional(v, 2, ""))
-	for match := range c.compile(v[1].(string), flags).All(v[0].(string), 0) {
+	for match := range c.compile(v[1].(string), flags).AllGroups(v[0].(string), 0) {
 		checkElements((len(all.Elements) + 1) * len(match) / 2)
 		if all.Elements = append(all.Elements, groupsOf(v[0].(string), match)); !isGlobal {
 			break
@@ -110,9 +110,15 @@ func replaceMatches(c *Call, v []Value, flags string, start int, occurrence int6
 	flags, isGlobal := cutGlobalFlag(flags)
 	isGlobal = occurrence == 0 || isGlobal && occurrence < 0
 
+	re := c.compile(v[1].(string), flags)
+	matches := re.All
+	if strings.Contains(with, `\`) && strings.ContainsAny(with, "123456789") {
+		matches = re.AllGroups
+	}
+
 	var out []byte
 	end, work := 0, 0
-	for match := range c.compile(v[1].(string), flags).All(text, start) {
+	for match := range matches(text, start) {
 		if occurrence--; occurrence > 0 {
 			continue
 		}
@@ -189,7 +195,11 @@ func findOccurrence(c *Call, v []Value, flagsAt int) (start, end int) {
 	if re.Groups() == 0 && group == 1 {
 		group = 0
 	}
-	for match := range re.All(v[0].(string), searchStart(v)) {
+	matches := re.All
+	if group > 0 {
+		matches = re.AllGroups
+	}
+	for match := range matches(v[0].(string), searchStart(v)) {
 		if left--; left == 0 && group <= re.Groups() {
 			return match[2*group], match[2*group+1]
 		}

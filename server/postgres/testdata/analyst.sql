@@ -41,3 +41,4 @@ SELECT date '2023-02-29';
 UPDATE orders SET amount = amount * 1.1, status = upper(status) WHERE id / 10 = 2 RETURNING id, amount, status;
 DELETE FROM orders o USING customers c WHERE c.id = o.customer AND c.country = 'SE' AND o.id / 7 * 7 = o.id RETURNING o.id;
 SELECT * FROM orders ORDER BY id;
+SELECT '4:81'::time WHERE 1;

@@ -110,7 +110,7 @@ func (r *reader) setDate(date Date) {
 
 func (r *reader) readJulianDay(t token) {
 	day, rest := cutNumber(t.text)
-	r.require(t.kind == numberToken || t.kind == dateToken)
+	r.require(t.kind == numberToken || t.kind == dateToken || t.kind == signedToken)
 	if rest != "" {
 		panic(pgparse.Unsupported("a Julian day with a fraction or a zone"))
 	}
@@ -288,6 +288,8 @@ func (r *reader) readWord(word string) {
 		r.label = "j"
 	case "y", "m", "d", "h", "mm", "s":
 		panic(pgparse.Unsupported("the label %s in a date", word))
+	case "infinity", "-infinity", "epoch", "now":
+		panic(pgparse.Unsupported("%s with other characters in a date or time", word))
 	case "am", "pm":
 		r.claim(hasMeridiem)
 		r.isPM = word == "pm"

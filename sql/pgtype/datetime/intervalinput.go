@@ -125,6 +125,8 @@ func (r *intervalReader) readTokens(tokens []token, unit string) {
 		case strings.Contains(field, ":"):
 			r.addClock(field, unit == "minute to second")
 			unit = "day"
+		case strings.Contains(field, "--"):
+			panic(pgparse.Unsupported("two signs in a row in an interval"))
 		case strings.Contains(field[1:], "-"):
 			r.addYearsAndMonths(field)
 			unit = "month"
@@ -195,8 +197,8 @@ func (r *intervalReader) addClock(field string, endsWithSeconds bool) {
 func (r *intervalReader) addYearsAndMonths(field string) {
 	sign, field := cutSign(field)
 	years, months, _ := strings.Cut(field, "-")
-	n, rest := cutNumber(strings.TrimPrefix(months, "-"))
-	if isNumber(years) && (n > 11 || n > 0 && months[0] == '-') {
+	n, rest := cutNumber(months)
+	if isNumber(years) && n > 11 {
 		panic(r.overflow())
 	} else if !isNumber(years) || rest != "" {
 		panic(r.invalid())
@@ -250,8 +252,13 @@ func (r *intervalReader) add(number, unit string) {
 
 // readISO reads what follows the P in P1Y2M3DT4H5M6S.
 func (r *intervalReader) readISO(text string) {
-	if strings.Contains(text, ":") || spanOf(text, "-") == len(text) {
-		panic(pgparse.Unsupported("intervals in the alternative format of ISO 8601"))
+	for part := range strings.SplitSeq(text, "T") {
+		if strings.Contains(part, ":") || part != "" && spanOf(part, "-.") == len(part) {
+			panic(pgparse.Unsupported("intervals in the alternative format of ISO 8601"))
+		}
+	}
+	if strings.ContainsAny(text, "eExX") {
+		panic(pgparse.Unsupported("exponents and hexadecimal numbers in an interval"))
 	}
 
 	letters, units := "YMWD", []string{"year", "month", "week", "day"}
@@ -261,7 +268,7 @@ func (r *intervalReader) readISO(text string) {
 			continue
 		}
 		n := span(text, func(c byte) bool { return isDigit(c) || c == '.' || c == '-' })
-		if n == 0 || n == len(text) || !strings.Contains(letters, text[n:n+1]) {
+		if strings.Trim(text[:n], ".-") == "" || n == len(text) || !strings.Contains(letters, text[n:n+1]) {
 			panic(r.invalid())
 		}
 		r.add(text[:n], units[strings.IndexByte(letters, text[n])])

@@ -89,6 +89,9 @@ func posixZone(name string) *time.Location {
 }
 
 func unknownZone(name string) error {
+	if strings.ContainsAny(name, "0123456789") { // Postgres takes almost any such name for a POSIX zone
+		return pgparse.Unsupported("the time zone %.80q", name).WithHint("name a zone such as UTC or Europe/Berlin")
+	}
 	return pgparse.Errorf(pgparse.CodeInvalidArgument, "time zone %.80q not recognized", name).
 		WithHint("name a zone such as UTC or Europe/Berlin")
 }

@@ -28,6 +28,10 @@ type Regexp struct {
 	next *regexp.Regexp
 	translation
 	instructions int
+
+	hasStudiedGroups bool
+	hasEmptyRepeat   bool
+	rival            *Regexp // see AllGroups
 }
 
 // translation is an expression in the syntax of package regexp, and what was seen on the way.
@@ -268,9 +272,15 @@ func (re *Regexp) Matches(text string) bool {
 	return re.first.MatchString(text)
 }
 
-// All yields the matches from a byte offset on, each as the offsets of the match and its groups. Unlike in
-// package regexp, an empty match may follow another match directly.
+// All yields the matches from a byte offset on, each as its two offsets. Unlike in package regexp, an empty
+// match may follow another match directly.
 func (re *Regexp) All(text string, from int) iter.Seq[[]int] {
+	return func(yield func([]int) bool) {
+		re.matches(text, from)(func(match []int) bool { return yield(match[:2]) })
+	}
+}
+
+func (re *Regexp) matches(text string, from int) iter.Seq[[]int] {
 	// Postgres gives a whole expression the preference of its first quantifier.
 	if re.checkText(text); re.hasLazy && (re.hasGreedy || re.hasAlternation) {
 		panic(pgparse.Unsupported("a regular expression that mixes lazy quantifiers with greedy ones or with |"))
