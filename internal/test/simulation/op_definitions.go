@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"aergo/repo/editions"
+	"aergo/sql/pgschema"
 )
 
 // Tables that are defined over the Postgres port. Each reply refers to a ticket.
@@ -13,7 +14,8 @@ const (
 )
 
 // definitionFamily plays with what only the Postgres port can define: sequences, cascades, deferred
-// references and declared types. Before edition 3 the tables are plain, and much of this is refused.
+// references, enum types and other declared types. Before edition 3 the tables are plain, and much of this is
+// refused.
 func definitionFamily() family {
 	return family{setup: (*actor).createTickets, operations: []operation{
 		{"open-ticket", 5, (*actor).openTicket},
@@ -21,6 +23,8 @@ func definitionFamily() family {
 		{"reply-first", 2, (*actor).replyBeforeTicket},
 		{"close-ticket", 3, (*actor).closeTicket},
 		{"alter-tickets", 2, (*actor).alterTickets},
+		{"add-state", 2, (*actor).addState},
+		{"advance-ticket", 2, (*actor).advanceTicket},
 	}}
 }
 
@@ -28,6 +32,9 @@ func (a *actor) createTickets() {
 	columns, options := ", number bigserial UNIQUE, made timestamptz NOT NULL DEFAULT now()", " ON DELETE CASCADE INITIALLY DEFERRED"
 	if !editions.Of(a.plan.Edition).SchemaNotes {
 		columns, options = "", ""
+	} else {
+		a.prepare(portLine("CREATE TYPE state AS ENUM ('open', 'held')"))
+		columns += ", state state NOT NULL DEFAULT 'open'"
 	}
 	a.prepare(portLine("CREATE TABLE tickets (id varchar(9) PRIMARY KEY%s)", columns))
 	a.prepare(portLine("CREATE TABLE replies (id text PRIMARY KEY, ticket varchar(9) NOT NULL REFERENCES tickets%s)", options))
@@ -96,6 +103,20 @@ func (a *actor) alterTickets() bool {
 		fmt.Sprintf("COMMENT ON TABLE tickets IS '%d'", a.random.IntN(3)),
 	)
 	return a.change(portLine("%s", statement), edit{kind: remark, cell: cell{table: tickets}})
+}
+
+// addState gives the enum type a label, as others may do at the same time.
+func (a *actor) addState() bool {
+	line := portLine("ALTER TYPE state ADD VALUE '%s'%s", a.newWord("s"), a.oneOf("", " BEFORE 'held'"))
+	return a.view.table(tickets).columns["state"] != "" && a.change(line, edit{kind: remark, cell: cell{table: pgschema.ObjectTable}})
+}
+
+// advanceTicket gives a ticket the last label, which other branches may lack.
+func (a *actor) advanceTicket() bool {
+	t := a.view.table(tickets)
+	state := cell{table: tickets, row: a.pickKey(t), column: "state"}
+	line := portLine("UPDATE tickets SET state = enum_last(NULL::state) WHERE id = '%s'", state.row)
+	return state.row != "" && t.columns["state"] != "" && a.change(line, edit{kind: remark, cell: state})
 }
 
 // checkReplies checks that every reply has its ticket.
