@@ -80,16 +80,36 @@ func (d Definition) advance(p Position) (Position, bool) {
 // maxExact is the largest integer that JavaScript and spreadsheets hold exactly.
 const maxExact = 1<<53 - 1
 
-// randomStart returns a value of the sequence in the far half of its range. The last sixteenth is left as
-// room to count in.
-func (d Definition) randomStart() (int64, error) {
+// stepsTo returns how many values the sequence takes from its start to n.
+func (d Definition) stepsTo(n int64) *big.Int {
+	steps := new(big.Int).Sub(big.NewInt(n), big.NewInt(d.Start))
+	return steps.Quo(steps, big.NewInt(d.Increment))
+}
+
+// sixteenth returns a sixteenth of the number of exact values.
+func (d Definition) sixteenth() *big.Int {
 	end := max(min(d.Max, maxExact), d.Start)
 	if d.Increment < 0 {
 		end = min(max(d.Min, -maxExact), d.Start)
 	}
-	start, increment := big.NewInt(d.Start), big.NewInt(d.Increment)
-	steps := new(big.Int).Sub(big.NewInt(end), start)
-	sixteenth := steps.Quo(steps, increment).Rsh(steps, 4)
+	steps := d.stepsTo(end)
+	return steps.Rsh(steps, 4)
+}
+
+// IsFar reports whether a value is in the part of the range where clones begin to count.
+func (d Definition) IsFar(n int64) bool {
+	sixteenth := d.sixteenth()
+	if sixteenth.Sign() == 0 {
+		return false
+	}
+	part := new(big.Int).Quo(d.stepsTo(n), sixteenth)
+	return part.IsInt64() && 8 <= part.Int64() && part.Int64() < 15
+}
+
+// randomStart returns a value of the sequence in the far half of its range. The last sixteenth is left as
+// room to count in.
+func (d Definition) randomStart() (int64, error) {
+	start, increment, sixteenth := big.NewInt(d.Start), big.NewInt(d.Increment), d.sixteenth()
 	if sixteenth.Sign() == 0 {
 		return d.Start, nil
 	}
@@ -215,6 +235,26 @@ func (c *Counters) Set(ctx context.Context, d Definition, to Position) error {
 		n.Position, n.IsRandom, n.reserved = to, false, 0
 		return nil
 	})
+}
+
+// SetAfterRow is Set for a position right after the key of a row, for which IsFar holds. A clone has probably
+// drawn that key, and will draw the next ones. So the counter stays at its own random place, or moves to one.
+// Only a counter that Set has already moved into the far half obeys; isSet reports that.
+func (c *Counters) SetAfterRow(ctx context.Context, d Definition, to Position) (isSet bool, err error) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	err = c.update(ctx, d.Counter, func(n *counter, exists bool) (err error) {
+		isSet = exists && !n.IsRandom && d.IsFar(n.Last)
+		switch {
+		case isSet:
+			n.Position, n.reserved = to, 0
+		case !n.IsRandom:
+			n.IsCalled, n.IsRandom, n.reserved = false, true, 0
+			n.Last, err = d.randomStart()
+		}
+		return err
+	})
+	return isSet, err
 }
 
 // Position returns where a sequence stands, and false if this folder has not counted it yet.

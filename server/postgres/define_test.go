@@ -110,3 +110,33 @@ func TestSerialKeysOfBranchesMerge(t *testing.T) {
 	)
 	c.check("SELECT * FROM t", "1|1|new; 2|2|new", "UPDATE t SET state = 'long'", "22001")
 }
+
+func TestRowsCanBeWrittenAfterTheirKeyIsDropped(t *testing.T) {
+	c := newWorld(t).connect("shop")
+	c.run("BEGIN", "ALTER TABLE accounts DROP CONSTRAINT accounts_pkey", "UPDATE accounts SET id = id + 10", "COMMIT")
+	c.check("SELECT id, owner FROM accounts", "11|Ada; 12|Bo")
+	c.run("CREATE TABLE t (id int PRIMARY KEY)", "INSERT INTO t VALUES (1), (2)", "ALTER TABLE t ALTER id TYPE text USING 'n' || id",
+		"CREATE TABLE u (id int PRIMARY KEY)", "INSERT INTO u VALUES (7)", "ALTER TABLE u DROP CONSTRAINT u_pkey, ADD k serial PRIMARY KEY")
+	c.check("TABLE t", "n1; n2", "TABLE u", "7|1")
+}
+
+func TestSetvalKeepsAwayFromTheKeysOfClones(t *testing.T) {
+	c := newWorld(t).connect("shop")
+	c.run("CREATE TABLE t (id bigserial PRIMARY KEY)", "INSERT INTO t VALUES (7)")
+	c.check("SELECT setval('t_id_seq', max(id)) FROM t; SELECT nextval('t_id_seq')", "7; 8")
+
+	c.run("INSERT INTO t VALUES (5e15)") // as a clone draws them
+	for _, call := range []string{"setval('t_id_seq', max(id))", "setval('t_id_seq', max(id) + 1, false)"} {
+		c.run("SELECT setval('t_id_seq', 8)", "SELECT "+call+" FROM t")
+		c.check("SELECT abs(nextval('t_id_seq') - 5e15) > 1000, lastval() > 4e15", "t|t")
+	}
+	c.wantNotice("goes on elsewhere")
+	c.check("SELECT setval('t_id_seq', 6000000000000000); SELECT nextval('t_id_seq')", "6000000000000000; 6000000000000001")
+}
+
+func TestFirstNamesStayReserved(t *testing.T) {
+	c := newWorld(t).connect("shop")
+	c.run("ALTER TABLE accounts RENAME TO old", "CREATE TABLE next (id int)")
+	c.check("ALTER TABLE next RENAME TO accounts", "0A000", "CREATE TABLE accounts (id int)", "0A000")
+	c.run("ALTER TABLE old RENAME TO accounts")
+}

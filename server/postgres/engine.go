@@ -1,6 +1,7 @@
 package postgres
 
 import (
+	"cmp"
 	"context"
 	"encoding/binary"
 
@@ -126,8 +127,7 @@ func (s *session) runTrees(
 		return count, nil
 	}
 	exceptions, stale, err := db.LeftOut()
-	s.reportLeftOut(exceptions, stale)
-	return count, err
+	return count, cmp.Or(err, s.reportLeftOut(exceptions, stale))
 }
 
 func runTree(db *pgtable.Database, st *statement, tree *pgparse.Statement, values []pgtype.Value, fn rowFunc) (uint64, error) {
@@ -149,7 +149,15 @@ func runTree(db *pgtable.Database, st *statement, tree *pgparse.Statement, value
 // namedExceptions is how many exceptions of a column a notice names.
 const namedExceptions = 3
 
-func (s *session) reportLeftOut(exceptions []table.Exceptions, stale []derived.Stale) {
+// reportLeftOut sends notices about the values that an answer lacks, or fails if the client wants no NULL for
+// an exception.
+func (s *session) reportLeftOut(exceptions []table.Exceptions, stale []derived.Stale) error {
+	if choice, _ := s.settings.get(exceptionsSetting); choice == "error" && len(exceptions) > 0 {
+		e := exceptions[0]
+		return errorf(pgparse.CodeInvalidText,
+			"correct them, or change the column's type to text; to get NULL instead, set PGOPTIONS='-c aergo.exceptions=null'",
+			"column %s of %s has values that are not of its type: %s", e.Column, e.Table, shape.ExceptionWords(e, namedExceptions))
+	}
 	for _, each := range stale {
 		s.notice(levelNotice, errorf(codeDone, "", "%s", shape.StaleWords(each)))
 	}
@@ -157,4 +165,5 @@ func (s *session) reportLeftOut(exceptions []table.Exceptions, stale []derived.S
 		s.notice(levelNotice, errorf(codeDone, "use CAST(x AS TEXT) to see the exceptions",
 			"left out exceptions in column %s of %s: %s", e.Column, e.Table, shape.ExceptionWords(e, namedExceptions)))
 	}
+	return nil
 }

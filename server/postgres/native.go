@@ -83,8 +83,7 @@ func (s *session) runNative(ctx context.Context, p *portal, fn rowFunc) (count u
 	effect, err := s.block.tx.Run(ctx, p.sql, params, func(row repo.QueryRow) error {
 		switch {
 		case row.LeftOut != nil || row.Stale != nil:
-			s.reportLeftOut(row.LeftOut, row.Stale)
-			return nil
+			return s.reportLeftOut(row.LeftOut, row.Stale)
 		case row.Columns != nil && len(row.Columns) != len(p.columns):
 			return errStale
 		case row.Columns != nil:

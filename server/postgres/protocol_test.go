@@ -260,6 +260,15 @@ func TestExceptionsAreNull(t *testing.T) {
 	c := w.connect("shop")
 	c.check("SELECT price, CAST(price AS TEXT) FROM t; SELECT sum(price) FROM t", "2.50|2.50; NULL|n/a; 2.50")
 	c.wantNotice("left out exceptions in column price of t")
+
+	// pg_dump shows no notices, so it gets an error unless it asks for NULL.
+	for options, want := range map[string]string{"": "22P02", "-c aergo.exceptions=null": "1"} {
+		dump, err := w.dial(func(c *pgx.ConnConfig) {
+			c.RuntimeParams = map[string]string{"application_name": "pg_dump", "options": options}
+		})
+		must.Do(t, err)
+		dump.check("SELECT count(*) FROM t WHERE price IS NULL", want, "SET aergo.exceptions = 'maybe'", "22023")
+	}
 	c.check(
 		"UPDATE t SET price = 'none'", "22P02",
 		"UPDATE t SET id = id + 0.5", "22P02",

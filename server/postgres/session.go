@@ -68,6 +68,7 @@ func (s *session) newCatalog() *catalog.Catalog {
 		SetSetting: func(name, value string, local bool) error {
 			return s.set(command.Set{Name: strings.ToLower(name), Value: value, IsLocal: local})
 		},
+		Notice: func(message string) { s.notice(levelNotice, errorf(codeDone, "", "%s", message)) },
 		MayWrite: func(ctx context.Context) error {
 			tx, err := s.transaction()
 			if err != nil {

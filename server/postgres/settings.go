@@ -23,6 +23,9 @@ const (
 // messageSetting is the message of the blocks that a connection to a daemon makes.
 const messageSetting = "aergo.message"
 
+// exceptionsSetting says whether a query that reads an exception gets NULL or an error.
+const exceptionsSetting = "aergo.exceptions"
+
 // setting is a setting of Postgres that clients rely on.
 type setting struct {
 	name, value string
@@ -62,6 +65,7 @@ var known = [...]setting{
 	{name: "transaction_isolation"},
 	{name: "transaction_read_only"},
 	{name: messageSetting},
+	{name: exceptionsSetting, value: "null"},
 
 	// Tools set these as a matter of course, and nothing here depends on them.
 	{name: "search_path", value: `"$user", public`},
@@ -129,6 +133,9 @@ type settings struct {
 func (s *settings) start(given map[string]string, user string) error {
 	s.user, s.reported = user, map[string]string{}
 	given = maps.Clone(given)
+	if given["application_name"] == "pg_dump" { // which hides notices, and would lose values without a word
+		given[exceptionsSetting] = "error"
+	}
 	for word := range strings.FieldsSeq(given["options"]) { // -c NAME=VALUE, or --NAME=VALUE
 		if name, value, ok := strings.Cut(strings.TrimPrefix(strings.TrimPrefix(word, "--"), "-c"), "="); ok {
 			given[strings.ReplaceAll(name, "-", "_")] = value
@@ -274,6 +281,8 @@ func (s *settings) normalize(name, value string) (string, error) {
 		ok = value != ""
 	case "transaction_isolation":
 		value, ok = lower, slices.Contains([]string{"serializable", "repeatable read", "read committed", "read uncommitted"}, lower)
+	case exceptionsSetting:
+		value, ok = lower, lower == "null" || lower == "error"
 	case "statement_timeout", "lock_timeout", "idle_in_transaction_session_timeout":
 		_, isDuration := parseDuration(value)
 		ok = ok && isDuration

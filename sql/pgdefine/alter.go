@@ -288,6 +288,7 @@ func (r *runner) rename(c *pgparse.Rename) {
 	views := r.viewsOn(from)
 	switch kind {
 	case tableKind:
+		r.checkFirstName(storedName(to), from)
 		e := r.edit(from)
 		if e.t.HasPrimaryKey() {
 			e.remark(pgschema.KeyNote, e.t.Constraints[0].Name)

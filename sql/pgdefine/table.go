@@ -87,15 +87,21 @@ func columnsOf(t *pgschema.Table, names ...string) (columns []int) {
 	return columns
 }
 
+// checkFirstName fails if a name is the first name of a table other than owner, and so still its ID.
+func (r *runner) checkFirstName(name, owner string) {
+	if now := must(r.w.Script.Schemas()).TableName(name); now != name && now != owner {
+		check(pgparse.Unsupported("reusing %q, the first name of table %q", name, now).
+			WithHint("choose another name, or copy that table with CREATE TABLE ... AS and drop it"))
+	}
+}
+
 func (r *runner) createTable(c *pgparse.CreateTable) {
 	if !r.isFree(c.Name, c.IfNotExists) {
 		return
 	}
 	name := storedName(c.Name)
 	schemas := must(r.w.Script.Schemas())
-	if now := schemas.TableName(name); now != name {
-		check(pgparse.Unsupported("reusing %q, the first name of table %q", name, now).WithHint("choose another name"))
-	}
+	r.checkFirstName(name, name)
 	t := &pgschema.Table{Name: name, ID: name, Schema: must(schemas.Of(name)).Copy()}
 	e := &tableEdit{runner: r, t: t, req: edit.SchemaChange{Table: name}, isNew: true}
 	if !r.rules().SchemaNotes {

@@ -24,6 +24,8 @@ type Session struct {
 	Databases func(ctx context.Context) ([]string, error)
 	// MayWrite fails if the session may not move a sequence now. If it is nil, ReadOnly decides.
 	MayWrite func(ctx context.Context) error
+	// Notice sends the client a notice. It may be nil.
+	Notice func(message string)
 
 	Setting    func(name string) (string, bool)
 	Settings   func() map[string]string

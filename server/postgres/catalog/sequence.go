@@ -1,7 +1,10 @@
 package catalog
 
 import (
+	"bytes"
 	"errors"
+	"fmt"
+	"slices"
 	"strings"
 
 	"aergo/ops/sequence"
@@ -102,7 +105,7 @@ func (d *Database) setValue(s pgschema.OwnedSequence, v []any) any {
 	if d.workspace.IsReplay {
 		return to.Last
 	}
-	err := d.counters().Set(d.ctx, s.Definition, to)
+	err := d.moveSequence(s, to)
 	if errors.Is(err, sequence.ErrRange) {
 		return pgparse.Errorf(pgparse.CodeOutOfRange, "setval: value %d is out of bounds for sequence %q (%d..%d)", to.Last, s.Name, s.Min, s.Max)
 	}
@@ -113,6 +116,37 @@ func (d *Database) setValue(s pgschema.OwnedSequence, v []any) any {
 		d.current[s.Counter] = to.Last
 	}
 	return to.Last
+}
+
+// moveSequence sets a sequence, unless setval(max(id)) would make it count along with a clone.
+func (d *Database) moveSequence(s pgschema.OwnedSequence, to sequence.Position) error {
+	last := to.Last
+	if !to.IsCalled {
+		last -= s.Increment
+	}
+	if s.Table == nil || !slices.Equal(s.Table.Key, []int{s.Column}) || !s.IsFar(last) {
+		return d.counters().Set(d.ctx, s.Definition, to)
+	}
+
+	stored, err := d.definitions.Reader().Table(d.ctx, s.Table.Name, "")
+	if err != nil {
+		return err
+	}
+	key := rowkey.Append(nil, rowkey.Int(last))
+	rows := stored.Rows(d.ctx)
+	hasRow := rows.Seek(key, nil) && bytes.Equal(rows.Tuple(), key)
+	if err := rows.Err(); err != nil {
+		return err
+	}
+	if !hasRow {
+		return d.counters().Set(d.ctx, s.Definition, to)
+	}
+
+	isSet, err := d.counters().SetAfterRow(d.ctx, s.Definition, to)
+	if err == nil && !isSet && d.session.Notice != nil {
+		d.session.Notice(fmt.Sprintf("sequence %s goes on elsewhere, since a clone may draw the values after %d", s.Name, last))
+	}
+	return err
 }
 
 func (d *Database) currentValue(counter, what string) any {
