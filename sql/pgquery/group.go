@@ -41,6 +41,18 @@ type aggregate struct {
 
 func (g *grouping) isGrouped() bool { return g.sets != nil || g.aggregates != nil || g.having != nil }
 
+// refusePlanDependent refuses the queries that Postgres 15 answers wrongly under some of its plans.
+func (g *grouping) refusePlanDependent(q *pgparse.Query) {
+	// It may look the extremes up WITH TIES too, and then fails because there are several.
+	if q.WithTies && g.hasOnlyExtremes() {
+		panic(unsupported("WITH TIES in a query for only minimums and maximums"))
+	}
+	// It takes a key that WHERE has fixed for a constant, although the key is NULL in the sets that lack it.
+	if len(g.sets) > 1 && q.Select.Where != nil && (q.Select.Distinct || q.Select.DistinctOn != nil) {
+		panic(unsupported("DISTINCT together with WHERE and grouping sets"))
+	}
+}
+
 // hasOnlyExtremes reports whether all rows are one group, whose aggregates each pick the first or last value.
 func (g *grouping) hasOnlyExtremes() bool {
 	return g.keys == nil && g.aggregates != nil && !slices.ContainsFunc(g.aggregates, func(a *aggregate) bool {

@@ -39,6 +39,7 @@ func TestMissingFeaturesAreRefused(t *testing.T) {
 		"SELECT min(1) FROM people ORDER BY 1 FETCH FIRST 2 ROWS WITH TIES", "SELECT '/infinity'::date", "SELECT 'epoch 5'::timestamp",
 		"SELECT 'P4.5'::interval", "SELECT 'P1DT4'::interval", "SELECT 'PT8e1M'::interval", "SELECT '2026-01-31 10:00 ab5cd'::timestamptz",
 		`SELECT regexp_match('banana', '(\w+)+')`, "SELECT regexp_match('ab', '(a|ab)(b?)')", "SELECT regexp_match('aa', '(a*)+')",
+		"SELECT DISTINCT id FROM people WHERE id = 1 GROUP BY CUBE (id, name)",
 	} {
 		s.check(t, sql, "ERROR 0A000")
 	}

@@ -80,9 +80,7 @@ func (c *compiler) project(s *selection, q *pgparse.Query, outer *scope) *relati
 	}
 
 	window := c.rowWindow(q, outer, keys)
-	if q.WithTies && s.grouping.hasOnlyExtremes() { // Postgres 15 may look them up WITH TIES too, and then fails
-		panic(unsupported("WITH TIES in a query for only minimums and maximums"))
-	}
+	s.grouping.refusePlanDependent(q)
 	isPlain := !s.grouping.isGrouped() && s.windows.calls == nil && s.sets.count() == 0
 	r.run = c.outputRows(s)
 	if q.Select.Distinct {
