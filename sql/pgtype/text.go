@@ -177,10 +177,14 @@ func parseBytea(text string) []byte {
 	return unescapeBytes(text)
 }
 
+// decodeHex reads pairs of hexadecimal digits. Spaces may stand between pairs, but not inside one.
 func decodeHex(digits string) []byte {
-	data, err := hex.DecodeString(strings.Join(strings.Fields(digits), ""))
-	if err != nil {
-		panic(invalidArgument("invalid hexadecimal data"))
+	data := make([]byte, 0, len(digits)/2)
+	for pairs := range strings.FieldsFuncSeq(digits, func(r rune) bool { return strings.ContainsRune(" \t\n\r", r) }) {
+		var err error
+		if data, err = hex.AppendDecode(data, []byte(pairs)); err != nil {
+			panic(invalidArgument("invalid hexadecimal data"))
+		}
 	}
 	return data
 }
