@@ -2,6 +2,7 @@ package bridge_test
 
 import (
 	"context"
+	"fmt"
 	"io"
 	"slices"
 	"testing"
@@ -20,29 +21,32 @@ import (
 
 // other is a ledger behind a link of some kind.
 type other struct {
-	link, table, column string
-	// quote has the ledger state an amount in a new row, and quotes that as a user would.
-	quote func(amount byte)
+	link, table, key, column string
+	// quote has the ledger state an amount in a new row, and quotes that as a user would. It returns the
+	// row's value in the column key.
+	quote func(amount byte) string
 }
 
 func repository(s *shop, acme *linktest.Ledger) other {
 	acme.SQL("CREATE TABLE orders (id INTEGER PRIMARY KEY)")
 	s.Link(acme)
-	return other{"acme", "orders", "id", func(amount byte) {
+	return other{"acme", "orders", "id", "id", func(amount byte) string {
 		id := lang.OfInt(int64(amount)).Plain()
 		acme.SQL("INSERT INTO orders VALUES (" + id + ")")
 		s.Quote("acme", "orders", id)
+		return id
 	}}
 }
 
 func chain(s *shop, weights ...int64) other {
 	node := s.linkChain(link.Policy{Depth: 1}, weights...)
-	return other{"btc", "outputs", "satoshis", func(amount byte) {
+	return other{"btc", "outputs", "txid", "satoshis", func(amount byte) string {
 		payment := miner.Pay(amount, uint64(amount), []byte{0x51})
 		if node.Mine(2, payment); len(weights) > 0 {
 			s.witness("ada", "btc")
 		}
 		s.Quote("btc", "outputs", miner.ID(payment))
+		return miner.ID(payment)
 	}}
 }
 
@@ -56,10 +60,11 @@ func TestEveryKindConforms(t *testing.T) {
 		"witnessed bitcoin": func(s *shop) other { return chain(s, 1) },
 		"database": func(s *shop) other {
 			db := s.linkBank(link.Policy{}, 1)
-			return other{"bank", "accounts", "id", func(amount byte) {
+			return other{"bank", "accounts", "id", "id", func(amount byte) string {
 				id := lang.OfInt(int64(amount)).Plain()
 				db.run("INSERT INTO accounts (id) VALUES (" + id + ")")
 				s.witness("ada", "bank", "accounts", id)
+				return id
 			}}
 		},
 	} {
@@ -91,15 +96,17 @@ func conform(t *testing.T, s *shop, o other) {
 	}
 
 	// A row lands in a table that contracts read and nobody writes, with the block that it is from.
-	o.quote(7)
+	seven := o.quote(7)
 	first, proof := s.Linked(o.link), api.proof
-	s.Set("reader", "CREATE FUNCTION total() AS RETURN (SELECT sum("+o.column+") FROM \""+quoted+"\"); END;")
-	total := func() string {
-		answer, err := s.Do("reader.total")
+	keyType := map[string]string{"id": "INTEGER", "txid": "TEXT"}[o.key]
+	s.Set("reader", fmt.Sprintf("CREATE FUNCTION amount(k %s) AS RETURN (SELECT sum(%s) FROM %q WHERE %s = k); END;",
+		keyType, o.column, quoted, o.key))
+	amount := func(key string) string {
+		answer, err := s.Do("reader.amount", key)
 		must.Do(t, err)
 		return answer
 	}
-	want(t, total()+" "+s.Cells(link.QuotesTable, "present", "dropped"), "7 true false")
+	want(t, amount(seven)+" "+s.Cells(link.QuotesTable, "present", "dropped"), "7 true false")
 	if _, err := s.Execute(t.Context(), repo.ExecuteRequest{SQL: `DELETE FROM "` + quoted + `"`},
 		func(repo.QueryRow) error { return nil }); err == nil {
 		t.Error("a quote is deleted by hand")
@@ -121,10 +128,10 @@ func conform(t *testing.T, s *shop, o other) {
 	}
 
 	// The link moves forward, and an old proof does not take it back.
-	o.quote(9)
+	nine := o.quote(9)
 	later := s.Linked(o.link)
 	must.Do(t, again(proof))
-	if now := s.Linked(o.link); later.Height <= first.Height || now.Block != later.Block || total() != "16" {
+	if now := s.Linked(o.link); later.Height <= first.Height || now.Block != later.Block || amount(seven)+" "+amount(nine) != "7 9" {
 		t.Errorf("the link was at %d and %d, and is at %d", first.Height, later.Height, now.Height)
 	}
 
