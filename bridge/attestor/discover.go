@@ -88,7 +88,8 @@ func discoverEthereum(ctx context.Context, address string, l *link.Link, t *witn
 }
 
 // UseGateway gives a gateway to a link to Ethereum that Discover has filled in. The link then starts where
-// the gateway was created, so that it misses no deposit.
+// the gateway was created, so that it misses no deposit. The gateway pays the messages of the link's branch,
+// which is the client's unless it is set.
 func UseGateway(ctx context.Context, c *links.Client, l *link.Link, gateway wire.Address) error {
 	t, chain, err := ethereum.ChainOf(l)
 	if err != nil {
@@ -97,6 +98,12 @@ func UseGateway(ctx context.Context, c *links.Client, l *link.Link, gateway wire
 	info, err := c.API.Directory(ctx)
 	if err != nil {
 		return err
+	}
+
+	if l.Branch == "" {
+		if l.Branch, err = currentBranch(ctx, c); err != nil {
+			return err
+		}
 	}
 
 	chain.Gateway = gateway

@@ -8,9 +8,11 @@ import (
 	"slices"
 
 	"aergo/bridge/ethereumnode"
+	"aergo/bridge/links"
 	"aergo/contract/evm/abi"
 	"aergo/contract/evm/wire"
 	"aergo/contract/link"
+	"aergo/contract/link/ethereum"
 	"aergo/contract/link/message"
 	"aergo/repo/key"
 	"aergo/repo/object"
@@ -36,12 +38,45 @@ func (r *round) account() wire.Account {
 	return wire.NewAccount(object.Sum(secret[:]))
 }
 
+func currentBranch(ctx context.Context, c *links.Client) (string, error) {
+	if c.Branch != "" {
+		return string(c.Branch), nil
+	}
+	status, err := c.API.Status(ctx)
+	return string(status.Branch), err
+}
+
+// useOrigin makes a clone's witness of a gateway read the origin and submit there. A push can merge the
+// clone's own commits, and so give their messages other ids than those that the gateway has paid.
+func useOrigin(ctx context.Context, c *links.Client, name string) (*links.Client, error) {
+	l, err := c.Link(ctx, name)
+	if err != nil || l.Kind != ethereum.Name || c.Remote != "" {
+		return c, err
+	}
+	if _, chain, err := ethereum.ChainOf(l); err != nil || !chain.HasGateway() {
+		return c, err
+	}
+
+	origin := *c
+	if origin.Remote, err = c.FindOrigin(ctx); err != nil {
+		return nil, err
+	}
+	return &origin, origin.Fetch(ctx)
+}
+
 // serveGateway publishes the witness's address, and its votes for the open orders. If the witness carries
 // messages, it also sends the orders that have a quorum.
 func (e *ethereumChain) serveGateway(ctx context.Context, carries bool) error {
-	if e.client.Pending { // a message that is not committed can still be taken back
+	// A merge runs a message's call again, and the message gets another id. The gateway would pay both.
+	branch, err := currentBranch(ctx, e.client)
+	if err != nil {
+		return err
+	}
+	if e.client.Pending || branch != e.link.Branch {
+		e.note("the gateway pays only for what is committed on branch %s, so nothing is signed here", e.link.Branch)
 		return nil
 	}
+
 	account := e.account()
 	book, err := e.openBook(ctx)
 	if err != nil {

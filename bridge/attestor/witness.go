@@ -92,6 +92,9 @@ type round struct {
 // the statements that pass. It signs with the identity of the client's options. The reports say what was
 // done, also with an error.
 func Witness(ctx context.Context, c *links.Client, req Request) (_ []*Report, err error) {
+	if c, err = useOrigin(ctx, c, req.Link); err != nil {
+		return nil, err
+	}
 	r := &round{client: c, note: req.Note}
 	if r.note == nil {
 		r.note = func(string, ...any) {}

@@ -93,7 +93,8 @@ If you may not read the other ledger, ask for a file from aergo prove and link
 with --proof. A database (sqlite:PATH, postgres://USER@HOST/DATABASE) cannot
 prove its rows, so it needs witnesses, as does an Ethereum node
 (ethereum:http://HOST:PORT). For a Bitcoin node (bitcoin:http://HOST:PORT),
-witnesses are optional.
+witnesses are optional. With --gateway, --branch names the branch of this
+repository whose messages the gateway pays (default: the current one).
 
 With --via, the address route: fetches all proofs through the daemon of the
 route's first link, so that this machine contacts no other.`,

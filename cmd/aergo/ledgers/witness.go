@@ -85,7 +85,7 @@ func (a Commands) fillWitnessTrust(ctx context.Context, c *links.Client, req *ad
 			"a link to a repository takes no witnesses, since a repository proves its own rows")
 	case !isWitnessed:
 		return false, nil
-	case req.trust != trustFlags{} || req.proof != "" || req.Branch != "":
+	case req.trust != trustFlags{} || req.proof != "" || req.Branch != "" && typed == "":
 		return false, cli.Usagef("leave them out, and name the people to trust with --witness NAME",
 			"--key, --delegates, --proof and --branch cannot be used for a link to a database, Bitcoin or Ethereum")
 	case attestor.IsDatabase(req.Address) && !t.NeedsWitnesses():

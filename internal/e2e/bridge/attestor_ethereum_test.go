@@ -232,6 +232,22 @@ func TestEthereumTokensComeBackUnlessTheyArrive(t *testing.T) {
 	wantError(t, fmt.Errorf("%s", x.Cells(message.Sent, "words")), "only from the contract coin")
 }
 
+// A merge gives a message another id, so paying it before would pay it twice.
+func TestEthereumGatewayPaysOnlyAfterTheMerge(t *testing.T) {
+	t.Parallel()
+	x := newGateway(t, 1)
+	x.deposit("ada", 100)
+	x.settle()
+
+	repotest.CheckoutNew(t, x, "trial")
+	x.do("coin.move", "eth", ethchain.Ben, "10")
+	x.round("ada")
+	want(t, x.notes, "the gateway pays only for what is committed on branch master, so nothing is signed here\n")
+	repotest.Checkout(t, x, "master")
+
+	CLONE
+}
+
 func TestEthereumGatewayFollowsTheWitnesses(t *testing.T) {
 	t.Parallel()
 	x := newGateway(t, 1, 1)
