@@ -78,9 +78,13 @@ func (c *Client) ChooseQuoted(ctx context.Context, name string, tables ...string
 			if len(tables) > 0 && !slices.Contains(tables, table) {
 				continue
 			}
-			if chosen[table], err = selectQuoted(ctx, s, table, quoted); err != nil {
+			rows, err := selectQuoted(ctx, s, table, quoted)
+			if len(tables) == 0 && errors.Is(err, errors.ErrUnsupported) { // only witnesses renew that table
+				continue
+			} else if err != nil {
 				return nil, err
 			}
+			chosen[table] = rows
 		}
 		return chosen, nil
 	}

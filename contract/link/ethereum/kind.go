@@ -18,6 +18,7 @@ import (
 	"aergo/contract/link/message"
 	"aergo/contract/link/witness"
 	"aergo/repo/object"
+	rowkey "aergo/repo/state/key"
 )
 
 // Name is the kind's name.
@@ -126,5 +127,10 @@ func (Kind) Check(c *builtin.Call, l *link.Link, proof []byte) (*link.Facts, err
 	if lacksRow || !slices.Contains([]string{Logs, message.Inbox, message.Outbox}, name) {
 		return nil, lang.Refuse("witnesses of Ethereum state only logs, messages and outcomes that exist")
 	}
-	return &link.Facts{Block: o.Block, Table: o.Rows.Table, Rows: o.Rows.Rows, IsBuiltIn: name != Logs}, nil
+
+	f := &link.Facts{Block: o.Block, Table: o.Rows.Table, Rows: o.Rows.Rows, IsBuiltIn: name != Logs}
+	if name == Logs && o.IsComplete && len(f.Rows) > 0 {
+		f.Range = link.RangeBelow(rowkey.Append(nil, rowkey.Text(f.Rows[0].Key[0].Text())))
+	}
+	return f, nil
 }

@@ -245,7 +245,13 @@ func TestEthereumGatewayPaysOnlyAfterTheMerge(t *testing.T) {
 	want(t, x.notes, "the gateway pays only for what is committed on branch master, so nothing is signed here\n")
 	repotest.Checkout(t, x, "master")
 
-	CLONE
+	clone := x.world.Serve("clone", "ada", x.world.Clone("shop", "clone", "ada"))
+	must.Do(t, second(clone.Do("coin.move", "eth", ethchain.Ben, "20")))
+	x.do("coin.move", "eth", ethchain.Ben, "40")
+	x.Client, clone.Client = clone.Client, x.Client
+	x.settle()
+	x.Client, clone.Client = clone.Client, x.Client
+	want(t, x.holdings()+" "+x.Cells(message.Sent, "state"), "60 60 900 40 answered")
 }
 
 func TestEthereumGatewayFollowsTheWitnesses(t *testing.T) {
@@ -345,6 +351,10 @@ func TestEthereumLogsAreQuotedFromTheDepthOn(t *testing.T) {
 	want(t, x.witness("ada", "eth", "logs", first)+", "+x.witness("bob", "eth"), "1 open, 1 passed")
 	want(t, x.Cells("eth.logs", "tx", "n", "address", "topic2", "data", "height"),
 		fmt.Sprintf("%s 0 %s 0x%024d%s %064d 4", first, x.token, 0, ethchain.Ben[2:], 7))
+
+	x.Set("audit", `CREATE FUNCTION logsOf(hash TEXT) AS RETURN (SELECT count(*) FROM eth.logs WHERE tx = hash); END;`)
+	want(t, x.do("audit.logsOf", first), "1")
+	wantError(t, second(x.Do("audit.logsOf", orphan)), "not quoted")
 
 	pay(8)
 	x.chain.Mine(ethereumDepth)

@@ -65,7 +65,11 @@ func TestWitnessesStateUnspentOutputs(t *testing.T) {
 	acme.Quote("shop", "btc.unspent", "52")
 	want(t, acme.Cells("shop.btc.unspent", "satoshis", "height"), "37 3")
 
-	_, err := s.try("ada", attestor.Request{Link: "btc", Table: "unspent", Keys: []string{"nonsense"}})
+	s.Quote("btc", "outputs", miner.ID(second))
+	renewed, err := s.Client.QuoteChosen(t.Context(), "btc", s.Client.ChooseQuoted(t.Context(), "btc"))
+	want(t, fmt.Sprint(len(renewed), err), "1 <nil>")
+
+	_, err = s.try("ada", attestor.Request{Link: "btc", Table: "unspent", Keys: []string{"nonsense"}})
 	wantError(t, err, "not a Bitcoin address")
 	repotest.Verify(t, s)
 }
