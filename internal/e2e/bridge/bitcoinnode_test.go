@@ -65,7 +65,7 @@ func TestBadAnswersAreErrorsWithoutThePassword(t *testing.T) {
 		{http.StatusTemporaryRedirect, "", "307"},
 		{http.StatusOK, "<html>", "an invalid response"},
 		{http.StatusOK, `{"result":"00"}`, "an invalid header of 1 bytes"},
-		{http.StatusOK, `{"result":"` + strings.Repeat("0", 16<<20) + `"}`, "an invalid response"},
+		{http.StatusOK, `{"result":"` + strings.Repeat("0", 64<<20) + `"}`, "an invalid response"},
 	} {
 		node, err := bitcoinnode.New(serveWithPassword(t, http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 			w.Header().Set("Location", elsewhere.URL)
