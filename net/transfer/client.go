@@ -16,6 +16,7 @@ import (
 	"aergo/internal/hint"
 	"aergo/internal/problem"
 	"aergo/repo"
+	"aergo/repo/key"
 	"aergo/repo/object"
 )
 
@@ -31,6 +32,8 @@ type ClientOptions struct {
 	MaxBytes int64
 	// Lineage is the required lineage of the repository; zero for any.
 	Lineage object.Hash
+	// Signer, if not zero, signs a Warrant for each push. It is the key by which the server knows the client.
+	Signer key.Private
 	// Timeouts bound the waiting for the other side.
 	Timeouts Timeouts
 	// Attempts bounds the reconnections in a row that bring no object: 5 if it is 0, none if it is negative.
@@ -289,6 +292,11 @@ func (c *Client) Objects() repo.Source { return c.source }
 // Merge implements repo.Remote. A merge that is asked for again after a cut is made once
 // only, as long as the other side remembers it.
 func (c *Client) Merge(ctx context.Context, from repo.Source, req repo.RemoteMerge) (repo.RemoteMergeResult, error) {
+	return c.merge(ctx, from, req, nil)
+}
+
+// merge asks for a merge under another pusher's warrant, or in the client's own name if that is nil.
+func (c *Client) merge(ctx context.Context, from repo.Source, req repo.RemoteMerge, by *Warrant) (repo.RemoteMergeResult, error) {
 	m := &merge{RemoteMerge: req}
 	_, _ = rand.Read(m.Nonce[:]) // it never fails
 	if size := len(m.append(nil)); size > c.opts.limits.askedBytes {
@@ -302,6 +310,9 @@ func (c *Client) Merge(ctx context.Context, from repo.Source, req repo.RemoteMer
 		}
 		addressed, err := c.address(w, from)
 		if err != nil {
+			return err
+		}
+		if err := c.sendWarrant(w, req, by); err != nil {
 			return err
 		}
 		if err := w.send(m); err != nil {

@@ -216,9 +216,14 @@ const noSeat = "has no seat among the delegates"
 // Explain returns the explanation of the fault, if the other side named one.
 func (e *RemoteError) Explain() (summary, hint string) { return e.Fault.Explain() }
 
+// IsNoSeat reports whether a node of a network has refused only because it is no delegate.
+func (e *RemoteError) IsNoSeat() bool {
+	return e.Code == CodeDenied && strings.HasSuffix(e.Text, noSeat)
+}
+
 // Hint returns what may help, or nothing.
 func (e *RemoteError) Hint() string {
-	if e.Code == CodeDenied && strings.HasSuffix(e.Text, noSeat) {
+	if e.IsNoSeat() {
 		return "push to a delegate's node; run aergo network status on any node to see their addresses"
 	}
 	if e.Code == CodeDenied && strings.HasSuffix(e.Text, governance.ErrOpenGovernor.Error()) {

@@ -75,6 +75,9 @@ const (
 	numberManaged    = 27
 	numberIdentify   = 28
 	numberIdentity   = 29
+	numberLink       = 30
+	numberLinked     = 31
+	numberWarrant    = 32
 )
 
 // message is one of the types below, in a pointer.
@@ -130,6 +133,12 @@ type keepAlive struct{}
 // kindOf returns an empty message of the number, nil if there is none.
 func kindOf(number uint64) message {
 	switch number {
+	case numberLink:
+		return &linkNote{}
+	case numberLinked:
+		return &linkReply{}
+	case numberWarrant:
+		return &Warrant{}
 	case numberIdentify:
 		return &identify{}
 	case numberIdentity:

@@ -14,6 +14,7 @@ import (
 	"aergo/branch"
 	"aergo/consensus/lightclient"
 	"aergo/internal/test/must"
+	"aergo/ops/exchange"
 	"aergo/repo"
 	"aergo/repo/key"
 	"aergo/repo/lock"
@@ -40,6 +41,9 @@ func samples() []message {
 	return []message{
 		&hello{Min: 1, Max: 3, Repository: "team/ledger", Lineage: h("lineage")},
 		&hello{},
+		&linkNote{Branch: "master"},
+		&linkReply{Role: exchange.RoleClone},
+		&Warrant{Key: [32]byte{1}, Directory: h("directory"), UntilMillis: 7, Signature: [64]byte{2}},
 		&welcome{Version: 1, Home: repo.Home{Lineage: h("lineage"), Directory: h("directory")}},
 		&refusal{Code: CodeConflict, Text: "transactions conflict"},
 		&refusal{Code: CodeInvalid, Fault: branch.FaultStateRoot, Text: "invalid block"},
@@ -151,13 +155,13 @@ func TestFormatIsFixed(t *testing.T) {
 			creating = m.append(creating)
 		case *watch, *ancestor:
 			watching = m.append(watching)
-		case *prunedRefs, *manage, *manageReply, *identify, *identity:
+		case *prunedRefs, *manage, *manageReply, *identify, *identity, *linkNote, *linkReply, *Warrant:
 			version9 = m.append(version9)
 		default:
 			earlier = m.append(earlier)
 		}
 	}
-	for want, all := range map[string][]byte{"91b1377c": earlier, "b1810121": creating, "aa2c7e15": watching, "8c6ced17": version9} {
+	for want, all := range map[string][]byte{"91b1377c": earlier, "b1810121": creating, "aa2c7e15": watching, "2f648c49": version9} {
 		if got := object.Sum(all).Short(); got != want {
 			t.Errorf("the samples have the hash %s, want %s", got, want)
 		}

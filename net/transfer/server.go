@@ -198,6 +198,10 @@ func (s *Server) converse(ctx context.Context, w *wire, peer string, report *Rep
 			err = s.ancestor(ctx, w, r.Objects(), m)
 		case *download:
 			err = s.download(ctx, w, r.Objects(), m)
+		case *linkNote:
+			err = s.noteLink(ctx, w, r, m)
+		case *Warrant:
+			err = s.mergeWarranted(ctx, w, r, peer, name, m)
 		case *merge:
 			err = s.merge(ctx, w, r, peer, name, m)
 		case *manage:

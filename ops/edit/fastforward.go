@@ -60,23 +60,34 @@ func forkState(ctx context.Context, l *branch.Ledger, target, source branch.Bloc
 	return state.Tree{}, err
 }
 
-// leavesItsChain reports whether fast-forwarding would move the target, in a ledger with links, to a block
-// that was made on another branch or in a clone.
+// leavesItsChain reports whether fast-forwarding would move the target to a block that was made on another
+// branch or in a clone, although the ledger has links, or another ledger's link follows the target.
 //
 // Linked ledgers trust only the blocks of the branch itself, and rely on their outcomes. On another branch, a
 // message that timed out here may have run, or may have been sent under another number. A clone may still
 // fast-forward to blocks from its upstream repositories.
-func leavesItsChain(ctx context.Context, l *branch.Ledger, target, source branch.Block, isPushed bool) (bool, error) {
-	if !editions.Of(l.Edition).BuiltinContracts || source.Branch == target.Branch && !isPushed {
+func (m *mergeJob) leavesItsChain(ctx context.Context, target, source branch.Block) (bool, error) {
+	l := m.ledger
+	if !editions.Of(l.Edition).BuiltinContracts {
 		return false, nil
 	}
-	schema, _ := rowkey.Schema(link.Table) // a constant, valid name
-	if _, hasLinks, err := l.State(source).Get(ctx, schema); err != nil || !hasLinks || isPushed {
-		return hasLinks, err
+	isLinked := m.repo.IsLinked(m.target)
+	if !isLinked {
+		if source.Branch == target.Branch && !m.IsPushed {
+			return false, nil
+		}
+		schema, _ := rowkey.Schema(link.Table) // a constant, valid name
+		if _, hasLinks, err := l.State(source).Get(ctx, schema); err != nil || !hasLinks {
+			return false, err
+		}
+	}
+	if m.IsPushed {
+		return true, nil
 	}
 
+	// The repository that was shared in a folder keeps the ids of its branches, so only the Directory tells.
 	cited, err := l.DirectoryAt(ctx, source.Header.Directory)
-	if err != nil {
+	if err != nil || isLinked && source.Branch == m.target.ID && cited.Genesis == l.Directory.Genesis {
 		return false, err
 	}
 	for up := l.Directory.Upstream; up != nil; up = up.Upstream {

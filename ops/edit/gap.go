@@ -32,7 +32,7 @@ func (m *mergeJob) forwardOverGap(ctx context.Context, c *plumbing.Change, sourc
 	if bypasses, err := bypassesClosing(ctx, l, head, source); err != nil || bypasses {
 		return cmp.Or(err, lacking)
 	}
-	if leaves, err := leavesItsChain(ctx, l, head, source, false); err != nil || leaves {
+	if leaves, err := m.leavesItsChain(ctx, head, source); err != nil || leaves {
 		return cmp.Or(err, lacking)
 	}
 	if may, err := CanAdopt(ctx, m.repo, l, source); err != nil || !may {

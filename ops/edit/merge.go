@@ -317,7 +317,7 @@ func (m *mergeJob) canFastForward(ctx context.Context, sameBranch bool) (bool, e
 		if bypasses, err := bypassesClosing(ctx, l, head, source); err != nil || bypasses {
 			return false, err
 		}
-		if leaves, err := leavesItsChain(ctx, l, head, source, m.IsPushed); err != nil || leaves {
+		if leaves, err := m.leavesItsChain(ctx, head, source); err != nil || leaves {
 			return false, err
 		}
 	}

@@ -52,6 +52,23 @@ type BranchEditor interface {
 	EditBranch(ctx context.Context, req BranchEdit) (ref.Branch, error)
 }
 
+// Role is how a repository gets its blocks, as far as that matters to a link.
+type Role uint8
+
+// The roles.
+const (
+	RoleOrigin Role = iota // its owner or its delegates seal them
+	RoleShared             // it is a shared folder, where each writer seals the merge of their push
+	RoleClone              // it pulls them from a remote, and may replace its own blocks by those
+)
+
+// Linkable is a Remote that can be told of a link to it.
+type Linkable interface {
+	// NoteLink tells the repository that a link follows one of its branches, and returns its role. Unless it
+	// is a clone, it no longer fast-forwards that branch to blocks that were made elsewhere.
+	NoteLink(ctx context.Context, branch ref.Name) (Role, error)
+}
+
 // Watcher is a Remote that can say when it changes.
 type Watcher interface {
 	// Watch waits until the repository's change counter differs from known, and returns it; after a while it

@@ -27,15 +27,22 @@ type publication struct {
 	branch  string // see publicationKey
 	head    object.Hash
 	pushing bool // a push is under way, or its outcome is unknown
+	linked  bool // the record has no head, and says only that a link follows the branch
 }
 
-const pushingSuffix = ".pushing"
+const (
+	pushingSuffix = ".pushing"
+	linkedSuffix  = ".linked"
+)
 
 // publicationKey identifies a branch in file names. It follows the branch's ID rather than its name, which a
 // later branch may reuse.
 func publicationKey(b ref.Branch) string { return b.ID.String()[:16] }
 
 func (p publication) file() string {
+	if p.linked {
+		return path.Join(PublishedFolder, p.branch+linkedSuffix)
+	}
 	name := path.Join(PublishedFolder, p.branch+"-"+p.head.String())
 	if p.pushing {
 		name += pushingSuffix
@@ -43,7 +50,7 @@ func (p publication) file() string {
 	return name
 }
 
-// publications returns the recorded publications. It ignores files with other names.
+// publications returns the recorded heads. It ignores files with other names.
 func (r *Repository) publications() ([]publication, error) {
 	names, err := durable.Names(r.FS, PublishedFolder)
 	var all []publication
@@ -85,6 +92,23 @@ func (r *Repository) Publish(ctx context.Context, read func() ([]ref.Branch, err
 		}
 		return edit, err
 	})
+}
+
+// MarkLinked records that another ledger's link follows a branch. Like Publish, it gives up silently if the
+// folder cannot be written.
+func (r *Repository) MarkLinked(ctx context.Context, b ref.Branch) error {
+	if r.IsLinked(b) {
+		return nil
+	}
+	return r.editPublications(ctx, func([]publication) (publicationEdit, error) {
+		return publicationEdit{add: []publication{{branch: publicationKey(b), linked: true}}}, nil
+	})
+}
+
+// IsLinked reports whether MarkLinked has been called for a branch.
+func (r *Repository) IsLinked(b ref.Branch) bool {
+	_, err := r.FS.Stat(publication{branch: publicationKey(b), linked: true}.file())
+	return err == nil
 }
 
 // BeginPush returns the checked-out branch, and records that it is about to be pushed. The caller calls

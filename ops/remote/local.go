@@ -34,6 +34,7 @@ var (
 	_ admin.Governor     = localRemote{}
 	_ finality.Attester  = localRemote{}
 	_ exchange.FileTaker = localRemote{}
+	_ exchange.Linkable  = localRemote{}
 )
 
 // Home implements Remote.
@@ -74,6 +75,27 @@ func (l localRemote) Close() error { return l.repo.Close() }
 // Attest implements Attester.
 func (l localRemote) Attest(ctx context.Context, known finality.AttestRequest) (finality.Attestation, error) {
 	return finality.Attest(ctx, l.repo, known)
+}
+
+// NoteLink implements Linkable.
+func (l localRemote) NoteLink(ctx context.Context, name ref.Name) (exchange.Role, error) {
+	ledger, err := l.repo.Ledger(ctx)
+	if err != nil {
+		return 0, err
+	}
+	config := l.repo.Config()
+	if !config.Network && !config.Shared && ledger.Directory.Upstream != nil && len(config.Remotes) > 0 {
+		return exchange.RoleClone, nil
+	}
+
+	b, err := l.repo.Refs.Branch(ctx, name)
+	if err == nil {
+		err = l.repo.MarkLinked(ctx, b)
+	}
+	if config.Shared {
+		return exchange.RoleShared, err
+	}
+	return exchange.RoleOrigin, err
 }
 
 // Govern implements Governor.

@@ -71,6 +71,10 @@ func (c *connector) open(ctx context.Context, to transport) (*transfer.Client, e
 	if err != nil {
 		return nil, err
 	}
+	signer, err := c.keys.Load(ctx, c.user.Identity)
+	if err != nil && !errors.Is(err, key.ErrNoKey) {
+		return nil, err
+	}
 	first, name, err := to.open(ctx, transfer.Protocol)
 	if err != nil {
 		return nil, err
@@ -84,6 +88,7 @@ func (c *connector) open(ctx context.Context, to transport) (*transfer.Client, e
 	}
 	client, err := transfer.Open(ctx, dial, name, transfer.ClientOptions{
 		Spool:    spool,
+		Signer:   signer,
 		Progress: func(objects, _ uint64) { c.reportProgress("receiving", objects) },
 		Sent:     func(objects uint64) { c.reportProgress("sending", objects) },
 	})

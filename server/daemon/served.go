@@ -20,6 +20,7 @@ import (
 	"aergo/net/replica"
 	"aergo/net/transfer"
 	"aergo/ops/admin"
+	"aergo/ops/exchange"
 	"aergo/ops/mempool"
 	"aergo/ops/proposal"
 	"aergo/repo"
@@ -71,6 +72,13 @@ func (h transferHost) Repository(ctx context.Context, name string) (transfer.Rep
 
 // Allow implements transfer.Host. A repository that does not exist is denied like one that may not be read.
 func (h transferHost) Allow(ctx context.Context, from, name string, action transfer.Action, branch ref.Name) error {
+	if action == transfer.Write {
+		pusher, err := h.d.identifyPusher(ctx, name, peer.ID(from), transfer.WarrantOf(ctx))
+		if err != nil {
+			return err
+		}
+		from = string(pusher)
+	}
 	who, err := keyOf(ctx, peer.ID(from))
 	if err != nil {
 		return err
@@ -165,9 +173,16 @@ func (s servedRepo) Merge(ctx context.Context, from repo.Source, req repo.Remote
 		s.d.activeMerges.Add(-1)
 	}()
 	began := time.Now()
-	pusher := peerOf(ctx)
-	out, err = asPeer(ctx, s, []string{"push", string(req.Branch)}, func(r *repo.Repo) (repo.RemoteMergeResult, error) {
-		return s.receive(ctx, r, pusher, from, req)
+	pusher, err := s.d.identifyPusher(ctx, s.name, peerOf(ctx), transfer.WarrantOf(ctx))
+	if err != nil {
+		return out, err
+	}
+	out, err = asPeer(withPeer(ctx, pusher), s, []string{"push", string(req.Branch)}, func(r *repo.Repo) (repo.RemoteMergeResult, error) {
+		out, err := s.receive(ctx, r, pusher, from, req)
+		if needsOtherDelegate(err) && pusher == peerOf(ctx) {
+			return s.forwardPush(ctx, r, from, req, err)
+		}
+		return out, err
 	})
 	elapsed := time.Since(began)
 	s.reportPeerRefusal(ctx, req.Branch, err)
@@ -273,7 +288,12 @@ func (s servedRepo) Submit(ctx context.Context, what repo.Submission) (out repo.
 	}
 	began := time.Now()
 	s.d.networks.await(ctx, s.name) // else nobody is known to make blocks of what is accepted
-	out, err = withRepo(ctx, s, func(r *repo.Repo) (repo.SubmitResult, error) { return r.Submit(ctx, what) })
+	out, err = withRepo(ctx, s, func(r *repo.Repo) (repo.SubmitResult, error) {
+		if s.isObserver(ctx, r) {
+			return s.forwardSubmission(ctx, r, func(to *transfer.Client) (repo.SubmitResult, error) { return to.Submit(ctx, what) })
+		}
+		return r.Submit(ctx, what)
+	})
 	err = explainNodeError(err)
 	if err != nil && !errors.Is(err, mempool.ErrBusy) { // the monitor logs that once
 		s.d.log.Log(ctx, outcomeLevel(ctx, err), "submission refused", "peer", string(peerOf(ctx)),
@@ -311,13 +331,27 @@ func (s servedRepo) Govern(ctx context.Context, what repo.Submission) (out repo.
 
 // Submission implements repo.Submitter.
 func (s servedRepo) Submission(ctx context.Context, name ref.Name, batch object.Hash, until repo.Until) (repo.SubmitResult, error) {
-	out, err := withRepo(ctx, s, func(r *repo.Repo) (repo.SubmitResult, error) { return r.Submission(ctx, name, batch, until) })
+	out, err := withRepo(ctx, s, func(r *repo.Repo) (repo.SubmitResult, error) {
+		if s.isObserver(ctx, r) {
+			return s.forwardSubmission(ctx, r, func(to *transfer.Client) (repo.SubmitResult, error) {
+				return to.Submission(ctx, name, batch, until)
+			})
+		}
+		return r.Submission(ctx, name, batch, until)
+	})
 	return out, explainNodeError(err)
 }
 
 // Attest implements repo.Attester.
 func (s servedRepo) Attest(ctx context.Context, known repo.AttestRequest) (repo.Attestation, error) {
 	return withRepo(ctx, s, func(r *repo.Repo) (repo.Attestation, error) { return r.Attest(ctx, known) })
+}
+
+// NoteLink implements exchange.Linkable.
+func (s servedRepo) NoteLink(ctx context.Context, branch ref.Name) (exchange.Role, error) {
+	return withRepo(ctx, s, func(r *repo.Repo) (exchange.Role, error) {
+		return repo.AsRemote(r).(exchange.Linkable).NoteLink(ctx, branch)
+	})
 }
 
 var (

@@ -109,7 +109,7 @@ func (w *world) connect(d *Daemon, who, name string) (*transfer.Client, error) {
 	c, err := transfer.Open(w.t.Context(), func(ctx context.Context) (transfer.Stream, error) {
 		s, _, err := h.Open(ctx, d.Addresses()[0], transfer.Protocol)
 		return s, err
-	}, name, transfer.ClientOptions{Spool: faultfs.New(), Attempts: -1})
+	}, name, transfer.ClientOptions{Spool: faultfs.New(), Attempts: -1, Signer: repotest.Key(who)})
 	if err == nil {
 		w.t.Cleanup(func() { _ = c.Close() })
 	}

@@ -13,8 +13,10 @@ import (
 	"aergo/contract/link"
 	"aergo/contract/link/via"
 	"aergo/net/transfer"
+	"aergo/ops/exchange"
 	"aergo/repo"
 	"aergo/repo/object"
+	"aergo/repo/ref"
 	"aergo/repo/store"
 )
 
@@ -77,11 +79,19 @@ func (f forwardedLedger) Refs(ctx context.Context) (repo.RemoteRefs, error) {
 }
 
 // Objects implements transfer.Repository.
-func (f forwardedLedger) Objects() repo.Source { return publicSource{f.remote.Objects()} }
+func (f forwardedLedger) Objects() repo.Source { return PublicSource{f.remote.Objects()} }
 
 // Merge implements transfer.Repository. The other daemon would take the push for this daemon's own.
 func (f forwardedLedger) Merge(context.Context, repo.Source, repo.RemoteMerge) (repo.RemoteMergeResult, error) {
 	return repo.RemoteMergeResult{}, transfer.ErrDenied
+}
+
+// NoteLink implements exchange.Linkable.
+func (f forwardedLedger) NoteLink(ctx context.Context, branch ref.Name) (exchange.Role, error) {
+	if to, ok := f.remote.(exchange.Linkable); ok {
+		return to.NoteLink(ctx, branch)
+	}
+	return exchange.RoleOrigin, nil
 }
 
 // Attest implements repo.Attester.
@@ -92,12 +102,12 @@ func (f forwardedLedger) Attest(ctx context.Context, known repo.AttestRequest) (
 	return repo.Attestation{}, nil
 }
 
-// publicSource withholds the contents of private files. The other daemon sends them if this daemon is among
-// their readers, which says nothing about this daemon's clients.
-type publicSource struct{ repo.Source }
+// PublicSource withholds the contents of private files. The source sends them if this daemon is among their
+// readers, which says nothing about the peers to which this daemon passes objects on.
+type PublicSource struct{ repo.Source }
 
 // Get implements repo.Source.
-func (s publicSource) Get(ctx context.Context, h object.Hash) ([]byte, error) {
+func (s PublicSource) Get(ctx context.Context, h object.Hash) ([]byte, error) {
 	data, err := s.Source.Get(ctx, h)
 	if object.IsPrivatePiece(data) {
 		return nil, fmt.Errorf("%s: %w", h, store.ErrNotFound)

@@ -15,8 +15,10 @@ import (
 	"aergo/internal/test/chains"
 	"aergo/internal/test/must"
 	"aergo/internal/test/repotest"
+	"aergo/ops/exchange"
 	"aergo/repo"
 	"aergo/repo/key"
+	"aergo/repo/ref"
 	"aergo/table"
 	"aergo/table/value"
 )
@@ -104,6 +106,11 @@ type ledgerRemote struct {
 }
 
 func (ledgerRemote) Close() error { return nil }
+
+// NoteLink implements exchange.Linkable.
+func (s ledgerRemote) NoteLink(ctx context.Context, branch ref.Name) (exchange.Role, error) {
+	return s.Remote.(exchange.Linkable).NoteLink(ctx, branch)
+}
 
 // Attest implements repo.Attester.
 func (s ledgerRemote) Attest(_ context.Context, known repo.AttestRequest) (a repo.Attestation, err error) {

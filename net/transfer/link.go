@@ -1,0 +1,60 @@
+package transfer
+
+import (
+	"context"
+
+	"aergo/ops/exchange"
+	"aergo/repo/object"
+	"aergo/repo/ref"
+)
+
+// versionLink is the first version in which a server can be told of a link.
+const versionLink = 9
+
+// linkNote says that another ledger follows a branch. It is answered by a linkReply.
+type linkNote struct{ Branch ref.Name }
+
+// linkReply has the role of the repository.
+type linkReply struct{ Role exchange.Role }
+
+func (m *linkNote) size() int { return 2 }
+func (m *linkNote) append(b []byte) []byte {
+	return object.AppendText(head(b, m, numberLink), string(m.Branch))
+}
+func (m *linkNote) read(r *object.Reader) { m.Branch = readName(r) }
+
+func (m *linkReply) size() int { return 2 }
+func (m *linkReply) append(b []byte) []byte {
+	return object.AppendUint(head(b, m, numberLinked), uint64(m.Role))
+}
+func (m *linkReply) read(r *object.Reader) {
+	m.Role = exchange.Role(r.UintMax(uint64(exchange.RoleClone)))
+}
+
+// NoteLink implements exchange.Linkable. A server of an earlier version is not told, and counts as an origin.
+func (c *Client) NoteLink(ctx context.Context, branch ref.Name) (role exchange.Role, err error) {
+	err = c.withStream(ctx, func(w *wire) error {
+		if w.version < versionLink {
+			return nil
+		}
+		answer, err := call[*linkReply](w, &linkNote{branch})
+		if err == nil {
+			role = answer.Role
+		}
+		return err
+	})
+	return role, err
+}
+
+// noteLink tells a repository of a link.
+func (s *Server) noteLink(ctx context.Context, w *wire, r Repository, m *linkNote) (err error) {
+	var answer linkReply
+	if to, ok := r.(exchange.Linkable); ok {
+		if answer.Role, err = to.NoteLink(ctx, m.Branch); err != nil {
+			return err
+		}
+	}
+	return w.send(&answer)
+}
+
+var _ exchange.Linkable = (*Client)(nil)

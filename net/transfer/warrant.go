@@ -1,0 +1,101 @@
+package transfer
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"aergo/repo"
+	"aergo/repo/key"
+	"aergo/repo/object"
+)
+
+// A node without a seat cannot merge a push, so it passes the push on to a delegate. The delegate must not
+// take the node's word for who has pushed, since the node may have no more than read access. So a client
+// signs each push. The signature covers the whole request, and the Directory of the server that it was meant
+// for: a push to a colleague's clone cannot be turned into a push to the network.
+
+// versionWarrant is the first version in which a push can come with a warrant.
+const versionWarrant = 9
+
+// domainPush is the purpose of a warrant's signature.
+const domainPush key.Domain = "aergo/push/v1"
+
+// warrantLifetime bounds how long a node can hold a push back, or repeat it.
+const warrantLifetime = 10 * time.Minute
+
+// Warrant is a pusher's signature under a request for a merge.
+type Warrant struct {
+	Key         key.Public
+	Directory   object.Hash // a block of the Directory of the repository that the pusher has addressed
+	UntilMillis uint64      // after which it does not count, since the Unix epoch
+	Signature   key.Signature
+}
+
+func (m *Warrant) size() int { return 5 }
+func (m *Warrant) append(b []byte) []byte {
+	b = object.AppendHash(object.AppendBytes(head(b, m, numberWarrant), m.Key[:]), m.Directory)
+	return object.AppendBytes(object.AppendUint(b, m.UntilMillis), m.Signature[:])
+}
+
+func (m *Warrant) read(r *object.Reader) {
+	keyBytes := copy(m.Key[:], r.Bytes(len(m.Key)))
+	m.Directory, m.UntilMillis = r.Hash(), r.Uint()
+	if copy(m.Signature[:], r.Bytes(len(m.Signature))) != len(m.Signature) || keyBytes != len(m.Key) {
+		r.Fail("the key or the signature is too short")
+	}
+}
+
+// digest returns the hash that the warrant for a request signs.
+func (m *Warrant) digest(req repo.RemoteMerge) object.Hash {
+	b := (&merge{RemoteMerge: req}).append(nil)
+	return object.Sum(object.AppendUint(object.AppendHash(b, m.Directory), m.UntilMillis))
+}
+
+type warrantKey struct{}
+
+// WarrantOf returns the warrant of the push that a Host or a Repository is asked about, or nil if it has
+// none. Its signature has been checked. The caller checks its Directory and its time before it relies on it.
+func WarrantOf(ctx context.Context) *Warrant {
+	w, _ := ctx.Value(warrantKey{}).(*Warrant)
+	return w
+}
+
+// Forward is like Merge for a push that somebody else has signed. The error wraps ErrVersion if the server
+// knows no warrants.
+func (c *Client) Forward(ctx context.Context, from repo.Source, req repo.RemoteMerge, by *Warrant) (repo.RemoteMergeResult, error) {
+	return c.merge(ctx, from, req, by)
+}
+
+// sendWarrant sends another pusher's warrant for a request or, if that is nil, the client's own.
+func (c *Client) sendWarrant(w *wire, req repo.RemoteMerge, by *Warrant) error {
+	switch {
+	case by != nil && w.version < versionWarrant:
+		return fmt.Errorf("%w in which a push can be passed on", ErrVersion)
+	case by != nil:
+		return w.send(by)
+	case w.version < versionWarrant || c.opts.Signer.IsZero():
+		return nil
+	}
+
+	own := &Warrant{Key: c.opts.Signer.Public(), Directory: c.home.Directory}
+	own.UntilMillis = uint64(time.Now().Add(warrantLifetime).UnixMilli())
+	own.Signature = c.opts.Signer.Sign(domainPush, c.home.Lineage, own.digest(req))
+	return w.send(own)
+}
+
+// mergeWarranted makes the merge that follows a warrant.
+func (s *Server) mergeWarranted(ctx context.Context, w *wire, r Repository, peer, name string, by *Warrant) error {
+	m, err := expect[*merge](w.receive(w.limits.askedBytes, w.timeouts.Turn))
+	if err != nil {
+		return err
+	}
+	home, err := r.Home(ctx)
+	if err != nil {
+		return err
+	}
+	if key.Verify(by.Key, domainPush, home.Lineage, by.digest(m.RemoteMerge), by.Signature) != nil {
+		return fmt.Errorf("%w: the push is not the one that the key %s has signed", ErrProtocol, by.Key.Short())
+	}
+	return s.merge(context.WithValue(ctx, warrantKey{}, by), w, r, peer, name, m)
+}

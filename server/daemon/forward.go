@@ -1,0 +1,155 @@
+package daemon
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"aergo/net/peer"
+	"aergo/net/replica"
+	"aergo/net/transfer"
+	"aergo/ops/governance"
+	"aergo/repo"
+	"aergo/repo/key"
+	"aergo/repo/object"
+	"aergo/repo/ref"
+	"aergo/server/relayer"
+)
+
+// identifyPusher returns in whose name a peer pushes: its own, or that of the signer of a transfer.Warrant.
+// Only a node of the repository's network may pass on another's push.
+func (d *Daemon) identifyPusher(ctx context.Context, name string, from peer.ID, warrant *transfer.Warrant) (peer.ID, error) {
+	if warrant == nil {
+		return from, nil
+	}
+	pusher, err := peer.IDOf(warrant.Key)
+	if err != nil || pusher == from {
+		return pusher, err
+	}
+
+	m := d.networks.lookup(name)
+	if !m.isMember(from) {
+		return "", fmt.Errorf("%w: only a node of the network can pass on a push", transfer.ErrDenied)
+	}
+	if uint64(time.Now().UnixMilli()) > warrant.UntilMillis {
+		return "", fmt.Errorf("%w: the push was signed too long ago, or your clock is slow", transfer.ErrDenied)
+	}
+	l, err := m.repo.Inside().Ledger(ctx)
+	if err != nil {
+		return "", err
+	}
+	addressed, err := l.DirectoryAt(ctx, warrant.Directory)
+	if err != nil || addressed.Genesis != l.Directory.Genesis {
+		return "", fmt.Errorf("%w: the push was meant for another repository", transfer.ErrDenied)
+	}
+	return pusher, nil
+}
+
+// needsOtherDelegate reports whether this node has refused a push only because it may not make the block.
+func needsOtherDelegate(err error) bool {
+	return errors.Is(err, replica.ErrNoSeat) || errors.Is(err, governance.ErrDenied)
+}
+
+// forwardPush offers a push that this node has refused to the delegates. It returns the refusal if the push
+// has no warrant, or no delegate can take it.
+func (s servedRepo) forwardPush(
+	ctx context.Context, r *repo.Repo, from repo.Source, req repo.RemoteMerge, refusal error,
+) (repo.RemoteMergeResult, error) {
+	warrant := transfer.WarrantOf(ctx)
+	if warrant == nil {
+		return repo.RemoteMergeResult{}, refusal
+	}
+
+	// A second delegate may get a push that the first has merged before a cut. It then finds nothing new.
+	// This node has already spread the contents of private files to the delegates who may read them.
+	out, err := askDelegates(ctx, s, refusal, func(to *transfer.Client) (repo.RemoteMergeResult, error) {
+		return to.Forward(ctx, relayer.PublicSource{Source: from}, req, warrant)
+	})
+	if err == nil {
+		s.awaitBlock(ctx, r, req.Branch, out.Branch.Head)
+	}
+	return out, err
+}
+
+// forwardSubmission asks the delegates in place of a node that cannot sign receipts, because it is no
+// candidate. A batch needs no warrant: its author has signed it, and answers for it.
+func (s servedRepo) forwardSubmission(
+	ctx context.Context, r *repo.Repo, ask func(*transfer.Client) (repo.SubmitResult, error),
+) (repo.SubmitResult, error) {
+	out, err := askDelegates(ctx, s, explainNodeError(replica.ErrNoSeat), ask)
+	if err == nil && out.Reached(repo.UntilFinal, true) && !out.Block.IsZero() {
+		s.awaitBlock(ctx, r, out.Branch, out.Block)
+	}
+	return out, err
+}
+
+// isObserver reports whether the daemon runs a node of the repository's network that is no candidate.
+func (s servedRepo) isObserver(ctx context.Context, r *repo.Repo) bool {
+	m := s.d.networks.lookup(s.name)
+	if m == nil || m.node.Seated() {
+		return false
+	}
+	l, err := r.Inside().Ledger(ctx)
+	if err != nil {
+		return false
+	}
+	_, err = r.Inside().Delegate(ctx, l)
+	return errors.Is(err, repo.ErrNotPermitted) || errors.Is(err, key.ErrNoKey)
+}
+
+// askDelegates calls ask for one other delegate after the other, until one gives an answer. It returns
+// refusal if none does.
+func askDelegates[T any](ctx context.Context, s servedRepo, refusal error, ask func(*transfer.Client) (T, error)) (none T, _ error) {
+	m := s.d.networks.lookup(s.name)
+	if m == nil {
+		return none, refusal
+	}
+	status, err := m.node.Status(ctx)
+	if err != nil {
+		return none, explainNodeError(err)
+	}
+
+	for _, seat := range status.Seats {
+		id, known := m.peerIDOf(seat.Key)
+		if !known || id == s.d.peers.ID() {
+			continue
+		}
+		other, err := m.openRemote(ctx, id)
+		if err == nil {
+			var out T
+			out, err = ask(other.(*transfer.Client))
+			_ = other.Close()
+			if !mayTryAnother(err) || ctx.Err() != nil {
+				return out, err
+			}
+		}
+		m.log.Debug("cannot pass on a change", "peer", string(id), "error", err.Error())
+	}
+	return none, refusal
+}
+
+// mayTryAnother reports whether an error is about the delegate that was asked, and not about the push.
+func mayTryAnother(err error) bool {
+	answer, isAnswer := errors.AsType[*transfer.RemoteError](err)
+	return err != nil && (!isAnswer || answer.IsNoSeat() || answer.Code == transfer.CodeNoTurn)
+}
+
+// catchUpWait bounds how long a node waits for the block that a delegate has made of a forwarded push.
+const catchUpWait = 30 * time.Second
+
+// awaitBlock waits until this node's branch has a final block, because the pusher fetches that block next.
+// The push has succeeded in any case.
+func (s servedRepo) awaitBlock(ctx context.Context, r *repo.Repo, name ref.Name, block object.Hash) {
+	ctx, cancel := context.WithTimeout(ctx, catchUpWait)
+	defer cancel()
+	for changes, err := s.Watch(ctx, 0); err == nil; changes, err = s.Watch(ctx, changes) {
+		b, err := r.Inside().Refs.Branch(ctx, name)
+		if err != nil {
+			continue // the push has created the branch
+		}
+		if has, _ := r.Inside().IsAncestor(ctx, block, b.Head); has {
+			return
+		}
+	}
+}
