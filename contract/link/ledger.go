@@ -32,7 +32,7 @@ func (k Ledger) DecodeProof(data []byte) (*Proof, error) {
 	p, err := DecodeProof(data)
 	p.kind = k
 	isTooNew := len(p.Trail) > 0 && !k.Rules.ContinuousHeads || p.Range != nil && !k.Rules.CompleteQuotes ||
-		p.Statement != nil && !k.Rules.SignedRows
+		p.Statement != nil && !k.Rules.SignedRows || p.Sealers != nil && !k.Rules.LinksTrustWriters
 	if err == nil && isTooNew {
 		err = fmt.Errorf("%w: the proof needs a later edition", object.ErrMalformed)
 	}
@@ -43,6 +43,9 @@ func (k Ledger) DecodeProof(data []byte) (*Proof, error) {
 type Trust struct {
 	Key    key.Public  `json:"key,omitzero"`    // of the owner; zero once delegates have taken over
 	Branch object.Hash `json:"branch,omitzero"` // id of the branch: no other repository of the lineage has it
+	// Directory is zero unless the link trusts the owner's writers, too. It is then the newest block of their
+	// Directory that the link has seen: see Sealers.
+	Directory object.Hash `json:"directory,omitzero"`
 
 	Delegates object.Hash `json:"delegates,omitzero"` // hash of their keys
 	Chain     object.Hash `json:"chain,omitzero"`     // id of their chain
@@ -65,10 +68,12 @@ func (t Trust) String() string {
 // ParseTrust reads what Trust.String returns, and refuses all else.
 func ParseTrust(text string) (t Trust, err error) {
 	if json.Unmarshal([]byte(text), &t) != nil || t.String() != text || t.Key.IsZero() == t.Delegates.IsZero() {
-		return t, lang.Refuse("the link names neither an owner nor delegates to trust")
+		return t, errNoTrust()
 	}
 	return t, nil
 }
+
+func errNoTrust() error { return lang.Refuse("the link names neither an owner nor delegates to trust") }
 
 // Of returns t as a light client of a lineage has it.
 func (t Trust) Of(lineage object.Hash) lightclient.Trust {
@@ -78,6 +83,7 @@ func (t Trust) Of(lineage object.Hash) lightclient.Trust {
 // After returns the trust that follows from a finality which holds for t.
 func (t Trust) After(f *lightclient.Finality) Trust {
 	next := f.Follow()
+	t.Directory = object.Hash{}
 	t.Key, t.Delegates, t.Chain, t.Changed = key.Public{}, next.Delegates, next.Chain, max(t.Changed, next.Height)
 	if log := f.Log(); log.Size > t.LogSize {
 		t.LogSize, t.LogRoot = log.Size, log.Root
@@ -86,11 +92,14 @@ func (t Trust) After(f *lightclient.Finality) Trust {
 }
 
 // CheckTrust implements Kind.
-func (Ledger) CheckTrust(_ *builtin.Call, l *Link) error {
+func (k Ledger) CheckTrust(_ *builtin.Call, l *Link) error {
 	if l.Lineage.IsZero() || l.Branch == "" {
 		return lang.Refuse("a link to a repository needs a lineage and a branch")
 	}
-	_, err := ParseTrust(l.Trust)
+	t, err := ParseTrust(l.Trust)
+	if !t.Directory.IsZero() && (t.Key.IsZero() || !k.Rules.LinksTrustWriters) {
+		return errNoTrust()
+	}
 	return err
 }
 
@@ -193,15 +202,22 @@ func (t Trust) log() lightclient.LogHead {
 	return lightclient.LogHead{Size: t.LogSize, Root: t.LogRoot}
 }
 
-// checkOwner refuses unless the owner has made the first block of a proof, on the link's branch.
+// checkOwner refuses unless the owner, or a writer whom the link trusts, has made the first block of a proof
+// on the link's branch. The administrator who has added the link vouches that Start has reached that branch.
 func (t Trust) checkOwner(c *builtin.Call, l *Link, p *Proof, top *object.Header) error {
 	if err := c.Pay(StepsSignature); err != nil {
 		return err
 	}
-	if t.Key.IsZero() || key.Verify(t.Key, key.DomainBlock, l.Lineage, object.Sum(p.Headers[0]), p.Seal) != nil {
+	sealer, err := t.findSealer(c, l, p, top)
+	if err != nil {
+		return err
+	}
+
+	id := object.Sum(p.Headers[0])
+	if sealer.IsZero() || key.Verify(sealer, key.DomainBlock, l.Lineage, id, p.Seal) != nil {
 		return lang.Refuse("block %d is not sealed by a key that link %s trusts", top.Height, l.Name)
 	}
-	if top.Branch != t.Branch {
+	if top.Branch != t.Branch && (id != t.Start || !p.kind.Rules.LinksTrustWriters) {
 		return lang.Refuse("block %d was not made on branch %s", top.Height, l.Branch)
 	}
 	return nil
@@ -262,6 +278,7 @@ func payForCertificates(c *builtin.Call, all []lightclient.CertifiedHeader) erro
 // need not be all up to its last block. The error wraps lightclient.ErrUnproven.
 func (t Trust) Handover(lineage object.Hash, f *lightclient.Finality) (Trust, error) {
 	next, err := f.Handover(t.Of(lineage))
+	t.Directory = object.Hash{}
 	t.Key, t.Delegates, t.Chain, t.Changed = key.Public{}, next.Delegates, next.Chain, next.Height
 	return t, err
 }

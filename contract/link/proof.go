@@ -21,6 +21,7 @@ type Proof struct {
 	Inclusion directorytree.InclusionProof // of the branch in the tree of Finality
 	Then      lightclient.Consistency      // what their log was at the size that the link knows; zero unless it is split
 	Seal      key.Signature                // of the first header, if the owner vouches
+	Sealers   *Sealers                     // who may have made that seal; nil unless the link trusts writers
 	// Headers are encoded, from the block that is vouched for down to the one that the proof is about.
 	Headers [][]byte
 	// Trail continues Headers, down to a header that names the link's block.
@@ -31,9 +32,12 @@ type Proof struct {
 // Encode returns the canonical encoding of p.
 func (p *Proof) Encode() []byte {
 	b := object.AppendText(object.AppendArray(nil, 4+min(len(p.Trail), 1)), proofMark)
-	if p.Finality == nil {
+	switch {
+	case p.Sealers != nil:
+		b = p.Sealers.append(object.AppendBytes(object.AppendArray(b, 2), p.Seal[:]))
+	case p.Finality == nil:
 		b = object.AppendBytes(b, p.Seal[:])
-	} else {
+	default:
 		b = object.AppendBytes(object.AppendArray(b, 3), p.Finality.Encode())
 		b = p.Then.Append(object.AppendBytes(b, p.Inclusion.Encode()))
 	}
@@ -68,11 +72,7 @@ func DecodeProof(data []byte) (*Proof, error) {
 		r.Fail("it is not a proof for a link")
 	}
 
-	if r.Peek() == object.ItemArray {
-		p.readFinality(r)
-	} else if copy(p.Seal[:], r.Bytes(len(p.Seal))) != len(p.Seal) {
-		r.Fail("the seal is too short")
-	}
+	p.readVoucher(r)
 	p.Headers = readHeaders(r)
 	p.Contents = ReadContents(r)
 	if elements == 5 {
@@ -83,9 +83,24 @@ func DecodeProof(data []byte) (*Proof, error) {
 	return p, r.End()
 }
 
+func (p *Proof) readVoucher(r *object.Reader) {
+	if r.Peek() != object.ItemArray {
+		readSeal(r, &p.Seal)
+		return
+	}
+	switch parts := r.Array(3); parts {
+	case 2:
+		readSeal(r, &p.Seal)
+		p.Sealers = readSealers(r)
+	case 3:
+		p.readFinality(r)
+	default:
+		r.Fail("a voucher of %d parts", parts)
+	}
+}
+
 func (p *Proof) readFinality(r *object.Reader) {
 	var err error
-	r.ArrayOf(3)
 	if p.Finality, err = lightclient.DecodeFinality(r.Bytes(MaxProofBytes)); err != nil {
 		r.Fail("%v", err)
 	}

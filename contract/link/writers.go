@@ -1,0 +1,131 @@
+package link
+
+import (
+	"context"
+	"slices"
+
+	"aergo/consensus/directory"
+	"aergo/contract/builtin"
+	"aergo/contract/lang"
+	"aergo/repo/key"
+	"aergo/repo/object"
+	"aergo/repo/state"
+)
+
+// In a shared folder each writer seals the merge of their push. A link that trusts writers still knows only
+// the owner's key, and learns who the writers are from the other ledger's Directory, which only the owner
+// seals.
+//
+// The link remembers the newest block of that Directory that it has seen, in Trust.Directory. Every proof
+// shows that its first block cites that one or a descendant, and the link then moves on to it. Say the owner
+// removes Ben in block D5, which comes with an empty block on the branch. Once the link has followed that
+// block, it refuses everything that cites D4, the last block in which Ben may seal. The owner's blocks need
+// this part of the proof too, or Ben could move the link past his removal without showing it. The chain of
+// parents also keeps out the Directory of the owner's clone, which the same key seals.
+
+// Sealers is the part of a proof that shows who may seal its first block.
+type Sealers struct {
+	// Headers are encoded blocks of the Directory, parent after parent. They begin with the block that is
+	// cited, and include the block that the link knows.
+	Headers [][]byte
+	Seal    key.Signature // the owner's, of the first header
+	Rows    state.Proof   // of the rows that directory.ReadWriter reads; zero if the owner has sealed the block
+}
+
+func (s *Sealers) append(b []byte) []byte {
+	b = object.AppendArray(object.AppendArray(b, 3), len(s.Headers))
+	for _, raw := range s.Headers {
+		b = object.AppendBytes(b, raw)
+	}
+	b = object.AppendBytes(b, s.Seal[:])
+	if s.Rows.Root().IsZero() {
+		return object.AppendBytes(b, nil)
+	}
+	return object.AppendBytes(b, s.Rows.Append(nil))
+}
+
+func readSealers(r *object.Reader) *Sealers {
+	s := &Sealers{}
+	r.ArrayOf(3)
+	s.Headers = readHeaders(r)
+	readSeal(r, &s.Seal)
+	if rows := r.Bytes(MaxProofBytes); len(rows) > 0 {
+		var err error
+		if s.Rows, err = state.DecodeProof(rows); err != nil {
+			r.Fail("%v", err)
+		}
+	}
+	return s
+}
+
+func readSeal(r *object.Reader, into *key.Signature) {
+	if copy(into[:], r.Bytes(len(into))) != len(into) {
+		r.Fail("the seal is too short")
+	}
+}
+
+// findSealer returns the key that has to have sealed the first block of a proof: the owner's, or that of a
+// writer who is proven to have made it. It notes in l.Trust how far the Directory has come.
+func (t Trust) findSealer(c *builtin.Call, l *Link, p *Proof, top *object.Header) (key.Public, error) {
+	isByOwner := top.Producer.Key == t.Key
+	if t.Directory.IsZero() || isByOwner && object.Sum(p.Headers[0]) == t.Start {
+		return t.Key, nil
+	}
+	cited, err := t.checkDirectory(c, l, p.Sealers, top)
+	if err != nil {
+		return key.Public{}, err
+	}
+
+	if !isByOwner {
+		// A writer chooses the time of their block, so their right has to hold by this ledger's clock as
+		// well.
+		_, now := c.Block()
+		tree, err := p.Sealers.Rows.Open(cited.State)
+		isWriter := false
+		if err == nil {
+			isWriter, _, _ = directory.ReadWriter(context.Background(), tree, top.Producer.Key, top.TimeMillis, asCount(now))
+		}
+		if !isWriter {
+			return key.Public{}, lang.Refuse("block %d is not sealed by a writer of %s", top.Height, l.Name)
+		}
+	}
+
+	t.Directory = top.Directory
+	l.Trust = t.String()
+	return top.Producer.Key, nil
+}
+
+// checkDirectory returns the block of the Directory that a header cites. It refuses unless that is the block
+// that the link knows, or a descendant that the owner has sealed.
+func (t Trust) checkDirectory(c *builtin.Call, l *Link, s *Sealers, top *object.Header) (*object.Header, error) {
+	if s == nil || len(s.Headers) == 0 {
+		return nil, lang.Refuse("link %s trusts writers, and the proof does not show who they are", l.Name)
+	}
+
+	var cited *object.Header
+	want := top.Directory
+	for _, raw := range s.Headers {
+		h, err := object.DecodeHeader(raw)
+		if err != nil || object.Sum(raw) != want || !h.Branch.IsZero() {
+			return nil, lang.Refuse("the proof does not show the Directory that block %d cites", top.Height)
+		}
+		want = h.Parent
+		if cited == nil {
+			cited = h
+		}
+	}
+	if !slices.ContainsFunc(s.Headers, func(raw []byte) bool { return object.Sum(raw) == t.Directory }) {
+		return nil, lang.Refuse("block %d is from before the writers of %s last changed", top.Height, l.Name)
+	}
+	if top.Directory == t.Directory {
+		return cited, nil
+	}
+
+	if err := c.Pay(StepsSignature); err != nil {
+		return nil, err
+	}
+	if key.Verify(t.Key, key.DomainBlock, l.Lineage, top.Directory, s.Seal) != nil {
+		return nil, lang.Refuse("the Directory of %s is not sealed by the key that the link trusts", l.Name)
+	}
+	return cited, nil
+}
