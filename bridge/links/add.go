@@ -14,12 +14,26 @@ import (
 // Discover asks the repository at a link's address who vouches for it, and fills in kind, lineage, branch and
 // trust. Any of these that the link or wanted already states must match, or the error wraps ErrUntrusted;
 // wanted may have the key of the owner, or the founding delegates. The rest is trusted on first use.
-func (c *Client) Discover(ctx context.Context, l *link.Link, wanted link.Trust) error {
+func (c *Client) Discover(ctx context.Context, l *link.Link, wanted link.Trust) (err error) {
 	s, err := dialLedger(ctx, c, l, link.Trust{})
 	if err != nil {
 		return err
 	}
-	return errors.Join(s.discover(l, wanted), s.Close())
+	defer func() { err = errors.Join(err, s.Close()) }()
+
+	if s.proof.Finality == nil && wanted.Delegates.IsZero() {
+		if wanted, err = s.trustOwner(ctx, c, l, wanted); err != nil {
+			return err
+		}
+	}
+	if err := s.discover(l, wanted); err != nil {
+		return err
+	}
+	t, err := link.ParseTrust(l.Trust)
+	if err == nil {
+		err = s.checkSealer(ctx, c, l, t)
+	}
+	return err
 }
 
 // Founders returns the hash of the founding delegates that the repository at a link's address names, zero if
@@ -95,6 +109,11 @@ func (c *Client) start(ctx context.Context, message string, call Call, l *link.L
 		}
 	}
 
+	return c.store(ctx, message, calls, l)
+}
+
+// store submits calls that leave a link as given, with the record of its dropped deliveries.
+func (c *Client) store(ctx context.Context, message string, calls []Call, l *link.Link) (*link.Link, error) {
 	edits, err := c.recordDropped(ctx, l)
 	if err != nil {
 		return nil, err

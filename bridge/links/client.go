@@ -28,8 +28,8 @@ var ErrNoLink = problem.New("links.no-link", "no such link")
 // one that knows all kinds.
 type Client struct {
 	API repo.API
-	// Options say how other repositories are reached, and what time it is: only OpenPath, Dial and Clock are
-	// used.
+	// Options say how other repositories are reached, as whom, and what time it is: only OpenPath, Dial,
+	// Keys, Identity and Clock are used.
 	Options repo.Options
 	Kinds   map[string]Opener
 	// Branch is the one that is read and changed; empty for the one that is checked out.
@@ -135,6 +135,25 @@ func (c Call) Encode() (*table.Call, error) {
 // decided that, nothing is submitted.
 func (c *Client) Submit(ctx context.Context, message string, calls ...Call) error {
 	return adviseUpgrade(c.submitAfter(ctx, message, nil, calls), calls)
+}
+
+// Rehearse returns the error with which Submit would refuse some calls at once, and submits nothing.
+func (c *Client) Rehearse(ctx context.Context, calls ...Call) error {
+	req := repo.SubmitRequest{Remote: c.Remote, Branch: c.Branch, Hold: true}
+	for _, call := range calls {
+		encoded, err := call.Encode()
+		if err != nil {
+			return err
+		}
+		req.Transactions = append(req.Transactions, []table.Spec{{Call: encoded}})
+	}
+	_, err := c.API.SubmitLines(ctx, strings.NewReader(""), req)
+	return err
+}
+
+// SubmitEdits is like Submit for transactions of tables.
+func (c *Client) SubmitEdits(ctx context.Context, message string, edits [][]table.Spec) error {
+	return c.submitAfter(ctx, message, edits, nil)
 }
 
 // submitAfter is Submit with edits of tables that come before the calls, in the same batch.

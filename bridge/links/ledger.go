@@ -1,6 +1,7 @@
 package links
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -11,6 +12,7 @@ import (
 	"aergo/contract/link"
 	"aergo/internal/hint"
 	"aergo/internal/problem"
+	"aergo/ops/exchange"
 	"aergo/repo"
 	"aergo/repo/object"
 	"aergo/repo/ref"
@@ -28,6 +30,7 @@ type Ledger struct {
 	block header       // that proofs are about
 	proof link.Proof   // of that block alone
 	way   *provenRoute // by which others vouch for the head; nil if the link trusts the ledger itself
+	run   ownerRun     // zero if delegates vouch, or the ledger is not asked itself
 	done  func() error
 
 	client  *Client
@@ -55,10 +58,16 @@ func OpenLedger(ctx context.Context, c *Client, l *link.Link) (Source, error) {
 	}
 
 	if err = s.check(l, t); err == nil {
+		err = s.checkSealer(ctx, c, l, t)
+	}
+	if err == nil {
 		err = s.handOver(ctx, c, l)
 	}
 	if err == nil {
 		err = s.selectBlock(ctx, l, t, c.NowMillis())
+	}
+	if s.run.role == exchange.RoleClone && errors.Is(err, ErrUntrusted) { // as after aergo share
+		err = cloneError(l)
 	}
 	if err != nil {
 		return nil, errors.Join(err, s.Close())
@@ -136,8 +145,7 @@ func noBranch(l *link.Link) error {
 	return fmt.Errorf("branch %q of %s: %w", l.Branch, l.Name, ref.ErrNotFound)
 }
 
-// askOwner finds the newest block that the owner has made on a branch. The seal of a block made on another
-// branch does not show that it has reached this one.
+// askOwner finds the head of a branch in a repository that no network runs.
 func (s *Ledger) askOwner(ctx context.Context, l *link.Link) error {
 	refs, err := s.Remote.Refs(ctx)
 	if err != nil {
@@ -152,13 +160,11 @@ func (s *Ledger) askOwner(ctx context.Context, l *link.Link) error {
 	}
 
 	b := refs.Branches[at]
-	for s.head, err = s.header(ctx, b.Head); err == nil && s.head.Branch != b.ID; s.head, err = s.header(ctx, s.head.Parent) {
-		if s.head.id == b.Root || s.head.Parent.IsZero() {
-			return hint.With(fmt.Errorf("%s: %w: its owner has not committed to branch %s", l.Name, ErrTooEarly, l.Branch),
-				"ask the other ledger's owner to commit to that branch, then try again")
-		}
+	s.run = ownerRun{branch: b.ID, directory: refs.Directory}
+	if err := s.noteLink(ctx, b.Name); err != nil {
+		return err
 	}
-	if err != nil {
+	if s.head, err = s.header(ctx, b.Head); err != nil {
 		return err
 	}
 	return s.seal(ctx, s.head.id)
@@ -192,7 +198,7 @@ func (s *Ledger) check(l *link.Link, t link.Trust) error {
 		}
 	case t.Key.IsZero():
 		return untrusted("the repository at its address is not run by delegates")
-	case t.Key != s.head.Producer.Key:
+	case t.Key != s.head.Producer.Key && s.run.branch.IsZero(): // else checkSealer decides
 		return untrusted("its commits are signed by the key %x, not by %s", s.head.Producer.Key[:4], t.Key.Short())
 	}
 
@@ -205,7 +211,7 @@ func (s *Ledger) check(l *link.Link, t link.Trust) error {
 // branch returns the id of the branch that is vouched for; zero if it is a tag.
 func (s *Ledger) branch() object.Hash {
 	if s.proof.Finality == nil {
-		return s.head.Branch
+		return cmp.Or(s.run.branch, s.head.Branch)
 	}
 	b, _ := s.proof.Inclusion.Branch()
 	return b.ID
@@ -280,7 +286,7 @@ func (s *Ledger) checkOwnerHistory(ctx context.Context, l *link.Link) error {
 	// The owner has sealed the blocks in between, so the evidence need not begin at the head.
 	then := *s
 	near, err := s.ancestor(ctx, s.head, l.Height+l.Depth)
-	if err == nil && s.way == nil && near.Branch == s.head.Branch {
+	if err == nil && s.way == nil && near.Branch == s.head.Branch && s.proof.Sealers == nil {
 		then.block, then.proof.Headers = near, [][]byte{near.raw}
 		err = then.seal(ctx, near.id)
 	}

@@ -55,9 +55,15 @@ func (c *Client) rediscover(ctx context.Context, l, next *link.Link, wanted link
 		return err
 	}
 	if wanted.Key.IsZero() && wanted.Delegates.IsZero() {
-		wanted = link.Trust{Key: was.Key, Delegates: was.Delegates, Chain: was.Chain, Changed: was.Changed}
+		wanted = link.Trust{
+			Key: was.Key, Directory: cmp.Or(wanted.Directory, was.Directory),
+			Delegates: was.Delegates, Chain: was.Chain, Changed: was.Changed,
+		}
 	}
 	if c.Address(l) == "" { // all that it hands over from now on counts
+		if !wanted.Directory.IsZero() && wanted.Directory != was.Directory {
+			return fmt.Errorf("%s: %w", l.Name, ErrNoAddress)
+		}
 		wanted.Branch, wanted.SinceMillis = was.Branch, c.NowMillis()
 		next.Trust = wanted.String()
 		return nil

@@ -8,6 +8,7 @@ import (
 	"aergo/contract/link/ethereum"
 	"aergo/contract/link/witness"
 	"aergo/internal/hint"
+	"aergo/repo/editions"
 )
 
 // adviseUpgrade explains err if a call was refused because its proof has a schema of edition 3. The words of
@@ -24,7 +25,7 @@ func adviseUpgrade(err error, calls []Call) error {
 			continue
 		}
 		proof := []byte(call.Args[1].Text())
-		name, now := openProof(link.Ledger{}, proof)
+		name, now := openProof(link.Ledger{Rules: editions.Of(editions.Latest)}, proof)
 		_, refusal := openProof(link.Ledger{RefusesParts: true}, proof)
 		if now == nil && refusal != nil && strings.Contains(err.Error(), refusal.Error()) {
 			return hint.With(fmt.Errorf("%w: the schema of %s needs edition 3, but this repository uses an older edition", err, name),

@@ -200,12 +200,13 @@ func (p *plan) explain(ctx context.Context, from Reader, s *step, lastTime int) 
 	theirs, err := read(ctx, from, link.Table)
 	switch at := slices.IndexFunc(theirs, func(r message.Row) bool { return r.Text("lineage") == p.lineage }); {
 	case at < 0:
-		s.Trouble = fmt.Errorf("%w: it has no link back to this ledger", ErrNoLinkBack)
+		s.Trouble = hint.With(fmt.Errorf("%w: it has no link back to this ledger", ErrNoLinkBack),
+			"send its administrator the output of aergo link ticket, for aergo link add NAME TICKET")
 	case theirs[at].Text("frozen") != "":
 		s.Trouble = hint.With(fmt.Errorf("%w: its link %.32q is frozen", ErrNoLinkBack, theirs[at].Text("name")),
-			"ask the target's administrator to run aergo link resume NAME for that link")
+			fmt.Sprintf("ask the target's administrator to run aergo link resume %.32q", theirs[at].Text("name")))
 	default:
-		s.Waits = "a relay of " + s.Link
+		s.Waits = waitsForRelay + s.Link
 	}
 	return err
 }

@@ -18,6 +18,9 @@ func Task(emit func(Report)) links.Task {
 	before := map[string]map[string]bool{} // what stands for the reports of the last round, by link
 
 	return func(ctx context.Context, c *links.Client, l *link.Link) error {
+		if err := c.Fetch(ctx); err != nil {
+			return err
+		}
 		reports, err := (&Relay{Link: l.Name}).round(ctx, c)
 
 		mu.Lock()
@@ -48,8 +51,17 @@ func IfAlways(task links.Task) links.Task {
 	}
 }
 
+// AtOrigin wraps a task so that in a clone it works on the origin.
+func AtOrigin(task links.Task) links.Task {
+	return func(ctx context.Context, c *links.Client, l *link.Link) (err error) {
+		if c.Remote, err = c.FindOrigin(ctx); err != nil {
+			return err
+		}
+		return task(ctx, c, l)
+	}
+}
+
 // SetAlways sets whether daemons relay for a link.
 func SetAlways(ctx context.Context, c *links.Client, name string, always bool) error {
-	call := links.Call{Function: message.Relay, Args: []lang.Value{lang.OfText(name), lang.OfBool(always)}}
-	return c.Submit(ctx, "Say who relays for "+name, call)
+	return c.Submit(ctx, "Say who relays for "+name, links.RelayCall(name, always))
 }

@@ -61,14 +61,25 @@ func (s *source) copyRows(ctx context.Context, p *Part) error {
 func (s *source) insertOf(ctx context.Context, row repo.Row, to repo.API) (table.Spec, error) {
 	key, err := rowkey.Decode(slices.Clone(row.Tuple))
 	spec := table.Spec{Code: table.Insert, Table: row.Table, Key: key, Fields: table.FieldList(slices.Clone(row.Data))}
-	for i, f := range spec.Fields {
-		if file, isFile := value.AsFile(f.Enc); isFile && err == nil {
+	if err != nil {
+		return spec, err
+	}
+	return spec, s.carryValues(ctx, spec.Fields, to)
+}
+
+// carryValues prepares fields for another ledger: it reads their long values, and stores their files there.
+func (s *source) carryValues(ctx context.Context, fields []value.Field, to repo.API) (err error) {
+	for i, f := range fields {
+		if file, isFile := value.AsFile(f.Enc); isFile {
 			err = s.copyFile(ctx, file, to)
-		} else if value.IsLong(f.Enc) && err == nil {
-			spec.Fields[i].Enc, err = s.api.ReadValue(ctx, f.Enc)
+		} else if value.IsLong(f.Enc) {
+			fields[i].Enc, err = s.api.ReadValue(ctx, f.Enc)
+		}
+		if err != nil {
+			return err
 		}
 	}
-	return spec, err
+	return nil
 }
 
 func (s *source) copyFile(ctx context.Context, file object.FileRef, to repo.API) error {

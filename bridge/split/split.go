@@ -16,6 +16,7 @@ import (
 	"aergo/internal/problem"
 	"aergo/repo"
 	"aergo/repo/object"
+	"aergo/repo/ref"
 )
 
 // ErrSplit is wrapped by the errors about a table that cannot be split like that.
@@ -172,22 +173,38 @@ func (j *job) plan(ctx context.Context) error {
 	for _, p := range waiting {
 		j.Stay -= p.Count
 	}
-	return nil
+
+	if len(waiting) == 0 {
+		return nil
+	}
+	return j.checkBranches(ctx, status.Branch)
+}
+
+// checkBranches refuses a split beside the default branch, if that has the table. The rows would be in both
+// ledgers until a merge, and for good if they changed in the meantime.
+func (j *job) checkBranches(ctx context.Context, current ref.Name) error {
+	branches, _, err := j.old.API.Branches(ctx)
+	if err != nil || len(branches) < 2 {
+		return err
+	}
+	j.Notes = append(j.Notes, "if other branches have edited these rows, merge them here, and run aergo split "+j.Table+" --follow")
+
+	if current == repo.DefaultBranch || !slices.ContainsFunc(branches, func(b ref.Branch) bool { return b.Name == repo.DefaultBranch }) {
+		return nil
+	}
+	schema, err := j.old.API.Schema(ctx, j.Table, string(repo.DefaultBranch))
+	if err == nil && schema != nil {
+		err = refuse("run aergo checkout master first; if that branch is no longer in use, rename it with aergo branch -m",
+			"this is branch %s, and %s would keep the rows", current, repo.DefaultBranch)
+	}
+	return err
 }
 
 // status returns the old ledger's status, once all is in a block that an earlier run has submitted. It
 // refuses a clone: its origin would keep the rows.
 func (j *job) status(ctx context.Context) (status repo.Status, err error) {
-	remotes, err := j.old.API.Remotes(ctx)
-	if err != nil {
+	if err := refuseClone(ctx, j.old, "would keep the rows"); err != nil {
 		return status, err
-	}
-	d, err := j.old.API.Directory(ctx)
-	if err != nil {
-		return status, err
-	}
-	if !d.Upstream.IsZero() && len(remotes) > 0 {
-		return status, refuse("run it in the origin; aergo remote shows its address", "this is a clone, and its origin would keep the rows")
 	}
 
 	if !j.DryRun {
@@ -196,6 +213,15 @@ func (j *job) status(ctx context.Context) (status repo.Status, err error) {
 		}
 	}
 	return j.old.API.Status(ctx)
+}
+
+// refuseClone returns an error for a clone, which says what its origin does.
+func refuseClone(ctx context.Context, c *links.Client, what string) error {
+	origin, err := c.FindOrigin(ctx)
+	if err == nil && origin != "" {
+		err = refuse("run it in the origin; aergo remote shows its address", "this is a clone, and its origin %s", what)
+	}
+	return err
 }
 
 // resume notes how far the handover of a part has come, and where its rows are read.

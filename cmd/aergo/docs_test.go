@@ -181,6 +181,8 @@ func shapes() map[string]any {
 		"link witness in a hub": &ledgers.VoteJSON{},
 		"link check":            &linkcheck.Finding{},
 		"split":                 &ledgers.SplitJSON{},
+		"split --follow":        &ledgers.FollowedJSON{},
+		"link ticket":           &ledgers.TicketJSON{},
 		"people revoke":         &peoplecmd.RevokedJSON{},
 		"people prove":          &peoplecmd.ProofJSON{},
 	}

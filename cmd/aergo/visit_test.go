@@ -1,11 +1,14 @@
 package main
 
 import (
+	"errors"
 	"io"
 	"net/http"
 	"net/http/cookiejar"
 	"net/url"
+	"regexp"
 	"strings"
+	"time"
 
 	"github.com/rogpeppe/go-internal/testscript"
 )
@@ -41,5 +44,32 @@ func cmdVisit(ts *testscript.TestScript, neg bool, args []string) {
 	ts.Check(err)
 	if failed := answer.StatusCode >= http.StatusBadRequest; failed != neg {
 		ts.Fatalf("%s is answered %s", args[0], answer.Status)
+	}
+}
+
+// cmdAwaitPage fetches a page again until it matches, for what a daemon does in its own time: await-page
+// ADDRESS REGEXP
+func cmdAwaitPage(ts *testscript.TestScript, neg bool, args []string) {
+	if neg || len(args) != 2 {
+		ts.Fatalf("usage: await-page ADDRESS REGEXP")
+	}
+	want, err := regexp.Compile("(?m)" + args[1])
+	ts.Check(err)
+	again := time.NewTicker(100 * time.Millisecond)
+	defer again.Stop()
+
+	for timeout := time.After(2 * time.Minute); ; {
+		answer, err := storyOf(ts).browser.Get(args[0])
+		ts.Check(err)
+		page, err := io.ReadAll(answer.Body)
+		ts.Check(errors.Join(err, answer.Body.Close()))
+		if want.Match(page) {
+			return
+		}
+		select {
+		case <-again.C:
+		case <-timeout:
+			ts.Fatalf("%s does not match within 2 minutes:\n%s", args[1], page)
+		}
 	}
 }

@@ -102,6 +102,26 @@ func goneKey(row []byte) []byte {
 	return append([]byte(gonePrefix), id[:]...)
 }
 
+// FindRecipient returns the ledger to which the row of a state key has been handed over, or "" if the key
+// alone does not tell.
+func (s *Set) FindRecipient(view execution.Reader, row []byte) (string, error) {
+	entry, isGone, err := view.Row(goneKey(row))
+	if err != nil || isGone {
+		return object.NewReader(entry).Text(len(entry)), err
+	}
+
+	_, _, tuple, err := key.Split(row)
+	for _, to := range s.Handovers {
+		if err != nil || !to.isByKey(s.Table) {
+			continue
+		}
+		if takes, _ := to.Matches(&relation.Row{Table: s.Table, Tuple: tuple}); takes {
+			return to.Ledger, nil
+		}
+	}
+	return "", err
+}
+
 // declareGone calls add for what says whether the row of a state key has been handed over.
 func (s *Set) declareGone(row []byte, add func(execution.Access)) {
 	if len(s.Handovers) > 0 {

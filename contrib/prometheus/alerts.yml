@@ -57,3 +57,10 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "More than 5% of the receipts for {{ $labels.repository }} at {{ $labels.instance }} come out otherwise."
+
+      - alert: AergoLinkStuck
+        expr: aergo_link_stuck == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The link {{ $labels.link }} of {{ $labels.repository }} is stuck; aergo_link_trouble says why."

@@ -100,3 +100,15 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, repository: stock, instance: a}
             exp_annotations: {summary: "More than 5% of the receipts for stock at a come out otherwise."}
+
+  - name: AergoLinkStuck
+    interval: 30s
+    input_series:
+      - {series: 'aergo_link_stuck{repository="stock",link="acme",instance="a"}', values: '0x10 1x30'}
+    alert_rule_test:
+      - {alertname: AergoLinkStuck, eval_time: 8m}
+      - alertname: AergoLinkStuck
+        eval_time: 12m
+        exp_alerts:
+          - exp_labels: {severity: warning, repository: stock, link: acme, instance: a}
+            exp_annotations: {summary: "The link acme of stock is stuck; aergo_link_trouble says why."}

@@ -190,7 +190,8 @@ type Story struct {
 	Author      object.Identity
 	Message     string
 	Batch       query.Batch
-	Fates       []Fate // by branch; branches without a verdict are left out
+	Mark        object.Hash // the head on which the author signed the batch
+	Fates       []Fate      // by branch; branches without a verdict are left out
 	Operations  []exchange.Operation
 }
 
@@ -334,6 +335,7 @@ func FindTransaction(ctx context.Context, r *plumbing.Repository, name string) (
 	}
 	s := Story{
 		Transaction: exchange.TxID{Batch: batch.ID, Index: items[0].First}, Author: batch.Author, Message: batch.Message,
+		Mark: batch.Mark.Block,
 		Batch: query.Batch{
 			ID: batch.ID, Author: batch.Author, Message: batch.Message, Time: exchange.TimeOf(batch.TimeMillis), Total: batch.Count,
 		},

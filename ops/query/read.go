@@ -144,7 +144,7 @@ func Get(ctx context.Context, r *plumbing.Repository, tableName, key, at string)
 		if err := CheckTable(ctx, s.Tree, id); errors.Is(err, ErrNoTable) {
 			return Row{}, err
 		}
-		return Row{}, fmt.Errorf("row %s of table %s: %w", keytext.Format(comps), tableName, ErrNoRow)
+		return Row{}, explainMissingRow(ctx, s, id, k, fmt.Errorf("row %s of table %s: %w", keytext.Format(comps), tableName, ErrNoRow))
 	}
 
 	sc, err := SchemaIn(ctx, s, id)

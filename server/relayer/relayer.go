@@ -35,7 +35,7 @@ func chores(log *slog.Logger) []links.Task {
 	}
 	return []links.Task{
 		links.FollowTask,
-		relay.IfAlways(relay.Task(report)),
+		relay.IfAlways(relay.AtOrigin(relay.Task(report))),
 	}
 }
 
@@ -49,6 +49,7 @@ type Service struct {
 
 	host      service.Host
 	overrides map[string]map[string]string // of addresses, by repository and link
+	health    healthBoard
 }
 
 // Settings implements service.Configurable.
@@ -137,6 +138,7 @@ func (s *Service) Start(host service.Host) error {
 		changes[name] = make(chan struct{}, 1)
 		loop := s.loop(name, addresses[name])
 		loop.Changed = changes[name]
+		s.watchHealth(name, loop)
 		host.Go(func(ctx context.Context) { loop.Run(ctx) })
 	}
 
@@ -209,7 +211,7 @@ func (s *Service) loop(repository string, addresses map[string]string) *links.Lo
 // linkOptions returns how a repository reaches others.
 func linkOptions(r *repo.Repo) repo.Options {
 	own := r.Inside().Opts
-	opts := repo.Options{Clock: own.Clock, Dial: own.Dial}
+	opts := repo.Options{Clock: own.Clock, Dial: own.Dial, Keys: own.Keys, Identity: own.Identity}
 	if own.OpenPath != nil {
 		opts.OpenPath = func(ctx context.Context, path string) (*repo.Repo, error) {
 			other, err := own.OpenPath(ctx, path)

@@ -16,12 +16,17 @@ import (
 )
 
 // trustFlags say whom a link is to believe.
-type trustFlags struct{ key, delegates string }
+type trustFlags struct {
+	key, delegates string
+	writers        bool
+}
 
 func (f *trustFlags) add(c *cobra.Command) {
 	c.Flags().StringVar(&f.key, "key", "", "trust the owner whose key is `KEY`")
 	c.Flags().StringVar(&f.delegates, "delegates", "", "trust the founding delegates with this `HASH`, and their successors")
+	c.Flags().BoolVar(&f.writers, "writers", false, "also trust everyone whom the owner lets write on all branches")
 	c.MarkFlagsMutuallyExclusive("key", "delegates")
+	c.MarkFlagsMutuallyExclusive("writers", "delegates")
 }
 
 // trust returns whom the options name, and the zero Trust if there are none.
@@ -30,6 +35,9 @@ func (f *trustFlags) trust() (t link.Trust, err error) {
 		if t.Key, err = key.ParsePublic(f.key); err != nil {
 			return t, cli.Usagef("ask the other ledger's owner to run aergo directory key, and copy the whole key", "--key: %v", err)
 		}
+	}
+	if f.writers {
+		t = links.WithWriters(t)
 	}
 	if f.delegates != "" {
 		if t.Delegates, err = object.ParseHash(f.delegates); err != nil {
@@ -77,17 +85,22 @@ type addOptions struct {
 	tree      treeFlags
 	proof     string
 	witnesses witnessFlags
-	founders  object.Hash // of a network, as it says itself: unlike the link's delegates, people can compare them
+	ticket    *links.Ticket // in place of an address; may be nil
+	founders  object.Hash   // of a network, as it says itself: unlike the link's delegates, people can compare them
 }
 
 func (a Commands) add() *cobra.Command {
 	var req addOptions
 	c := &cobra.Command{
-		Use:   "add NAME [ADDRESS]",
+		Use:   "add NAME [ADDRESS | TICKET]",
 		Short: "Link another ledger, and say whom to trust for it",
 		Long: `Link the repository at a path or an address, and follow it to its newest block.
 You must be an administrator. Without --key or --delegates, the link trusts the
-current owner or delegates, and prints who they are.
+current owner or delegates, and prints who they are. For a shared folder it
+also trusts the writers. A clone cannot be linked: link its origin.
+
+With a ticket from aergo link ticket in the other ledger, the command also lets
+that ledger read this one, and lets this machine's daemon relay.
 
 If you may not read the other ledger, ask for a file from aergo prove and link
 with --proof. A database (sqlite:PATH, postgres://USER@HOST/DATABASE) cannot
@@ -102,7 +115,12 @@ route's first link, so that this machine contacts no other.`,
 			"  aergo link add bank sqlite:bank.db --witness ada --witness ben",
 		Args: cli.ExpectArgs(1, 2),
 		RunE: func(c *cobra.Command, args []string) (err error) {
-			if req.Name = args[0]; len(args) > 1 {
+			req.Name = args[0]
+			if len(args) > 1 && links.IsTicket(args[1]) {
+				if req.ticket, err = req.parseTicket(args[1]); err != nil {
+					return err
+				}
+			} else if len(args) > 1 {
 				if req.Address, err = a.resolveAddress(args[1]); err != nil {
 					return err
 				}
@@ -122,13 +140,17 @@ route's first link, so that this machine contacts no other.`,
 	c.Flags().StringVar(&req.Branch, "branch", "", "follow the branch `NAME` (default: its current branch)")
 	c.Flags().StringVar(&req.proof, "proof", "", "trust the signer of the proof in `FILE`")
 	c.MarkFlagsMutuallyExclusive("branch", "proof")
+	c.MarkFlagsMutuallyExclusive("writers", "proof")
 	req.tree.add(c)
 	return c
 }
 
 func (a Commands) addLink(ctx context.Context, c *links.Client, req *addOptions) error {
+	if req.ticket != nil {
+		return a.acceptTicket(ctx, c, &req.Link, req.ticket)
+	}
 	if err := a.fillTrust(ctx, c, req); err != nil {
-		return err
+		return c.AdviseAccess(ctx, &req.Link, err)
 	}
 	if req.tree.index != "" {
 		return a.applyToIndex(ctx, c, req.tree.index, &req.Link)
@@ -138,8 +160,12 @@ func (a Commands) addLink(ctx context.Context, c *links.Client, req *addOptions)
 		return err
 	}
 
-	if t, err := link.ParseTrust(l.Trust); err == nil && req.trust == (trustFlags{}) {
+	t, otherKind := link.ParseTrust(l.Trust)
+	if otherKind == nil && req.trust.key == "" && req.trust.delegates == "" {
 		a.UI.Note("%s claims that %s; check that with a source that you trust", l.Name, describeTrust(t.Key, req.founders))
+	}
+	if !t.Directory.IsZero() && !req.trust.writers {
+		a.UI.Note("the writers of %s sign its commits, so the link trusts each of them too", l.Name)
 	}
 	return a.printLink(ctx, c, l, "Linked %s%s", l.Name, formatPosition(l))
 }
@@ -170,7 +196,7 @@ func (a Commands) fillTrust(ctx context.Context, c *links.Client, req *addOption
 	case req.Address == "":
 		return cli.Usagef("usage: aergo link add NAME ADDRESS, or aergo link add NAME --proof FILE",
 			"the other ledger's address is missing")
-	case wanted == link.Trust{}:
+	case wanted.Key.IsZero() && wanted.Delegates.IsZero():
 		if req.founders, err = c.Founders(ctx, &req.Link); err != nil {
 			return err
 		}

@@ -32,6 +32,8 @@ func TestUsageErrorsNeedNoRepository(t *testing.T) {
 		"quote acme orders 1 --no-rows":                  "takes no keys",
 		"split orders":                                   "--into is missing",
 		"split orders --into =de":                        "is not a local folder",
+		"split orders --follow --into ../eu":             "none of the others can be",
+		"link add acme aergo-link:12":                    "not a ticket",
 		"relay shop --follow":                            "take no folders",
 		"relay --always":                                 "need a link",
 	})
@@ -75,13 +77,13 @@ func TestDurationsAreWrittenAsOptionsTakeThem(t *testing.T) {
 func TestAListSaysWhyALinkIsStuck(t *testing.T) {
 	all := []LinkJSON{
 		{Name: "acme", Height: 4, There: 6, Standing: string(links.Behind), Depth: 1},
-		{Name: "bank", Standing: string(links.Frozen), Why: "bank: it forked", Dropped: 2},
+		{Name: "bank", Standing: string(links.Frozen), Why: "it forked", Fix: "aergo link resume bank", Dropped: 2},
 	}
 	var out strings.Builder
 	a := New(&cli.App{UI: &ui.Streams{Out: &out}})
 	a.printList(all)
 	for _, want := range []string{
-		"after 1 block", "2 blocks behind\n", "bank is stuck: it forked; aergo link resume bank", "bank has 2 quotes from dropped",
+		"after 1 block", "2 blocks behind\n", "bank is stuck: it forked\n  aergo link resume bank", "bank has 2 quotes from dropped",
 	} {
 		if !strings.Contains(out.String(), want) {
 			t.Errorf("no %q in\n%s", want, &out)

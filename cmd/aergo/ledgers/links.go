@@ -15,6 +15,7 @@ import (
 
 	"aergo/bridge/fetchers"
 	"aergo/bridge/links"
+	"aergo/bridge/relay"
 	"aergo/cmd/aergo/cli"
 	"aergo/cmd/aergo/ui"
 	"aergo/contract/link"
@@ -36,7 +37,8 @@ func (a Commands) Link() *cobra.Command {
 		Use:   "link",
 		Short: "List and manage links to other ledgers",
 		Long: `List the links to other ledgers: how far each is followed, since when, and why
-any is stuck. Each ledger is asked for its newest block, and nothing is changed.
+any is stuck, with the command that fixes it. Each ledger is asked for its
+newest block and its messages, and nothing is changed.
 
 A link records whom to trust for another ledger. aergo quote then copies rows
 from that ledger, with proofs that every clone checks. The subcommands commit at
@@ -51,6 +53,7 @@ once.`,
 	c.AddCommand(
 		a.add(),
 		a.check(),
+		a.ticket(),
 		a.set(),
 		a.follow(),
 		a.resume(),
@@ -110,6 +113,7 @@ type LinkJSON struct {
 	Standing string       `json:"standing"`
 	There    uint64       `json:"there,omitempty"`
 	Why      string       `json:"why,omitempty"`
+	Fix      string       `json:"fix,omitempty"`
 	Quotes   uint64       `json:"quotes"`
 	Dropped  uint64       `json:"dropped,omitempty"`
 }
@@ -120,7 +124,7 @@ func linkShape(ctx context.Context, c *links.Client, l *link.Link, s links.Statu
 		Name: l.Name, Kind: l.Kind, Address: l.Address, Lineage: shape.Optional(l.Lineage), Branch: l.Branch, Trust: l.Trust,
 		Depth: l.Depth, Delay: formatDuration(l.DelayMillis), MaxAge: formatDuration(l.MaxAgeMillis),
 		Height: l.Height, Block: shape.Optional(l.ID), Time: timeFromMillis(l.TimeMillis), Followed: timeFromMillis(l.FollowedMillis),
-		Standing: string(s.Condition), There: s.Height, Why: s.Why,
+		Standing: string(s.Condition), There: s.Height, Why: s.Why, Fix: s.Fix,
 	}
 	quotes, err := c.Quotes(ctx, l.Name)
 	for _, q := range quotes {
@@ -147,35 +151,48 @@ func formatDuration(millis uint64) string {
 	return strings.TrimSuffix(strings.NewReplacer("h0m0s$", "h", "m0s$", "m").Replace(text+"$"), "$")
 }
 
-// askWait bounds how long a list waits for one ledger.
-const askWait = 10 * time.Second
-
 func (a Commands) list(ctx context.Context, c *links.Client, offline bool) error {
-	all, err := c.Links(ctx)
+	shown, err := describeLinks(ctx, c, offline)
 	if err != nil {
 		return err
 	}
-	if len(all) == 0 {
+	if len(shown) == 0 {
 		a.UI.Note("there are no links; add one with aergo link add NAME ADDRESS")
 		return nil
 	}
+	a.printList(shown)
+	return nil
+}
 
-	var shown []LinkJSON
+// CheckLinks returns the links of the command's repository, as aergo link lists them.
+func (a Commands) CheckLinks(ctx context.Context) (all []LinkJSON, err error) {
+	err = a.WithClient(ctx, func(c *links.Client) error {
+		all, err = describeLinks(ctx, c, false)
+		return err
+	})
+	return all, err
+}
+
+func describeLinks(ctx context.Context, c *links.Client, offline bool) (shown []LinkJSON, err error) {
+	all, err := c.Links(ctx)
+	if err != nil {
+		return nil, err
+	}
 	for _, l := range all {
 		status := links.Status{Condition: links.Unasked}
-		if !offline || l.Frozen != "" {
-			asking, cancel := context.WithTimeout(ctx, askWait)
-			status = c.Status(asking, l)
-			cancel()
+		switch {
+		case !offline:
+			status = relay.Diagnose(ctx, c, l)
+		case l.Frozen != "":
+			status = links.Status{Condition: links.Frozen, Why: l.Frozen, Fix: "an administrator can run aergo link resume " + l.Name}
 		}
 		one, err := linkShape(ctx, c, l, status)
 		if err != nil {
-			return err
+			return nil, err
 		}
 		shown = append(shown, one)
 	}
-	a.printList(shown)
-	return nil
+	return shown, nil
 }
 
 // printList prints a line for each link, and below them why some are stuck.
@@ -196,7 +213,7 @@ func (a Commands) printList(all []LinkJSON) {
 		t.Item(l, l.Name, cli.Number(l.Height), since, formatPolicy(l), cli.Number(l.Quotes), status)
 
 		if l.Why != "" {
-			fmt.Fprintf(&below, "%s is stuck: %s%s\n", l.Name, ui.Clean(strings.TrimPrefix(l.Why, l.Name+": ")), stuckLinkHint(l))
+			fmt.Fprintf(&below, "%s is stuck: %s\n  %s\n", l.Name, ui.Clean(l.Why), ui.Clean(l.Fix))
 		}
 		if l.Dropped > 0 {
 			fmt.Fprintf(&below, "%s has %s from dropped blocks; to update, run aergo quote %[1]s\n", l.Name, cli.Count(l.Dropped, "quote", ""))
@@ -206,19 +223,6 @@ func (a Commands) printList(all []LinkJSON) {
 	if !a.UI.JSON {
 		a.UI.Printf("%s", below.String())
 	}
-}
-
-// stuckLinkHint returns what to type about a link that is stuck, if there is anything.
-func stuckLinkHint(l LinkJSON) string {
-	switch links.Condition(l.Standing) {
-	case links.Frozen:
-		return "; aergo link resume " + l.Name + " resumes it"
-	case links.Untrusted:
-		return "; aergo link set " + l.Name + " --address changes its address, and aergo link resume " + l.Name + " accepts a new owner"
-	case links.Contradicted:
-		return "; aergo link follow " + l.Name + " freezes it"
-	}
-	return ""
 }
 
 func formatPolicy(l LinkJSON) string {

@@ -30,7 +30,7 @@ type RelayedJSON struct {
 // Relay returns aergo relay.
 func (a Commands) Relay() *cobra.Command {
 	var r relay.Relay
-	var follow, always, byHand bool
+	var follow, always, byHand, noPush bool
 	c := &cobra.Command{
 		Use:   "relay [DIR...]",
 		Short: "Fetch messages and their outcomes from linked ledgers",
@@ -41,7 +41,10 @@ way or stuck. Exit with 1 if any is stuck.
 A relay writes only to this ledger, and only reads the others. Anyone with write
 access can run one. Every message carries a proof, so the relay need not be
 trusted. Given folders, it relays for all those ledgers until nothing is left to
-deliver.`,
+deliver.
+
+In a clone, it fetches from the origin and pushes each delivery straight there.
+Your own commits stay where they are.`,
 		Example: "  aergo relay\n  aergo relay shop acme\n  aergo relay --follow\n  aergo relay --link acme --always",
 		RunE: func(c *cobra.Command, folders []string) error {
 			ctx := c.Context()
@@ -55,9 +58,19 @@ deliver.`,
 				return a.withLink(ctx, r.Link, func(client *links.Client, l *link.Link) error { return a.setAlways(ctx, client, l, always) })
 			case follow:
 				a.Daemon = true
-				return a.WithClient(ctx, func(client *links.Client) error { return a.relayLoop(ctx, client, r.Link) })
+				return a.WithClient(ctx, func(client *links.Client) error {
+					if err := a.chooseOrigin(ctx, client, noPush); err != nil {
+						return err
+					}
+					return a.relayLoop(ctx, client, r.Link)
+				})
 			}
 			return a.withClients(ctx, folders, nil, func(clients []*links.Client) error {
+				for _, client := range clients {
+					if err := a.chooseOrigin(ctx, client, noPush); err != nil {
+						return err
+					}
+				}
 				r.Ledgers = clients
 				return a.relayOnce(ctx, &r, folders)
 			})
@@ -70,8 +83,30 @@ deliver.`,
 	f.BoolVarP(&follow, "follow", "f", false, "keep running, and relay new messages as they come")
 	f.BoolVar(&always, "always", false, "let daemons relay for the link from now on")
 	f.BoolVar(&byHand, "by-hand", false, "stop daemons from relaying for the link")
+	f.BoolVar(&noPush, "no-push", false, "in a clone, commit there and leave the origin alone")
 	c.MarkFlagsMutuallyExclusive("dry-run", "follow", "always", "by-hand")
 	return c
+}
+
+// chooseOrigin makes a client in a clone work on its origin, and tells the user whether it does. Senders see
+// only what has reached the origin.
+func (a Commands) chooseOrigin(ctx context.Context, c *links.Client, noPush bool) error {
+	origin, err := c.FindOrigin(ctx)
+	if err != nil || origin == "" {
+		return err
+	}
+	if noPush {
+		a.UI.Note("this is a clone, so nothing that is relayed here counts until you run aergo push")
+		return nil
+	}
+
+	c.Remote = origin
+	if err := c.Fetch(ctx); err != nil {
+		return cli.WithHint("to relay only in this clone, run aergo relay --no-push, and aergo push later",
+			fmt.Errorf("nothing was relayed, because this is a clone and cannot fetch from %s: %w", origin, err))
+	}
+	a.UI.Note("this is a clone, so the relay pushes to %s; aergo pull brings its commits here", c.Revision())
+	return nil
 }
 
 // withClients runs fn with some clients and those of more folders; without any, with that of the command's
@@ -188,7 +223,7 @@ func (a Commands) relayLoop(ctx context.Context, own *links.Client, name string)
 		Chores: []links.Task{relay.Task(report)},
 		Client: func() *links.Client {
 			c := fetchers.Client(own.API, own.Options)
-			c.Getenv = own.Getenv
+			c.Getenv, c.Remote, c.Branch = own.Getenv, own.Remote, own.Branch
 			return c
 		},
 		Use: func(_ context.Context, _ *links.Client, fn func() error) error { return fn() },

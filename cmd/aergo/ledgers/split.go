@@ -25,6 +25,7 @@ import (
 func (a Commands) Split() *cobra.Command {
 	var req split.Request
 	var into []string
+	var follow bool
 	c := &cobra.Command{
 		Use:   "split TABLE --into FOLDER=ROWS...",
 		Short: "Move rows of a table into new, linked repositories",
@@ -36,13 +37,19 @@ finish.
 
 ROWS is VALUE,VALUE... or FROM..TO, which includes FROM but not TO; either end
 may be omitted. Without ROWS, the folder's name is the value. Rows that match no
---into stay here.`,
+--into stay here.
+
+Edits of the moved rows on other branches and in clones conflict when they are
+merged here. --follow then applies them in the ledgers that have the rows.`,
 		Example: "  aergo split orders --by region --into ../eu=de,fr --into ../us --dry-run\n" +
 			"  aergo split accounts --into ../low=..m --into ../high=m.. --index ledgers",
 		Args:              cli.ExpectArgs(1, 1),
 		ValidArgsFunction: a.Complete(cli.TableNames),
 		RunE: func(c *cobra.Command, args []string) (err error) {
 			req.Table = args[0]
+			if follow {
+				return a.WithClient(c.Context(), func(client *links.Client) error { return a.followSplit(c.Context(), client, req) })
+			}
 			if req.Into, err = a.parseTargets(into); err != nil {
 				return err
 			}
@@ -58,6 +65,10 @@ may be omitted. Without ROWS, the folder's name is the value. Rows that match no
 	f.StringArrayVar(&into, "into", nil, "move rows to a repository: `FOLDER=ROWS` (repeatable)")
 	f.StringVar(&req.Index, "index", "", "list the new repositories in the index `CONTRACT`, creating it if needed")
 	f.BoolVar(&req.DryRun, "dry-run", false, "show what would move, and change nothing")
+	f.BoolVar(&follow, "follow", false, "pass merged edits of moved rows on to the ledgers that have them")
+	for _, other := range []string{"into", "by", "index"} {
+		c.MarkFlagsMutuallyExclusive("follow", other)
+	}
 	return c
 }
 
@@ -86,7 +97,18 @@ func (a Commands) parseTargets(texts []string) (all []split.Target, err error) {
 	return all, nil
 }
 
-func (a Commands) split(ctx context.Context, old *links.Client, req split.Request) (err error) {
+func (a Commands) split(ctx context.Context, old *links.Client, req split.Request) error {
+	return a.withParts(ctx, old, &req, func() error {
+		result, err := split.Run(ctx, old, req)
+		if err != nil {
+			return err
+		}
+		return a.printSplit(&req, &result)
+	})
+}
+
+// withParts runs fn while a request can open the other ledgers of a split.
+func (a Commands) withParts(ctx context.Context, old *links.Client, req *split.Request, fn func() error) (err error) {
 	path, err := a.Find()
 	if err != nil {
 		return err
@@ -118,12 +140,51 @@ func (a Commands) split(ctx context.Context, old *links.Client, req split.Reques
 		opened = append(opened, fetchers.Client(api, old.Options))
 		return opened[len(opened)-1], nil
 	}
+	return fn()
+}
 
-	result, err := split.Run(ctx, old, req)
+// FollowedJSON is an edit of moved rows, and what has become of it.
+type FollowedJSON struct {
+	Tx       string `json:"tx"`
+	Rows     string `json:"rows"`
+	Link     string `json:"link,omitempty"`
+	Followed bool   `json:"followed"`
+	Why      string `json:"why,omitempty"`
+}
+
+func (a Commands) followSplit(ctx context.Context, old *links.Client, req split.Request) error {
+	var edits []*split.Edit
+	err := a.withParts(ctx, old, &req, func() (err error) {
+		edits, err = split.Follow(ctx, old, req)
+		return err
+	})
 	if err != nil {
 		return err
 	}
-	return a.printSplit(&req, &result)
+	if len(edits) == 0 {
+		a.UI.Note("no edits of moved rows are waiting here; merge or push them first")
+		return nil
+	}
+
+	left := 0
+	t := a.UI.Table(ui.Column{Title: "change"}, ui.Column{Title: "rows"}, ui.Column{Title: "outcome"})
+	for _, e := range edits {
+		out := FollowedJSON{Tx: e.ID(), Rows: strings.Join(e.Rows, " "), Link: e.Link, Followed: e.Why == "", Why: e.Why}
+		outcome := "applied in " + e.Link
+		if e.Why != "" {
+			outcome = "stays: " + e.Why
+			left++
+		} else if req.DryRun {
+			outcome = "would be " + outcome
+		}
+		t.Item(out, e.Transaction.String(), ui.Clean(out.Rows), ui.Clean(outcome))
+	}
+	t.Close()
+	if left > 0 {
+		return cli.WithHint("make each by hand in the other ledger; then run aergo excluded drop CHANGE here",
+			fmt.Errorf("%w: %s could not follow", repo.ErrConflict, cli.Count(left, "change", "")))
+	}
+	return nil
 }
 
 // openAt opens the repository in a folder, and none above it. It makes one if that is asked for.

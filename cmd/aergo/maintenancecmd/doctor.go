@@ -12,6 +12,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"aergo/cmd/aergo/cli"
+	"aergo/cmd/aergo/ledgers"
+	"aergo/cmd/aergo/ui"
 	"aergo/ops/blobstore"
 	"aergo/ops/health"
 	"aergo/ops/plumbing"
@@ -35,8 +37,8 @@ func (a Commands) Doctor() *cobra.Command {
 		Use:   "doctor",
 		Short: "Diagnose problems and suggest fixes",
 		Long: `Check for problems that keep commands from working: your key, the repository's
-folder and its permissions, the stored data and, on a node, the network. Nothing
-is changed. Exit with 1 if there is a problem.`,
+folder and its permissions, the stored data, the links to other ledgers and, on
+a node, the network. Nothing is changed. Exit with 1 if there is a problem.`,
 		Args: cli.ExpectArgs(0, 0),
 		RunE: func(c *cobra.Command, _ []string) error { return a.doctor(c.Context()) },
 	}
@@ -64,6 +66,11 @@ func (a Commands) doctor(ctx context.Context) error {
 		}
 	}
 	if f, isNode := a.checkNetwork(ctx); isNode {
+		if err := report(f); err != nil {
+			return err
+		}
+	}
+	for _, f := range a.checkLinks(ctx) {
 		if err := report(f); err != nil {
 			return err
 		}
@@ -130,6 +137,15 @@ func (a Commands) checkNetwork(ctx context.Context) (f FindingJSON, isNode bool)
 		f.Warnings = append(f.Warnings, w.Text)
 	}
 	return f, true
+}
+
+// checkLinks returns the verdict on each link to another ledger.
+func (a Commands) checkLinks(ctx context.Context) (found []FindingJSON) {
+	all, _ := ledgers.New(a.App).CheckLinks(ctx) // the other checks report a repository that cannot be read
+	for _, l := range all {
+		found = append(found, FindingJSON{Check: "the link " + l.Name, Sound: l.Why == "", What: ui.Clean(l.Why), Hint: ui.Clean(l.Fix)})
+	}
+	return found
 }
 
 func (a Commands) checkKey(ctx context.Context) error {

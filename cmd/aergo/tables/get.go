@@ -9,6 +9,7 @@ import (
 	"aergo/cmd/aergo/cli"
 	"aergo/cmd/aergo/ui"
 	"aergo/format"
+	"aergo/internal/problem"
 	"aergo/repo"
 	"aergo/repo/shape"
 	rowkey "aergo/repo/state/key"
@@ -36,7 +37,7 @@ FIELD, print only that field's value.`,
 
 func (a Commands) get(ctx context.Context, r repo.API, tableName, key, field, at string) error {
 	row, err := r.Get(ctx, tableName, key, at)
-	if errors.Is(err, repo.ErrNoRow) {
+	if errors.Is(err, repo.ErrNoRow) && problem.HintOf(err) == "" { // the table of a split has a better hint
 		return cli.WithHint("aergo ls "+ui.Clean(tableName)+" shows the rows", err)
 	}
 	if err != nil {

@@ -1,0 +1,116 @@
+package links
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+
+	"aergo/contract/link"
+	"aergo/internal/hint"
+	"aergo/internal/problem"
+	"aergo/ops/exchange"
+	"aergo/repo"
+)
+
+// Condition is the state of a link in relation to its ledger.
+type Condition string
+
+// The conditions. A link is stuck in all but the first three.
+const (
+	Current      Condition = "current"      // there is no later block that it may follow
+	Behind       Condition = "behind"       // there is one
+	Unasked      Condition = "unasked"      // nobody has looked
+	Frozen       Condition = "frozen"       // until an administrator resumes it
+	Contradicted Condition = "contradicted" // following will freeze it
+	Untrusted    Condition = "untrusted"    // another repository answers, or somebody else vouches for it
+	Unreachable  Condition = "unreachable"
+	Waiting      Condition = "waiting" // its ledger has no block yet that it may follow
+)
+
+// Status is the condition of a link, and the reason for it.
+type Status struct {
+	Condition Condition
+	Height    uint64 // of the newest block that it may follow; 0 if that is not known
+	Why       string // empty unless it is stuck
+	Fix       string // what to do about that, with the command
+}
+
+// Status compares a link with its ledger, and changes nothing.
+func (c *Client) Status(ctx context.Context, l *link.Link) Status {
+	if l.Frozen != "" {
+		return Status{Condition: Frozen, Why: l.Frozen, Fix: "an administrator can run " + c.resumeCommand(ctx, l)}
+	}
+	s, err := c.Open(ctx, l)
+	if err != nil {
+		return c.explain(ctx, l, err)
+	}
+	defer func() { _ = s.Close() }() // nothing was written
+
+	out := Status{Condition: Current, Height: s.Block().Height}
+	if held, ok := s.(interface{ Held() string }); out.Height > l.Height {
+		out.Condition = Behind
+	} else if ok && held.Held() != "" {
+		out.Condition, out.Why = Waiting, held.Held()
+		out.Fix = "ask that ledger to run aergo link resume, or link the target directly with aergo link add"
+	}
+	if ledger, ok := s.(*Ledger); ok && ledger.run.role == exchange.RoleClone { // the link is from before it became one
+		out.Why, out.Fix = "the repository at its address is a clone, and its next pull may freeze the link", problem.HintOf(cloneError(l))
+	}
+	return out
+}
+
+// explain returns the status of a link whose ledger cannot be opened.
+func (c *Client) explain(ctx context.Context, l *link.Link, err error) Status {
+	why := strings.TrimPrefix(err.Error(), l.Name+": ")
+	advise := func(otherwise string) string {
+		return strings.ReplaceAll(cmp.Or(problem.HintOf(err), otherwise), "link set NAME", "link set "+l.Name)
+	}
+	const moved = "if the ledger has moved, run aergo link set NAME --address ADDRESS"
+
+	found, isContradicted := errors.AsType[*Contradiction](err)
+	switch {
+	case isContradicted:
+		fix := fmt.Sprintf("run aergo link follow %s to freeze it with the evidence, and then %s", l.Name, c.resumeCommand(ctx, l))
+		return Status{Condition: Contradicted, Why: found.Why, Fix: fix}
+	case errors.Is(err, errors.ErrUnsupported), errors.Is(err, ErrNoAddress):
+		return Status{Condition: Unasked}
+	case errors.Is(err, ErrUntrusted):
+		fix := fmt.Sprintf("%s; to accept a new owner, run aergo link resume %s --key KEY --height %d", moved, l.Name, l.Height)
+		return Status{Condition: Untrusted, Why: why, Fix: advise(fix)}
+	case errors.Is(err, ErrTooEarly):
+		return Status{Condition: Waiting, Why: why, Fix: advise("wait, and then run aergo link follow " + l.Name)}
+	}
+
+	fix := problem.HintOf(c.AdviseAccess(ctx, l, err))
+	if !errors.Is(err, repo.ErrNoRepository) || !strings.Contains(c.Address(l), "://") {
+		fix = "check that it is running; " + strings.Replace(moved, "NAME", l.Name, 1)
+	}
+	return Status{Condition: Unreachable, Why: why, Fix: fix}
+}
+
+// resumeCommand returns the command that resumes a link, with the height if its ledger can be asked for that.
+func (c *Client) resumeCommand(ctx context.Context, l *link.Link) string {
+	height := "HEIGHT"
+	if l.Kind == link.Aergo {
+		if kept, err := c.IntactHeight(ctx, l); err == nil {
+			height = fmt.Sprint(kept)
+		}
+	}
+	return fmt.Sprintf("aergo link resume %s --height %s", l.Name, height)
+}
+
+// AdviseAccess adds a hint to an error with which the daemon at a link's address may have denied access. A
+// daemon answers a stranger as if the repository did not exist.
+func (c *Client) AdviseAccess(ctx context.Context, l *link.Link, err error) error {
+	if !errors.Is(err, repo.ErrNoRepository) || !strings.Contains(c.Address(l), "://") {
+		return err
+	}
+	name, public := "NAME", "KEY"
+	if self, err := c.self(ctx); err == nil {
+		name, public = self.Name, self.Key.String()
+	}
+	return hint.With(err, fmt.Sprintf("if the address is right, you may not read it; its administrator can run aergo directory add %s "+
+		"--key %s --grant read, or link back with your aergo link ticket", name, public))
+}

@@ -1,0 +1,397 @@
+package split
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"aergo/bridge/links"
+	"aergo/contract/lang"
+	"aergo/ops/exchange"
+	"aergo/repo"
+	"aergo/repo/object"
+	rowkey "aergo/repo/state/key"
+	"aergo/table"
+	"aergo/table/keytext"
+	"aergo/table/value"
+)
+
+// A branch or a clone may have edited rows that the split has moved. When that work is merged, the edits are
+// excluded, because their rows are gone. Follow makes each of them again in the ledger that has its rows, and
+// then drops it here. So a branch stays open for as long as it likes, and its edits take effect when it is
+// merged, like all others.
+//
+// Each edit counts once. The other ledger notes its id in FollowedTable, in the same transaction. If Follow
+// is interrupted before it has dropped the edit, or the drop is undone, the next run finds that row.
+//
+// An edit overwrites nothing that its author has not seen. Say Ann's branch sets a total from 10 to 11, and
+// the new ledger has 12 by now. Her edit stays here as a conflict. An addition of 1 would follow, and make it
+// 13.
+
+// FollowedTable has a row for each edit that has followed its rows into a ledger. Its key is the id of the
+// edit's transaction in the old ledger.
+const FollowedTable = "aergo-followed-edits"
+
+// Edit is a merged transaction that changes moved rows.
+type Edit struct {
+	Transaction repo.TxID
+	Rows        []string // its moved rows, as TABLE/KEY
+	Link        string   // the route to the ledger that has them, such as eu/de; empty if there are several
+	Why         string   // why it cannot follow them; empty if it has
+
+	story repo.Story
+	ops   []exchange.Operation // those on moved rows
+	to    *holder
+	isNew bool // the other ledger does not have it yet
+
+	isApplied bool // it is a deletion that the merge has not excluded, so there is nothing to drop
+}
+
+// ID returns the whole id of the edit's transaction.
+func (e *Edit) ID() string { return fmt.Sprintf("%s.%d", e.Transaction.Batch, e.Transaction.Index) }
+
+// follower is a run of Follow.
+type follower struct {
+	*Request
+	old     *holder
+	created map[string]*holder // where the rows go that earlier edits have made, by their keys
+}
+
+// Follow applies the excluded edits of a table's moved rows in the ledgers that have these rows, and drops
+// them from the branch that is checked out. Of the request it uses Table, DryRun and Open. It returns the
+// edits, oldest first, including those that cannot follow.
+func Follow(ctx context.Context, old *links.Client, req Request) ([]*Edit, error) {
+	if err := refuseClone(ctx, old, "decides which edits count"); err != nil {
+		return nil, err
+	}
+	f := &follower{Request: &req, old: &holder{Client: old}, created: map[string]*holder{}}
+	if err := f.old.load(ctx, f.Table); err != nil {
+		return nil, err
+	}
+	if len(f.old.parts) == 0 {
+		return nil, refuse("run aergo ls aergo.handovers to see the splits", "no rows of %s have left this ledger", f.Table)
+	}
+
+	edits, err := f.findEdits(ctx)
+	if err != nil {
+		return nil, err
+	}
+	for rest := edits; len(rest) > 0; {
+		n := slices.IndexFunc(rest, func(e *Edit) bool { return e.Transaction.Batch != rest[0].Transaction.Batch })
+		if n < 0 {
+			n = len(rest)
+		}
+		if err := f.passOn(ctx, rest[:n]); err != nil {
+			return nil, err
+		}
+		rest = rest[n:]
+	}
+	edits = slices.DeleteFunc(edits, func(e *Edit) bool { return e.isApplied && !e.isNew && e.Why == "" })
+	if f.DryRun {
+		return edits, nil
+	}
+	return edits, f.dropFollowed(ctx, edits)
+}
+
+// findEdits returns the transactions that change moved rows, in the order in which they were written.
+func (f *follower) findEdits(ctx context.Context) ([]*Edit, error) {
+	var all []*Edit
+	exclusions := map[repo.TxID][]repo.Exclusion{}
+	err := f.old.API.Excluded(ctx, "", func(x repo.Exclusion) error {
+		if x.Decided {
+			return nil
+		}
+		if exclusions[x.Transaction] == nil {
+			all = append(all, &Edit{Transaction: x.Transaction})
+		}
+		exclusions[x.Transaction] = append(exclusions[x.Transaction], x)
+		return nil
+	})
+	if err != nil {
+		return nil, err
+	}
+	deletions, err := f.findDeletions(ctx)
+	if err != nil {
+		return nil, err
+	}
+	slices.SortFunc(deletions, repo.TxID.Compare)
+	for _, id := range slices.Compact(deletions) {
+		if exclusions[id] == nil {
+			all = append(all, &Edit{Transaction: id, isApplied: true})
+		}
+	}
+
+	for _, e := range all {
+		if e.story, err = f.old.API.Transaction(ctx, e.ID()); err != nil {
+			return nil, err
+		}
+	}
+	slices.SortFunc(all, func(a, b *Edit) int {
+		if byTime := a.story.Batch.Time.Compare(b.story.Batch.Time); byTime != 0 {
+			return byTime
+		}
+		return a.Transaction.Compare(b.Transaction)
+	})
+
+	for _, e := range all {
+		if err := f.route(ctx, e, exclusions[e.Transaction]); err != nil {
+			return nil, err
+		}
+	}
+	return slices.DeleteFunc(all, func(e *Edit) bool { return len(e.ops) == 0 }), nil
+}
+
+// route finds the ledger that has the moved rows of an edit. A transaction is never divided: a transfer must
+// not arrive in one ledger and stay in conflict in another. Only if the merge has applied its other
+// operations already, as it does for independent writes, do the moved rows follow alone.
+func (f *follower) route(ctx context.Context, e *Edit, exclusions []repo.Exclusion) error {
+	isDivided, staysToo := false, false
+	for _, op := range e.story.Operations {
+		to := f.old
+		if op.Call == nil && op.Code != table.Define && op.Table == f.Table {
+			var err error
+			if to, err = f.locate(ctx, e, op); err != nil {
+				return err
+			}
+		}
+		if to == f.old {
+			staysToo = true
+			continue
+		}
+		isDivided = isDivided || e.to != nil && e.to != to
+		e.to, e.ops, e.Rows = to, append(e.ops, op), append(e.Rows, op.Table+"/"+keytext.Format(op.Key))
+	}
+
+	needsMore := func(x repo.Exclusion) bool {
+		return !x.Partial || !slices.Contains(e.Rows, x.Table+"/"+keytext.Format(x.Key))
+	}
+	if isDivided || staysToo && slices.ContainsFunc(exclusions, needsMore) {
+		e.Why = "it changes rows of several ledgers at once"
+	} else if e.to != nil {
+		e.Link = e.to.route
+	}
+	return nil
+}
+
+// passOn applies the edits of one batch, with one block in each ledger. All are checked against the rows as
+// they were before any of them, because that is the state which the author's mark shows.
+func (f *follower) passOn(ctx context.Context, batch []*Edit) error {
+	var ledgers []*holder
+	for _, e := range batch {
+		if e.Why != "" && !e.isApplied {
+			continue
+		}
+		if err := f.check(ctx, e); err != nil {
+			return err
+		}
+		if e.isNew && !slices.Contains(ledgers, e.to) {
+			ledgers = append(ledgers, e.to)
+		}
+	}
+
+	for _, to := range ledgers {
+		edits := slices.DeleteFunc(slices.Clone(batch), func(e *Edit) bool { return !e.isNew || e.to != to })
+		if err := f.submit(ctx, to, edits); err != nil {
+			return fmt.Errorf("%s: %w", to.route, err)
+		}
+	}
+	return nil
+}
+
+// check finds out whether an edit has followed already, and whether it would overwrite a value that its
+// author has not seen. A deletion that cannot follow is only noted in the other ledger: nobody could drop it
+// here, and it is to be reported once.
+func (f *follower) check(ctx context.Context, e *Edit) error {
+	for at := e.to; at != f.old; at = at.parent { // its rows may have moved on since
+		if had, err := at.Record(ctx, FollowedTable, lang.OfText(e.ID())); err != nil || had != nil {
+			e.Why = ""
+			return err
+		}
+	}
+
+	for i := 0; i < len(e.ops) && e.Why == ""; i++ {
+		now, err := findRow(ctx, e.to.API, f.Table, e.ops[i].Key, e.to.Revision())
+		if err != nil {
+			return err
+		}
+		if now == nil && e.isApplied && len(e.ops) == 1 {
+			return nil // the row is gone there too
+		}
+		isKnown, err := f.hasSeen(ctx, e, e.ops[i], now)
+		if err != nil {
+			return err
+		}
+		if !isKnown && !e.to.touched[e.Rows[i]] {
+			e.Why = fmt.Sprintf("%s has changed since the edit was made", e.Rows[i])
+		}
+	}
+	if e.Why != "" {
+		e.ops = nil
+	}
+	e.isNew = e.Why == "" || e.isApplied
+	return nil
+}
+
+// hasSeen reports whether the author of an operation has seen its row as it is now, which may be nil. Besides
+// the row that they changed, they have seen its earlier versions on their own branch. The other ledger may
+// have one of those, because a merge does not list a write that a later write has replaced.
+func (f *follower) hasSeen(ctx context.Context, e *Edit, op exchange.Operation, now *repo.Row) (bool, error) {
+	saw, err := findRow(ctx, f.old.API, f.Table, op.Key, e.story.Mark.String())
+	if err != nil || !hasChanged(op, saw, now) {
+		return true, err
+	}
+	if saw == nil || now == nil {
+		return false, nil
+	}
+
+	own, err := f.listBlocks(ctx, e.story.Mark, e.to.splitAt)
+	for i := 0; i < len(own) && err == nil && len(own[i].Parents) > 0; i++ {
+		saw, err = findRow(ctx, f.old.API, f.Table, op.Key, own[i].Parents[0].String())
+		if err == nil && !hasChanged(op, saw, now) {
+			return true, nil
+		}
+	}
+	return false, err
+}
+
+// hasChanged reports whether a row differs from the row that an operation's author saw, in a way that matters
+// to the operation. Either row may be nil.
+func hasChanged(op exchange.Operation, saw, now *repo.Row) bool {
+	switch {
+	case saw == nil || now == nil:
+		return saw != nil || now != nil && !op.Code.IsDelta()
+	case op.Code.IsDelta():
+		return false
+	case !op.Code.IsFieldwise():
+		return !bytes.Equal(saw.Data, now.Data)
+	}
+	return slices.ContainsFunc(op.Fields, func(f value.Field) bool {
+		current := fieldOf(now, f.Name)
+		return !bytes.Equal(current, fieldOf(saw, f.Name)) && !bytes.Equal(current, f.Enc)
+	})
+}
+
+func fieldOf(row *repo.Row, name string) []byte {
+	for _, f := range row.Fields {
+		if f.Name == name {
+			return f.Enc
+		}
+	}
+	return nil
+}
+
+// submit makes some edits of one batch in a ledger. Those that its rules refuse are found by halving.
+func (f *follower) submit(ctx context.Context, to *holder, edits []*Edit) error {
+	if f.DryRun {
+		for _, e := range edits {
+			for _, row := range e.Rows {
+				to.touched[row] = true
+			}
+		}
+		return nil
+	}
+
+	transactions, err := f.specsOf(ctx, to, edits)
+	if err != nil {
+		return err
+	}
+	first := edits[0].story
+	subject, _, _ := strings.Cut(first.Message, "\n")
+	err = to.SubmitEdits(ctx, fmt.Sprintf("%.200s (by %s, before the split)", subject, first.Author.Name), transactions)
+	if !errors.Is(err, repo.ErrRefused) && !errors.Is(err, table.ErrRowExists) && !errors.Is(err, table.ErrNoRow) {
+		return err
+	}
+
+	if len(edits) == 1 {
+		edits[0].Why = err.Error()
+		return nil
+	}
+	if err := f.submit(ctx, to, edits[:len(edits)/2]); err != nil {
+		return err
+	}
+	return f.submit(ctx, to, edits[len(edits)/2:])
+}
+
+// specsOf returns the transactions that make some edits in a ledger, and note them there.
+func (f *follower) specsOf(ctx context.Context, to *holder, edits []*Edit) (all [][]table.Spec, err error) {
+	existing, err := to.API.Schema(ctx, FollowedTable, to.Revision())
+	if err != nil {
+		return nil, err
+	}
+	if existing == nil {
+		schema := table.Schema{
+			Key:     []string{"id"},
+			Columns: []table.Column{{Name: "id", Type: value.TypeText}, {Name: "author", Type: value.TypeText, Position: 1}},
+		}
+		all = append(all, []table.Spec{{Code: table.Define, Table: FollowedTable, Fields: schema.Fields()}})
+	}
+
+	from := &source{api: f.old.API}
+	for _, e := range edits {
+		specs := []table.Spec{{
+			Code: table.Insert, Table: FollowedTable, Key: []rowkey.Component{rowkey.Text(e.ID())},
+			Fields: []value.Field{{Name: "author", Enc: value.AppendText(nil, e.story.Author.Name)}},
+		}}
+		for _, op := range e.ops {
+			spec := table.Spec{Code: op.Code, Table: op.Table, Key: op.Key, Flags: op.Flags &^ table.Create}
+			for _, field := range op.Fields {
+				if value.KindOf(field.Enc) == value.KindAbsent {
+					spec.Unset = append(spec.Unset, field.Name)
+				} else {
+					spec.Fields = append(spec.Fields, field)
+				}
+			}
+			if err := from.carryValues(ctx, spec.Fields, to.API); err != nil {
+				return nil, err
+			}
+			specs = append(specs, spec)
+		}
+		all = append(all, specs)
+	}
+	return all, nil
+}
+
+// dropFollowed drops the edits that have followed their rows. A drop decides the conflict about a whole row,
+// so an edit is kept while another edit of its row stays.
+func (f *follower) dropFollowed(ctx context.Context, edits []*Edit) error {
+	stays := map[string]bool{}
+	for _, e := range edits {
+		for _, row := range e.Rows {
+			stays[row] = stays[row] || e.Why != "" && !e.isApplied
+		}
+	}
+	done := map[repo.TxID]bool{}
+	for _, e := range edits {
+		done[e.Transaction] = !e.isApplied && !slices.ContainsFunc(e.Rows, func(row string) bool { return stays[row] })
+	}
+
+	isWhole := map[object.Hash]bool{} // all that is excluded of the batch can go in one block
+	err := f.old.API.Excluded(ctx, "", func(x repo.Exclusion) error {
+		whole, seen := isWhole[x.Transaction.Batch]
+		isWhole[x.Transaction.Batch] = (whole || !seen) && done[x.Transaction]
+		return nil
+	})
+	if err != nil {
+		return err
+	}
+
+	last := ""
+	for _, e := range edits {
+		name := e.ID()
+		if isWhole[e.Transaction.Batch] {
+			name = e.Transaction.Batch.String()
+		}
+		if !done[e.Transaction] || name == last {
+			continue
+		}
+		last = name
+		_, err := f.old.API.DropExcluded(ctx, name, "Pass edits of "+f.Table+" on to "+e.Link)
+		if err != nil && !errors.Is(err, repo.ErrNothing) { // an earlier drop has decided its rows
+			return err
+		}
+	}
+	return nil
+}

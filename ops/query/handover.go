@@ -1,0 +1,58 @@
+package query
+
+import (
+	"context"
+	"fmt"
+	"strings"
+
+	"aergo/branch"
+	"aergo/contract/link"
+	"aergo/contract/rule"
+	"aergo/internal/hint"
+	rowkey "aergo/repo/state/key"
+	"aergo/table"
+	"aergo/table/value"
+)
+
+// explainMissingRow adds to the error about a missing row which ledger has that row, if the table was split.
+// row is the state key.
+func explainMissingRow(ctx context.Context, s Snapshot, tableID string, row []byte, missing error) error {
+	schema, err := SchemaIn(ctx, s, tableID)
+	if err != nil {
+		return err
+	}
+	rules := rule.Of(tableID, schema)
+	if rules == nil || len(rules.Handovers) == 0 {
+		return missing
+	}
+
+	ledger, err := rules.FindRecipient(branch.NewOverlay(ctx, s.Ledger.Runtime, s.Tree), row)
+	if err != nil {
+		return err
+	}
+	if ledger == "" {
+		var parts []string
+		for _, to := range rules.Handovers {
+			parts = append(parts, fmt.Sprintf("%s has those with %s", to.Ledger, to.Describe(schema)))
+		}
+		return hint.With(missing, "the table was split, so other ledgers may have more rows: "+strings.Join(parts, "; "))
+	}
+
+	where, err := describeLedger(ctx, s, ledger)
+	if err != nil {
+		return err
+	}
+	return hint.With(fmt.Errorf("%w: it has been %s %s", missing, rule.HasGone, where),
+		fmt.Sprintf("run the same command in that ledger, or fetch a proven copy with aergo quote %s TABLE KEY", ledger))
+}
+
+// describeLedger returns the name of a link, with its address if it has one.
+func describeLedger(ctx context.Context, s Snapshot, name string) (string, error) {
+	row, _, err := s.Tree.Get(ctx, rowkey.RowFromEncoded(link.Table, rowkey.Append(nil, rowkey.Text(name))))
+	for _, f := range table.FieldList(row) {
+		if address, ok := value.AsText(f.Enc); ok && f.Name == "address" {
+			return fmt.Sprintf("%s, at %s", name, address), err
+		}
+	}
+	return name, err
+}

@@ -1,0 +1,141 @@
+package relayer
+
+import (
+	"context"
+	"fmt"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
+
+	"aergo/bridge/links"
+	"aergo/bridge/relay"
+	"aergo/repo"
+)
+
+// checkEvery is how often the links of a repository are diagnosed while no task reports a change.
+const checkEvery = 15 * time.Second
+
+// linkHealth is the last diagnosis of a link.
+type linkHealth struct {
+	links.Status
+	name     string
+	followed uint64 // height
+}
+
+// healthBoard keeps the diagnoses for the metrics, so that a scrape never waits for another ledger.
+type healthBoard struct {
+	mu sync.Mutex
+	of map[string][]linkHealth // by repository
+}
+
+func (b *healthBoard) set(repository string, all []linkHealth) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if b.of == nil {
+		b.of = map[string][]linkHealth{}
+	}
+	b.of[repository] = all
+}
+
+// watchHealth diagnoses the links of a loop's repository from time to time, and whenever a task of the loop
+// gets stuck or recovers.
+func (s *Service) watchHealth(repository string, loop *links.Loop) {
+	due, log := make(chan struct{}, 1), loop.OnResult
+	loop.OnResult = func(name string, err error) {
+		log(name, err)
+		select {
+		case due <- struct{}{}:
+		default:
+		}
+	}
+
+	s.host.Go(func(ctx context.Context) {
+		for ctx.Err() == nil {
+			s.health.set(repository, s.diagnose(ctx, repository, loop))
+			select {
+			case <-due:
+			case <-time.After(checkEvery):
+			case <-ctx.Done():
+			}
+		}
+	})
+}
+
+// diagnose returns the health of a repository's links, and nothing if the repository cannot be read. The loop
+// logs that.
+func (s *Service) diagnose(ctx context.Context, repository string, loop *links.Loop) (found []linkHealth) {
+	c := loop.Client()
+	defer func() { _ = c.Close() }() // nothing was written over its connections
+
+	_ = loop.Use(ctx, c, func() error {
+		all, err := c.Links(ctx)
+		why, fix := s.checkOwnAccess(ctx, repository, c)
+		for _, l := range all {
+			h := linkHealth{relay.Diagnose(ctx, c, l), l.Name, l.Height}
+			if why != "" && (h.Condition == links.Current || h.Condition == links.Behind) {
+				h.Why, h.Fix = why, fix
+			}
+			found = append(found, h)
+		}
+		return err
+	})
+	return found
+}
+
+// checkOwnAccess says so if the daemon may not write to a repository, and what to do.
+func (s *Service) checkOwnAccess(ctx context.Context, repository string, c *links.Client) (why, fix string) {
+	own, err := s.host.Owner(ctx)
+	if err != nil {
+		return "", ""
+	}
+	_ = s.host.Use(ctx, repository, func(r *repo.Repo) error {
+		status, err := c.API.Status(ctx)
+		if err != nil || r.MayPush(ctx, own.Key, string(status.Branch)) == nil {
+			return err
+		}
+		why = fmt.Sprintf("the daemon signs as %s, who may not write to %s", own.Name, status.Branch)
+		fix = fmt.Sprintf("run aergo directory add %s --key %x --grant write", own.Name, own.Key[:])
+
+		d, err := r.Directory(ctx)
+		for _, k := range d.Keys {
+			if k.Key == own.Key {
+				fix = fmt.Sprintf("run aergo directory grant %s write", k.Identity)
+			}
+		}
+		return err
+	})
+	return why, fix
+}
+
+// Describe implements prometheus.Collector. It describes nothing, because the series come and go with the
+// links.
+func (s *Service) Describe(chan<- *prometheus.Desc) {}
+
+// Collect implements prometheus.Collector.
+func (s *Service) Collect(to chan<- prometheus.Metric) {
+	describe := func(name, help string, labels ...string) *prometheus.Desc {
+		return prometheus.NewDesc(name, help, append([]string{"repository", "link"}, labels...), nil)
+	}
+	height := describe("aergo_link_height", "Height of the newest block that a link has followed.")
+	stuck := describe("aergo_link_stuck", "1 if a link or one of its messages is stuck.")
+	trouble := describe("aergo_link_trouble", "Why a link is stuck, and the command that fixes it.", "standing", "why", "fix")
+
+	s.health.mu.Lock()
+	defer s.health.mu.Unlock()
+	for repository, all := range s.health.of {
+		for _, h := range all {
+			gauge := func(of *prometheus.Desc, value float64, labels ...string) {
+				to <- prometheus.MustNewConstMetric(of, prometheus.GaugeValue, value, append([]string{repository, h.name}, labels...)...)
+			}
+			gauge(height, float64(h.followed))
+			if h.Why == "" {
+				gauge(stuck, 0)
+				continue
+			}
+			gauge(stuck, 1)
+			gauge(trouble, 1, string(h.Condition), strings.ToValidUTF8(h.Why, "?"), strings.ToValidUTF8(h.Fix, "?"))
+		}
+	}
+}
