@@ -19,6 +19,12 @@
 //
 // At the end everybody syncs and the owner decides what is open. Then all have the same tables and files.
 //
+// # Linked ledgers
+//
+// [NewLinkedPlan] makes another kind of history, in which three ledgers and their clones pay each other with
+// messages, relay, split tables, and sync, undo, amend and reset. After every command the total supply is the
+// same, each row is in one ledger, and no link is frozen.
+//
 // # Failures
 //
 // [Shrink] leaves out steps for as long as the same promise is broken. The result is a shell script that runs
@@ -34,11 +40,12 @@
 //	model.go, fate.go        the model
 //	view.go, invariants.go   what a repository shows, and how that is compared with the model
 //	converge.go              the end of a history
+//	linked.go, supply.go     the world of a linked history, and its invariants
 //	known.go                 the combinations that are known to fail, and are not generated
 //
 // # Limits
 //
-// Commands run one at a time. Networks of delegates, which internal/test/simulator covers, and links between
-// ledgers are left out. The model does not predict which side of a conflict is shown:
+// Commands run one at a time. Networks of delegates, which internal/test/simulator covers, are left
+// out. The model does not predict which side of a conflict is shown:
 // internal/test/historycheck holds merges to their finer rules. Crashes spare submit, bundle and store.
 package simulation

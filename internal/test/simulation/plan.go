@@ -20,7 +20,9 @@ type Plan struct {
 	// StaysOpen keeps repositories open between commands, as a daemon does. That is cheaper, and tests
 	// caches.
 	StaysOpen bool
-	Steps     []Step
+	// IsLinked is set for a history of three linked ledgers. The Person of its steps is a folder.
+	IsLinked bool
+	Steps    []Step
 }
 
 // Step is one operation by one person. The operation draws its rows and options from Seed and from what the
@@ -79,8 +81,14 @@ func (p Plan) uses(f family) bool {
 	})
 }
 
-// team returns the owner and the people who take a step.
-func (p Plan) team() []string {
+// team returns the owner and the people who take a step, or the folders of a linked history.
+func (p Plan) team() (names []string) {
+	if p.IsLinked {
+		for _, at := range linkedSites() {
+			names = append(names, at.name)
+		}
+		return names
+	}
 	return slices.DeleteFunc(slices.Clone(people), func(name string) bool {
 		return name != people[0] && !slices.ContainsFunc(p.Steps, func(s Step) bool { return s.Person == name })
 	})

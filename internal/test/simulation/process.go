@@ -75,7 +75,7 @@ func (a *actor) execute(line string) outcome {
 
 // environment returns the surroundings of the next process at a site.
 func (w *world) environment(s *site) cli.Environment {
-	variables := map[string]string{"AERGO_HOME": w.path("home"), "AERGO_IDENTITY": s.identity}
+	variables := map[string]string{"AERGO_HOME": w.path("home", s.home), "AERGO_IDENTITY": s.identity}
 	number := uint64(w.commands.Add(1))
 	env := cli.Environment{
 		Getenv:     func(name string) string { return variables[name] },
@@ -84,8 +84,12 @@ func (w *world) environment(s *site) cli.Environment {
 		Random:     repotest.NewRandom(w.plan.Seed<<16 + number),
 		Edition:    &w.plan.Edition,
 	}
-	env.Open = func(ctx context.Context, _ string, by local.User) (repo.API, error) {
-		api, err := w.open(ctx, s, env, by)
+	env.Open = func(ctx context.Context, path string, by local.User) (api repo.API, err error) {
+		if w.plan.IsLinked {
+			api, err = w.openLinked(ctx, path, by)
+		} else {
+			api, err = w.open(ctx, s, env, by)
+		}
 		if err != nil || w.Wrap == nil {
 			return api, err
 		}
@@ -96,7 +100,7 @@ func (w *world) environment(s *site) cli.Environment {
 
 // now returns a time that advances by a second with each command.
 func (w *world) now() time.Time {
-	return time.Date(2026, time.January, 1, 0, 0, int(w.commands.Load()), 0, time.UTC)
+	return time.Date(2026, time.January, 1, 0, 0, int(w.commands.Load()), 0, time.UTC).Add(w.waited)
 }
 
 // application returns the program at a site, for work that no command line does.

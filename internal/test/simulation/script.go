@@ -67,7 +67,11 @@ func (s *script) render(w *world) string {
 		text.WriteString(portFunction)
 	}
 	for _, at := range w.sites() {
-		fmt.Fprintf(&text, "%s() { AERGO_IDENTITY=%s aergo -C %s \"$@\"; }\n", at.name, at.identity, at.folder)
+		home := ""
+		if at.home != "" {
+			home = `AERGO_HOME="$PWD/home/` + at.home + `" `
+		}
+		fmt.Fprintf(&text, "%s() { %sAERGO_IDENTITY=%s aergo -C %s \"$@\"; }\n", at.name, home, at.identity, at.folder)
 	}
 	fmt.Fprintf(&text, "mkdir %s\n\n", strings.Join(w.plan.team(), " "))
 

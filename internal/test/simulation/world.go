@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"slices"
 	"sync/atomic"
+	"time"
 
 	"aergo/internal/pieces"
 	"aergo/repo"
@@ -26,6 +27,8 @@ type Options struct {
 	Wrap func(repo.API) repo.API
 	// TryKnownFaults also generates the combinations that are known to fail.
 	TryKnownFaults bool
+	// Stage, if not nil, saves linked histories their set-up.
+	Stage *Stage
 }
 
 // Result is a history that has been played.
@@ -44,7 +47,8 @@ type site struct {
 	name     string // of the shell function that runs aergo there
 	identity string
 	folder   string // relative to the world's root
-	remote   string // by which the person reaches the hub
+	remote   string // by which the person reaches the hub; in a linked history, the name of the origin
+	home     string // the folder of the person's keys within that of everybody's; empty for that itself
 
 	shared *repo.Repo  // the open repository, if it stays open
 	repo   *repository // the model; nil while the folder has no repository
@@ -83,6 +87,12 @@ type world struct {
 	serial      int        // the last number given to a word, a branch or a clone
 	lastAmount  int64      // of an addition
 
+	// Of a linked history.
+	holdings  map[*site]*holding // after the last command
+	transfers int                // between accounts, so far
+	nextPart  string             // the folder that the running split may create
+	waited    time.Duration      // by which the clock is ahead of the commands
+
 	commands  atomic.Int64 // so far; it is also the clock, which the daemon reads
 	variables map[string]string
 	script    script
@@ -92,6 +102,9 @@ type world struct {
 // Play plays a plan in a temporary folder. Its error is about that folder; faults of the product are in the
 // result.
 func Play(ctx context.Context, plan Plan, opts Options) (Result, error) {
+	if plan.IsLinked {
+		return playLinked(ctx, plan, opts)
+	}
 	if plan.Seed%2 == 1 { // the small working files are then read in excerpts, as large ones are
 		ctx = pieces.WithScale(ctx, pieces.Scale{Size: 8, LeadRows: 1})
 	}
@@ -131,7 +144,10 @@ func (w *world) take(step Step) bool {
 }
 
 // close ends the history, and removes its folder.
-func (w *world) close() (Result, error) {
+func (w *world) close() (Result, error) { return w.finish(), os.RemoveAll(w.root) }
+
+// finish ends the history.
+func (w *world) finish() Result {
 	w.stopDaemon()
 	w.closeFolders()
 
@@ -140,7 +156,7 @@ func (w *world) close() (Result, error) {
 		result.Promise = w.violation.promise
 		result.Violation = w.violation.detail
 	}
-	return result, os.RemoveAll(w.root)
+	return result
 }
 
 // memoryFolder returns a folder in which syncing a file costs nothing, or "" if the system has none.
@@ -194,7 +210,8 @@ func (w *world) newRepository(edits set) *repository {
 func (w *world) sites() []*site { return append([]*site{w.hub}, w.team...) }
 
 func (w *world) site(name string) *site {
-	return w.team[slices.IndexFunc(w.team, func(s *site) bool { return s.name == name })]
+	all := w.sites()
+	return all[slices.IndexFunc(all, func(s *site) bool { return s.name == name })]
 }
 
 func (w *world) actor(s *site, seed uint64) *actor {
