@@ -70,7 +70,7 @@ func Check(ctx context.Context, c *links.Client, req Request) (_ []Finding, err 
 	}
 
 	opts.OpenPath, opts.Dial = c.Options.OpenPath, c.Options.Dial
-	k := &checker{Request: req, home: c, trial: &links.Client{API: scratch, Options: opts, Kinds: c.Kinds}}
+	k := &checker{Request: req, home: c, trial: &links.Client{API: scratch, Options: opts, Kinds: c.Kinds, IsTrial: true}}
 	defer func() { err = errors.Join(err, k.trial.Close(), scratch.Close()) }()
 
 	if attestor.IsAddress(req.Address) {

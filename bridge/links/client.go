@@ -40,6 +40,8 @@ type Client struct {
 	// Pending makes the client read pending changes, and add its calls to them. Otherwise they get a block of
 	// their own.
 	Pending bool
+	// IsTrial says that the client's links will not last, so that other repositories are not told of them.
+	IsTrial bool
 	// From has addresses to use in place of those of links, by their names.
 	From map[string]string
 	// Getenv gives such addresses as AERGO_LINK_NAME, as os.Getenv does; it may be nil.

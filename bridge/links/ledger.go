@@ -26,6 +26,8 @@ type Ledger struct {
 	State
 	Remote repo.Remote
 
+	isTrial bool // as its client is
+
 	head  header       // that is vouched for
 	block header       // that proofs are about
 	proof link.Proof   // of that block alone
@@ -96,7 +98,7 @@ func dialLedger(ctx context.Context, c *Client, l *link.Link, t link.Trust) (s *
 	if c.Address(l) == "" {
 		return nil, fmt.Errorf("%s: %w", l.Name, ErrNoAddress)
 	}
-	s = &Ledger{}
+	s = &Ledger{isTrial: c.IsTrial}
 	if s.Remote, s.done, err = c.Dial(ctx, c.Address(l)); err != nil {
 		return nil, err
 	}

@@ -26,7 +26,12 @@ type ownerRun struct {
 
 // noteLink tells the repository that a link follows a branch, and asks for its role.
 func (s *Ledger) noteLink(ctx context.Context, branch ref.Name) (err error) {
-	if to, ok := s.Remote.(exchange.Linkable); ok {
+	to, ok := s.Remote.(exchange.Linkable)
+	switch {
+	case ok && s.isTrial:
+		// No branch has the empty name, so the repository marks none. It says so beside its role.
+		s.run.role, _ = to.NoteLink(ctx, "")
+	case ok:
 		s.run.role, err = to.NoteLink(ctx, branch)
 	}
 	return err

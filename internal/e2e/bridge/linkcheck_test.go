@@ -79,4 +79,7 @@ func TestCheckTellsWhetherALedgerCanBeLinked(t *testing.T) {
 	if repotest.Head(t, s) != before {
 		t.Error("a check has changed the repository")
 	}
+	if owned.Inside().IsLinked(repotest.Branch(t, owned, "master")) {
+		t.Error("a check has marked the other repository as linked")
+	}
 }
