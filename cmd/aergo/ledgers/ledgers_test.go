@@ -32,7 +32,7 @@ func TestUsageErrorsNeedNoRepository(t *testing.T) {
 		"quote acme orders 1 --no-rows":                  "takes no keys",
 		"split orders":                                   "--into is missing",
 		"split orders --into =de":                        "is not a local folder",
-		"split orders --follow --into ../eu":             "none of the others can be",
+		"split orders --follow --into ../eu":             "cannot be used together",
 		"link add acme aergo-link:12":                    "not a ticket",
 		"relay shop --follow":                            "take no folders",
 		"relay --always":                                 "need a link",
