@@ -31,6 +31,7 @@ func (p *product) comparePaths(target, source branch.Block) {
 			r.Spans[i].Reconciled = nil
 		}
 		r.Adoption = nil
+		r.SourceRow = nil // functions cannot be compared
 		found = append(found, *r)
 	}
 	if !reflect.DeepEqual(found[0], found[1]) {
