@@ -167,7 +167,8 @@ func (j *job) checkTargetEmpty(ctx context.Context, p *Part) error {
 	if err != nil || status.Pending == 0 {
 		return err
 	}
-	err = checkPending(ctx, api, func(table string) bool { return table == j.Table }, vm.ContractTable, link.Table, handover.Table)
+	isSplit := func(table string) bool { return table == j.Table }
+	err = checkPending(ctx, api, isSplit, vm.ContractTable, link.Table, link.HeadsTable, handover.Table)
 	if err == nil {
 		_, err = api.Restore(ctx, repo.RestoreRequest{})
 	}
