@@ -49,7 +49,7 @@ func (d database) allRows(ctx context.Context, t *lang.Table) ([]keyedRow, error
 	return all, nil
 }
 
-// encodeRange returns the body of the statement that a range has exactly those of some rows which lie in it.
+// encodeRange returns the body of a statement that lists all rows of a range. It ignores rows outside it.
 func encodeRange(t *lang.Table, keys link.Range, rows []keyedRow) ([]byte, error) {
 	stated := &witness.Rows{Table: t, Range: &keys}
 	for _, row := range rows {
@@ -73,7 +73,7 @@ func (d database) observeRange(ctx context.Context, name string, keys link.Range
 	return encodeRange(t, keys, rows)
 }
 
-// appendWhole appends the bodies of statements about ranges that together are a whole table.
+// appendWhole splits a table into key ranges, and appends the body of a statement about each range.
 func (d database) appendWhole(ctx context.Context, bodies [][]byte, t *lang.Table) ([][]byte, error) {
 	rules, err := d.client.Rules(ctx)
 	if err != nil {

@@ -200,7 +200,8 @@ func (e *ethereumChain) newMessages(ctx context.Context) ([][]byte, error) {
 	return append(bodies, e.observeBlock(b, true)...), err
 }
 
-// verifyScanned does not vote while a message is missing, which a copy of the ledger that is behind may get.
+// verifyScanned votes on the statement that all messages up to a block are delivered. It abstains while one
+// is missing, because this copy of the ledger may only be behind.
 func (e *ethereumChain) verifyScanned(ctx context.Context, b link.Block, body []byte) (witness.VoteKind, error) {
 	_, complete, err := e.undelivered(ctx, b.Height)
 	if err != nil || complete < b.Height {

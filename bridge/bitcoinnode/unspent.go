@@ -25,7 +25,7 @@ const (
 // Coins holds the satoshis of unspent outputs, by TXID:N.
 type Coins map[string]int64
 
-// IsScript reports whether a text is a script as the tables have it: in small hexadecimal digits.
+// IsScript reports whether text is a Bitcoin script in lower-case hexadecimal, as quoted tables store it.
 func IsScript(text string) bool {
 	script, err := hex.DecodeString(text)
 	return err == nil && len(script) > 0 && len(script) <= maxScriptBytes && hex.EncodeToString(script) == text

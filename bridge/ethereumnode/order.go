@@ -74,7 +74,7 @@ type Release struct {
 // MaxReleases bounds the releases of an order.
 const MaxReleases = 32
 
-// Order is what the witnesses vote on for a gateway: releases, or else the next witnesses.
+// Order is an instruction to a gateway on which witnesses vote: to release tokens, or to change witnesses.
 type Order struct {
 	Releases []Release
 	Next     Signers

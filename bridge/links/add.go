@@ -112,7 +112,8 @@ func (c *Client) start(ctx context.Context, message string, call Call, l *link.L
 	return c.store(ctx, message, calls, l)
 }
 
-// store submits calls that leave a link as given, with the record of its dropped deliveries.
+// store submits the calls that make a link equal l, and returns the stored link. The same block records the
+// messages that were delivered from blocks which the other ledger has dropped.
 func (c *Client) store(ctx context.Context, message string, calls []Call, l *link.Link) (*link.Link, error) {
 	edits, err := c.recordDropped(ctx, l)
 	if err != nil {

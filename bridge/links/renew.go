@@ -18,7 +18,7 @@ import (
 	rowkey "aergo/repo/state/key"
 )
 
-// quotedTable is what a repository has quoted of one table.
+// quotedTable describes a repository's quotes of one table.
 type quotedTable struct {
 	quotes []link.Quote
 	ranges []link.QuotedRange

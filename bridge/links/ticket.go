@@ -52,7 +52,7 @@ func (t *Ticket) String() string {
 	return ticketPrefix + base64.RawURLEncoding.EncodeToString(data)
 }
 
-// ParseTicket reads what Ticket.String returns, and reports whether it could.
+// ParseTicket is the inverse of Ticket.String. It reports whether the text is a valid ticket.
 func ParseTicket(text string) (*Ticket, bool) {
 	t := &Ticket{}
 	data, err := base64.RawURLEncoding.DecodeString(strings.TrimPrefix(text, ticketPrefix))

@@ -215,7 +215,7 @@ func (j *job) status(ctx context.Context) (status repo.Status, err error) {
 	return j.old.API.Status(ctx)
 }
 
-// refuseClone returns an error for a clone, which says what its origin does.
+// refuseClone returns an error if the repository is a clone. The text completes "its origin ...".
 func refuseClone(ctx context.Context, c *links.Client, what string) error {
 	origin, err := c.FindOrigin(ctx)
 	if err == nil && origin != "" {

@@ -9,7 +9,7 @@ import (
 type Host interface {
 	lang.Ledger
 
-	// Rules returns those of the block's edition.
+	// Rules returns the rules of the block's edition.
 	Rules() editions.Rules
 	// Tuple returns the encoding of a key of a table, or of its first values. It refuses if no row can have
 	// them.

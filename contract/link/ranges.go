@@ -146,7 +146,7 @@ func quoteRange(c *builtin.Call, l *Link, t *lang.Table, fresh QuotedRange) erro
 	return storeRange(c, fresh)
 }
 
-// storeRange puts a range among those of its table.
+// storeRange adds a range to the quoted ranges of its table.
 func storeRange(c *builtin.Call, fresh QuotedRange) error {
 	var touched []QuotedRange
 	err := eachRange(c, fresh.Link, fresh.Table, fresh.From, func(q QuotedRange) (bool, error) {

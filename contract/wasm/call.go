@@ -26,7 +26,7 @@ type Ledger interface {
 	// EachContract calls fn for all stored contracts, by ascending names. The interface is nil for a contract
 	// that the running one may not call.
 	EachContract(fn func(name string, callable *lang.Interface) error) error
-	// Rules returns those of the block's edition.
+	// Rules returns the rules of the block's edition.
 	Rules() editions.Rules
 	// Emitted returns the events since a mark. The caller must not change them.
 	Emitted(since lang.Mark) []execution.Event

@@ -46,7 +46,7 @@ func (m *Warrant) read(r *object.Reader) {
 	}
 }
 
-// digest returns the hash that the warrant for a request signs.
+// digest returns the hash that the pusher signs: of the merge request, the Directory and the expiry.
 func (m *Warrant) digest(req repo.RemoteMerge) object.Hash {
 	b := (&merge{RemoteMerge: req}).append(nil)
 	return object.Sum(object.AppendUint(object.AppendHash(b, m.Directory), m.UntilMillis))

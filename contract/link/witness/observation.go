@@ -15,7 +15,7 @@ const observationMark = "aergo/observation/v1"
 type Observation struct {
 	link.Block
 	Depth uint64 // at least so many blocks follow it
-	// IsComplete says that the statement leaves nothing out. The link's kind defines of what.
+	// IsComplete says that the statement leaves nothing out. Each kind of link defines its scope.
 	IsComplete bool
 	Rows       *Rows // nil for none
 }
@@ -41,7 +41,7 @@ func (o *Observation) Encode() (b []byte, err error) {
 	return object.AppendBytes(b, rows), nil
 }
 
-// DecodeObservation reads what Encode returns, and refuses all else.
+// DecodeObservation is the inverse of Encode, and refuses any other encoding.
 func DecodeObservation(body []byte) (o *Observation, err error) {
 	r := object.NewReader(body)
 	r.ArrayOf(8)

@@ -136,7 +136,7 @@ type Receipt struct {
 	Status, GasUsed wire.Uint
 }
 
-// SendData mines a transaction, also if it reverts. Without a recipient, it creates a contract.
+// SendData mines a transaction and returns its receipt, even if it reverts. An empty to creates a contract.
 func (c *Chain) SendData(from, to string, data []byte) (r Receipt) {
 	c.t.Helper()
 	request := map[string]any{"from": from, "data": wire.Bytes(data), "gas": wire.Uint(10_000_000)}

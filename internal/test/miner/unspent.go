@@ -12,7 +12,7 @@ import (
 // AddressPrefix makes an address of a script in hexadecimal digits. Real addresses have a checksum.
 const AddressPrefix = "bcrt1-"
 
-// coin is the one output of a transaction from Pay.
+// coin is a Bitcoin output. Each transaction that Pay makes has exactly one.
 type coin struct {
 	script string
 	amount json.Number // in bitcoins

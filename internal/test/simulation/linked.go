@@ -76,7 +76,7 @@ func (s *Stage) newLinkedWorld(ctx context.Context, plan Plan, opts Options) (*w
 
 	w := &world{
 		Options: opts, ctx: ctx, root: s.root, operations: map[string]operation{}, variables: map[string]string{},
-		played: map[string]int{}, plan: Plan{Edition: editions.Latest, IsLinked: true}, holdings: map[*site]*holding{},
+		played: map[string]int{}, plan: Plan{Edition: editions.Latest, IsLinked: true}, holdings: map[*site]*ledgerSupply{},
 	}
 	for _, op := range linkedOperations() {
 		w.operations[op.name] = op

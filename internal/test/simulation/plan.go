@@ -81,7 +81,7 @@ func (p Plan) uses(f family) bool {
 	})
 }
 
-// team returns the owner and the people who take a step, or the folders of a linked history.
+// team returns the actors of a plan: the owner and everyone with a step, or the sites of linked ledgers.
 func (p Plan) team() (names []string) {
 	if p.IsLinked {
 		for _, at := range linkedSites() {

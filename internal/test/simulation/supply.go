@@ -12,8 +12,8 @@ import (
 	"aergo/table/value"
 )
 
-// holding is what the master of a ledger has at one head.
-type holding struct {
+// ledgerSupply counts the tokens and messages of a ledger's master branch at one head.
+type ledgerSupply struct {
 	head     object.Hash
 	balances int64 // of tokens and of accounts
 	tally    int64
@@ -74,7 +74,7 @@ func (w *world) readHolding(at *site, r *repo.Repo) error {
 		return err
 	}
 
-	h := &holding{head: head.ID, underWay: map[string]int64{}, ran: map[string]bool{}}
+	h := &ledgerSupply{head: head.ID, underWay: map[string]int64{}, ran: map[string]bool{}}
 	ledger := &links.Client{API: r, Branch: master}
 	for name, add := range map[string]func(link.Record) error{
 		"balances": func(row link.Record) error {

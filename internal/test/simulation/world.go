@@ -88,10 +88,10 @@ type world struct {
 	lastAmount  int64      // of an addition
 
 	// Of a linked history.
-	holdings  map[*site]*holding // after the last command
-	transfers int                // between accounts, so far
-	nextPart  string             // the folder that the running split may create
-	waited    time.Duration      // by which the clock is ahead of the commands
+	holdings  map[*site]*ledgerSupply // after the last command
+	transfers int                     // between accounts, so far
+	nextPart  string                  // the folder that the running split may create
+	waited    time.Duration           // by which the clock is ahead of the commands
 
 	commands  atomic.Int64 // so far; it is also the clock, which the daemon reads
 	variables map[string]string
