@@ -25,6 +25,9 @@ type Engine interface {
 	// the result into its block; a validator passes the block's body and compares. State must know the
 	// parent.
 	Body(parent object.Hash, body []byte, c Change) []byte
+	// Turn describes the turn of a block with a valid header, which need not have been built yet. It returns
+	// false if the engine can no longer build on the block's parent. All nodes get the same result.
+	Turn(h *Header) (Turn, bool)
 	// Producers returns the producers of n slots starting at fromSlot, as far as the head determines them. If
 	// the head is in that slot or later, the list starts after the head.
 	Producers(fromSlot uint64, n int) []key.Public
@@ -39,6 +42,20 @@ type Status struct {
 	HeadSlot    uint64
 	Final       object.Hash // last final block; never reverted
 	FinalHeight uint64
+}
+
+// Turn holds the facts about a block that its header does not state. The caller must not modify the lists.
+type Turn struct {
+	Delegates []key.Public // take turns at the block, ascending
+	Elected   []key.Public // take turns once all handovers up to the block's parent are complete, ascending
+	Missed    []Miss       // turns that were missed between the parent and the block, oldest first
+	Jailed    []key.Public // convicted by the engine up to the parent, ascending
+}
+
+// Miss is a turn that passed without a block although the chain needed one.
+type Miss struct {
+	Delegate key.Public
+	Slot     uint64
 }
 
 // Signer signs for one delegate. key.Private implements it.

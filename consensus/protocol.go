@@ -74,7 +74,12 @@ type Account struct {
 }
 
 // Change is the electorate before and after a block. It is zero if the block does not change the Directory.
-type Change struct{ Before, After Electorate }
+type Change struct {
+	Before, After Electorate
+	// Seated names the next delegates, ascending, if the driver holds the elections (see package term). The
+	// engine then hands over to them at once and ignores votes. It reads only anchors from After.
+	Seated []key.Public
+}
 
 // View describes the proposer schedule and the election as of an engine's head and clock, for display. Fields
 // that do not apply to an engine are zero.

@@ -95,3 +95,19 @@ func (e Electorate) Elect(seats int) []key.Public {
 	slices.SortFunc(elected, CompareKeys)
 	return elected
 }
+
+// Only returns an electorate with the same candidates, in which the given ones have a vote each and the
+// others have none. It returns e if none of the keys is a candidate.
+func (e Electorate) Only(ascending []key.Public) Electorate {
+	only := Electorate{Candidates: slices.Clone(e.Candidates)}
+	for i, c := range only.Candidates {
+		if slices.Contains(ascending, c.Key) {
+			only.Candidates[i].Resigned = false
+			only.Accounts = append(only.Accounts, Account{Key: c.Key, Stake: 1, For: c.Key})
+		}
+	}
+	if len(only.Accounts) == 0 {
+		return e
+	}
+	return only
+}

@@ -257,7 +257,11 @@ func (l *Ledger) encode() []byte {
 	if l.encoded != nil {
 		return l.encoded
 	}
-	b := object.AppendArray(make([]byte, 0, 16+72*len(l.candidates)+80*len(l.accounts)), 2)
+	items := 2
+	if l.appointed != nil {
+		items++
+	}
+	b := object.AppendArray(make([]byte, 0, 16+72*len(l.candidates)+80*len(l.accounts)), items)
 	b = object.AppendArray(b, len(l.candidates))
 	for _, k := range sortedKeys(maps.Keys(l.candidates)) {
 		c := l.candidates[k]
@@ -281,6 +285,9 @@ func (l *Ledger) encode() []byte {
 		b = object.AppendUint(b, a.stake)
 		b = appendOptional(b, object.Hash(a.candidate))
 	}
+	if l.appointed != nil {
+		b = l.appointed.append(b, &Set{})
+	}
 	l.encoded = b
 	return b
 }
@@ -293,7 +300,10 @@ func readLedger(outer *object.Reader, last *Ledger) *Ledger {
 	}
 	l := &Ledger{candidates: map[key.Public]candidate{}, accounts: map[key.Public]account{}, encoded: data}
 	r := object.NewReader(data)
-	r.ArrayOf(2)
+	items := r.Array(3)
+	if items < 2 {
+		r.Fail("ledger of %d elements", items)
+	}
 	var before key.Public
 	ordered := func(i int, k key.Public) {
 		if i > 0 && consensus.CompareKeys(before, k) >= 0 {
@@ -318,6 +328,12 @@ func readLedger(outer *object.Reader, last *Ledger) *Ledger {
 			break
 		}
 		l.accounts[k] = account{stake: stake, candidate: key.Public(to)}
+	}
+	if items == 3 {
+		l.appointed = readSet(r, &Set{})
+		if l.appointed.Len() == 0 {
+			r.Fail("no delegate is appointed")
+		}
 	}
 	if err := r.End(); err != nil {
 		outer.Fail("ledger: %v", err)

@@ -99,7 +99,7 @@ func (c *evidencePool) convictions(l *Ledger) []Operation {
 
 // convictionsAreValid reports whether all evidence in a block is valid.
 func (e *Engine) convictionsAreValid(b *consensus.Block) bool {
-	ops, err := DecodeOperations(b.Body)
+	ops, err := DecodeOperations(b.EngineBody())
 	return err == nil && !slices.ContainsFunc(ops, e.isUnprovenConviction)
 }
 
@@ -116,25 +116,30 @@ func (e *Engine) isUnprovenConviction(op Operation) bool {
 }
 
 // Body returns the operations of a block on a parent: first the convictions in the given body, then
-// the operations that follow from a change of the electorate. See consensus.Engine.
+// the operations that follow from a change of the electorate. An appointment comes before the convictions, so
+// that it always fits. See consensus.Engine.
 func (e *Engine) Body(parent object.Hash, body []byte, c consensus.Change) []byte {
 	ops, err := DecodeOperations(body)
 	if err != nil {
 		return nil
 	}
 	ops = slices.DeleteFunc(ops, func(op Operation) bool { return op.Kind != OpConvict })
-	return EncodeOperations(e.filterAdmissible(parent, append(ops, diffElectorate(c)...)))
+	if c.Seated == nil {
+		return EncodeOperations(e.filterAdmissible(parent, append(ops, diffElectorate(c)...), consensus.MaxBodyBytes))
+	}
+	ops = append(e.appoint(parent, c), ops...)
+	return EncodeOperations(e.filterAdmissible(parent, ops, consensus.MaxBodyBytes-consensus.MaxRiderBytes))
 }
 
 // filterAdmissible applies ops in order to the ledger after parent, and returns the operations that succeed.
-// It skips operations that would make the block invalid or its body too large. It returns nil if the parent
-// is not in the tree.
-func (e *Engine) filterAdmissible(parent object.Hash, ops []Operation) []Operation {
+// It skips operations that would make the block invalid or their encoding larger than maxBytes. It returns
+// nil if the parent is not in the tree.
+func (e *Engine) filterAdmissible(parent object.Hash, ops []Operation, maxBytes int) []Operation {
 	n := e.nodes[parent]
 	if n == nil {
 		return nil
 	}
-	next, capacity := n.state.ledger.clone(), consensus.MaxBodyBytes-16
+	next, capacity := n.state.ledger.clone(), maxBytes-16
 	var admitted []Operation
 	for _, op := range ops {
 		if len(admitted) == MaxOperations || e.isUnprovenConviction(op) {

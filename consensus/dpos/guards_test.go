@@ -112,7 +112,8 @@ func TestLedgerRefusals(t *testing.T) {
 		{"vote for a stranger", Operation{Kind: OpVote, Key: honest, Candidate: unknown}, "is not a candidate"},
 		{"vote for a convict", Operation{Kind: OpVote, Key: honest, Candidate: jailed}, "is not a candidate"},
 		{"a stranger is convicted", Operation{Kind: OpConvict, Key: unknown}, "is not a candidate"},
-		{"unknown kind", Operation{Kind: OpConvict + 1, Key: honest}, "operation of kind 7"},
+		{"a stranger is appointed", Operation{Kind: OpSeat, Key: unknown}, "is not a candidate"},
+		{"unknown kind", Operation{Kind: OpSeat + 1, Key: honest}, "operation of kind 8"},
 	} {
 		_, err := l.Apply([]Operation{c.op})
 		wantRefusal(t, c.name, err, consensus.ErrInvalid, c.words)

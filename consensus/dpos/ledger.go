@@ -31,6 +31,7 @@ type account struct {
 type Ledger struct {
 	candidates map[key.Public]candidate
 	accounts   map[key.Public]account
+	appointed  *Set   // delegates that the driver has chosen; nil while stakes elect them
 	encoded    []byte // cached result of encode; nil before the first call
 }
 
@@ -68,7 +69,29 @@ func (l *Ledger) Apply(ops []Operation) (*Ledger, error) {
 			return nil, fmt.Errorf("operation %d: %w", i, err)
 		}
 	}
+
+	var seated []key.Public
+	for _, op := range ops {
+		if op.Kind == OpSeat {
+			seated = append(seated, op.Key)
+		}
+	}
+	if len(seated) > consensus.MaxDelegates {
+		return nil, fmt.Errorf("%w: %d delegates are appointed", consensus.ErrInvalid, len(seated))
+	}
+	if len(seated) > 0 {
+		next.appointed = next.setOf(seated)
+	}
 	return next, nil
+}
+
+// setOf returns the set of some candidates, with the anchors that they have registered.
+func (l *Ledger) setOf(keys []key.Public) *Set {
+	var members []Delegate
+	for _, k := range slices.Compact(sortedKeys(slices.Values(keys))) {
+		members = append(members, Delegate{Key: k, Anchor: l.candidates[k].anchor})
+	}
+	return NewSet(members)
 }
 
 func (l *Ledger) apply(op Operation) error {
@@ -110,6 +133,10 @@ func (l *Ledger) apply(op Operation) error {
 		}
 		c.jailed = true
 		l.candidates[op.Key] = c
+	case OpSeat:
+		if !isCandidate {
+			return fmt.Errorf("%w: %s is not a candidate", consensus.ErrInvalid, op.Key.Short())
+		}
 	default:
 		return fmt.Errorf("%w: operation of kind %d", consensus.ErrInvalid, op.Kind)
 	}
@@ -117,7 +144,7 @@ func (l *Ledger) apply(op Operation) error {
 }
 
 func (l *Ledger) clone() *Ledger {
-	return &Ledger{candidates: maps.Clone(l.candidates), accounts: maps.Clone(l.accounts)}
+	return &Ledger{candidates: maps.Clone(l.candidates), accounts: maps.Clone(l.accounts), appointed: l.appointed}
 }
 
 func sortedKeys(keys iter.Seq[key.Public]) []key.Public {

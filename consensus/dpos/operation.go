@@ -19,6 +19,7 @@ const (
 	OpUnstake  OpKind = 4 // Key withdraws Amount
 	OpVote     OpKind = 5 // Key votes for Candidate with its stake
 	OpConvict  OpKind = 6 // Key is convicted by Evidence
+	OpSeat     OpKind = 7 // Key is appointed; the OpSeat operations of a block name the whole set
 )
 
 // Operation is one change that a block makes to the Ledger. Kind determines which other fields are set.
@@ -55,7 +56,7 @@ func EncodeOperations(ops []Operation) []byte {
 		case OpRegister:
 			head(3)
 			b = object.AppendHash(b, op.Anchor)
-		case OpResign:
+		case OpResign, OpSeat:
 			head(2)
 		case OpStake, OpUnstake:
 			head(3)
@@ -96,12 +97,12 @@ func DecodeOperations(body []byte) ([]Operation, error) {
 
 func readOperation(r *object.Reader) Operation {
 	items := r.Array(3)
-	op := Operation{Kind: OpKind(r.UintMax(uint64(OpConvict))), Key: consensus.ReadKey(r)}
+	op := Operation{Kind: OpKind(r.UintMax(uint64(OpSeat))), Key: consensus.ReadKey(r)}
 	want := 3
 	switch op.Kind {
 	case OpRegister:
 		op.Anchor = r.Hash()
-	case OpResign:
+	case OpResign, OpSeat:
 		want = 2
 	case OpStake, OpUnstake:
 		op.Amount = r.Uint()

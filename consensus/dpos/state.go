@@ -27,9 +27,11 @@ type state struct {
 	pastLedgers [2]*Ledger // ledgers at the ends of the last two rounds, newest first
 
 	sitting    *Set   // delegates that take turns
-	successors *Set   // elected set whose handover starts with this round's first block; nil if none
+	successors *Set   // elected set whose handover starts with the next block; nil if none
 	term       uint64 // last term whose election is in a block
 	elected    uint64 // value of term after this round's first block
+
+	misses []consensus.Miss // slots that advanceTo has counted as missed
 }
 
 func newState(g *Genesis) (*state, error) {
@@ -62,6 +64,7 @@ func newState(g *Genesis) (*state, error) {
 func (s *state) advanceTo(slot uint64) *state {
 	n := *s
 	n.schedule.seats = slices.Clone(s.schedule.seats)
+	n.misses = nil
 	p := s.genesis.Params
 	if round, _ := p.RoundOf(slot); round > n.schedule.round {
 		n.countMissedSlots(p.firstSlotOf(n.schedule.round + 1))
@@ -70,6 +73,11 @@ func (s *state) advanceTo(slot uint64) *state {
 	}
 	n.countMissedSlots(slot)
 	n.schedule.slot = slot
+
+	// An appointed set does not wait for a round or a term, only for the end of the last handover.
+	if set := n.ledger.appointed; set != nil && n.sitting == n.votes.next && !n.votes.inHandover() && !set.equal(n.sitting) {
+		n.successors = set
+	}
 	return &n
 }
 
@@ -81,7 +89,9 @@ func (s *state) countMissedSlots(before uint64) {
 	}
 	for at := s.schedule.slot + 1; at < before; at++ {
 		_, position := s.genesis.Params.RoundOf(at)
-		s.recordMiss(s.schedule.producerAt(position, s.genesis.Params.Seats))
+		i := s.schedule.producerAt(position, s.genesis.Params.Seats)
+		s.recordMiss(i)
+		s.misses = append(s.misses, consensus.Miss{Delegate: s.schedule.seats[i].key, Slot: at})
 	}
 }
 
@@ -124,6 +134,8 @@ func (s *state) beginRound(round uint64) {
 	s.elected = s.term
 	if !s.votes.inHandover() {
 		s.elected = s.schedule.round / s.genesis.Params.TermRounds
+	}
+	if !s.votes.inHandover() && s.ledger.appointed == nil {
 		if chosen := elect(s.sitting, s.elected > s.term, s.pastLedgers[1], s.ledger, s.genesis.Params.Seats); chosen != s.sitting {
 			s.successors = chosen
 		}
@@ -227,7 +239,7 @@ func (s *state) apply(b *consensus.Block) (*state, error) {
 			b.ID.Short(), consensus.ErrInvalid, x.MaxProduced, x.MaxPrevoted, x.Era)
 	}
 
-	ops, err := DecodeOperations(b.Body)
+	ops, err := DecodeOperations(b.EngineBody())
 	if err != nil {
 		return nil, fmt.Errorf("block %s: %w", b.ID.Short(), err)
 	}

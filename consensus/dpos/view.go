@@ -33,6 +33,9 @@ func (e *Engine) View() consensus.View {
 	if next == nil {
 		next = s.votes.next // the set that decides, if no handover is under way
 	}
+	if set := s.ledger.appointed; set != nil && !set.equal(next) {
+		next = set
+	}
 	if next != s.sitting {
 		v.Next = next.keys()
 	}

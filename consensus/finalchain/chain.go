@@ -89,8 +89,9 @@ func readSet(r *object.Reader) Set {
 	return s
 }
 
-// maxBlockBytes bounds header and body of a valid block: the body has at most a set of delegates.
-const maxBlockBytes = 512 + consensus.MaxDelegates*(key.PublicSize+2)
+// maxBlockBytes bounds header and body of a valid block: the body has at most a rider and a set of
+// delegates.
+const maxBlockBytes = 512 + consensus.MaxRiderBytes + consensus.MaxDelegates*(key.PublicSize+2)
 
 // CopyBlock returns a copy of another node's block, and nil if the block cannot be valid. The original would
 // keep its whole message in memory.

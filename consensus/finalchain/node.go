@@ -15,8 +15,8 @@ const (
 	MaxAhead = 2 * consensus.MaxRun
 )
 
-// Node is the final blocks of one node, and what it knows of the next ones. It implements Status, State and
-// Body of consensus.Engine.
+// Node is the final blocks of one node, and what it knows of the next ones. It implements Status, State,
+// Body and Turn of consensus.Engine.
 type Node[S State[S]] struct {
 	consensus.Outbox
 	Genesis  *consensus.Genesis
@@ -186,11 +186,20 @@ func (n *Node[S]) State(block object.Hash) ([]byte, bool) {
 // See consensus.Engine.
 func (n *Node[S]) Body(parent object.Hash, _ []byte, c consensus.Change) []byte {
 	head := n.Head.tip()
-	elected := c.After.Elect(head.chain.seats)
+	elected := c.Seated
+	if elected == nil {
+		elected = c.After.Elect(head.chain.seats)
+	}
 	if parent != head.ID || len(elected) == 0 || slices.Equal(elected, head.Next) {
 		return nil
 	}
 	return consensus.AppendKeys(nil, elected)
+}
+
+// Turn describes the turn of a block on the head, without missed turns. See consensus.Engine.
+func (n *Node[S]) Turn(h *consensus.Header) (consensus.Turn, bool) {
+	head := n.Head.tip()
+	return consensus.Turn{Delegates: head.Delegates, Elected: head.Next}, h.Parent == head.ID
 }
 
 // BaseView returns the fields of a view that follow from the head and the clock.

@@ -58,8 +58,8 @@ func (t Tip) After(b *consensus.Block, extra []byte) (Tip, error) {
 	}
 
 	after := Tip{chain: t.chain, ID: b.ID, Height: b.Height, Slot: b.Slot, Delegates: t.Next, Next: t.Next}
-	if len(b.Body) > 0 {
-		r := object.NewReader(b.Body)
+	if body := b.EngineBody(); len(body) > 0 {
+		r := object.NewReader(body)
 		after.Next = readSet(r)
 		if err := r.End(); err != nil {
 			return Tip{}, fmt.Errorf("block %s: %w", b.ID.Short(), err)

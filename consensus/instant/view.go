@@ -6,6 +6,7 @@ import (
 
 	"aergo/consensus"
 	"aergo/repo/key"
+	"aergo/repo/object"
 )
 
 // missCount counts the rounds that a delegate has led without a final block, within this node's history. It
@@ -26,6 +27,16 @@ func (e *engine) countMisses(round uint64, after *state) {
 		e.misses[k].consecutive++
 	}
 	maps.DeleteFunc(e.misses, func(k key.Public, _ *missCount) bool { return !after.Delegates.Has(k) })
+}
+
+// Turn blames the leader of each round before the block's own, at most once. See consensus.Engine.
+func (e *engine) Turn(h *consensus.Header) (consensus.Turn, bool) {
+	t, ok := e.Node.Turn(h)
+	round := object.NewReader(h.Extra).Uint()
+	for r := range min(round, uint64(len(e.Head.Delegates))) {
+		t.Missed = append(t.Missed, consensus.Miss{Delegate: e.Head.leader(r), Slot: h.Slot})
+	}
+	return t, ok
 }
 
 // stuckAfter is the number of round timeouts after which View reports that a quorum is missing.

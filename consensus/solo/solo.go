@@ -118,10 +118,19 @@ func (e *Engine) State(block object.Hash) ([]byte, bool) {
 // Body returns the key of the next leader if a change of the electorate elects another one, and nil
 // otherwise. See consensus.Engine.
 func (e *Engine) Body(parent object.Hash, _ []byte, c consensus.Change) []byte {
-	if to := electLeader(c.After, e.head.next); parent == e.head.id && to != e.head.next {
-		return encodeBody(to)
+	to := electLeader(c.After, e.head.next)
+	if len(c.Seated) > 0 {
+		to = c.Seated[0]
 	}
-	return nil
+	if parent != e.head.id || to == e.head.next {
+		return nil
+	}
+	return encodeBody(to)
+}
+
+// Turn describes the turn of a block on the head. The leader misses no turns. See consensus.Engine.
+func (e *Engine) Turn(h *consensus.Header) (consensus.Turn, bool) {
+	return consensus.Turn{Delegates: []key.Public{e.head.leader}, Elected: []key.Public{e.head.next}}, h.Parent == e.head.id
 }
 
 // Producers returns the leader n times, since only a block can change it. See consensus.Engine.

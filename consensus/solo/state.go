@@ -54,8 +54,8 @@ func (s *state) apply(g *consensus.Genesis, b *consensus.Block) (state, error) {
 		return next, fmt.Errorf("block %s: %w: not the expected header for slot %d at height %d",
 			b.ID.Short(), consensus.ErrInvalid, b.Slot, want.Height)
 	}
-	if len(b.Body) > 0 {
-		r := object.NewReader(b.Body)
+	if body := b.EngineBody(); len(body) > 0 {
+		r := object.NewReader(body)
 		r.ArrayOf(1)
 		next.next = consensus.ReadKey(r)
 		if err := r.End(); err != nil {

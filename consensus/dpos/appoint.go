@@ -1,0 +1,57 @@
+package dpos
+
+import (
+	"cmp"
+	"slices"
+
+	"aergo/consensus"
+	"aergo/repo/object"
+)
+
+// When a contract governs the network, the driver holds the elections (package term). It learns from Turn
+// how the delegates behave, and appoints each new set through Body. From the first appointment on, the
+// stakes in the Ledger elect nobody.
+
+// Turn describes the turn of a block. See consensus.Engine.
+func (e *Engine) Turn(h *consensus.Header) (consensus.Turn, bool) {
+	parent := e.nodes[h.Parent]
+	if parent == nil {
+		return consensus.Turn{}, false
+	}
+
+	s := parent.state.advanceTo(h.Slot)
+	t := consensus.Turn{Delegates: s.sitting.keys(), Elected: cmp.Or(s.ledger.appointed, s.successors, s.votes.next).keys(), Missed: s.misses}
+	for k, c := range s.ledger.candidates {
+		if c.jailed {
+			t.Jailed = append(t.Jailed, k)
+		}
+	}
+	slices.SortFunc(t.Jailed, consensus.CompareKeys)
+	return t, true
+}
+
+// appoint returns the operations that register the anchors of c.Seated and appoint these delegates. There are
+// none if the same delegates with the same anchors are appointed already.
+func (e *Engine) appoint(parent object.Hash, c consensus.Change) []Operation {
+	n := e.nodes[parent]
+	if n == nil {
+		return nil
+	}
+	l := n.state.ledger
+
+	var ops []Operation
+	for _, candidate := range c.After.Candidates {
+		known := l.candidates[candidate.Key]
+		if known.anchor != candidate.Anchor && !known.jailed && slices.Contains(c.Seated, candidate.Key) {
+			ops = append(ops, Operation{Kind: OpRegister, Key: candidate.Key, Anchor: candidate.Anchor})
+		}
+	}
+	if len(ops) == 0 && l.appointed != nil && l.appointed.equal(l.setOf(c.Seated)) {
+		return nil
+	}
+
+	for _, k := range c.Seated {
+		ops = append(ops, Operation{Kind: OpSeat, Key: k})
+	}
+	return ops
+}

@@ -1,0 +1,124 @@
+package term
+
+import (
+	"slices"
+
+	"aergo/consensus"
+	"aergo/repo/key"
+)
+
+// MaxRanking bounds the names of a ranking.
+const MaxRanking = 256
+
+// MinSeats is the size below which a governor cannot shrink the set of delegates. It is the smallest set
+// that survives the loss of a member.
+const MinSeats = 4
+
+// Election is the input of an election: the Directory's candidates and votes, and the governor's answers. It
+// is immutable.
+type Election struct {
+	Candidates map[string]key.Public // by name: the candidates that have not resigned, and that may sit
+	Votes      []string              // candidates by the Directory's votes, best first
+	MaxSeats   int                   // the network's setting
+
+	Ranking []string // candidates as the governor ranks them, each once; empty without an answer
+	Seats   int      // the governor's number of seats, at most MaxSeats; 0 without an answer
+}
+
+// Rank returns the governor's list as a ranking: without duplicates and names of other identities than
+// candidates, and cut to MaxRanking.
+func (e *Election) Rank(names []string) []string {
+	var ranking []string
+	for _, name := range names[:min(len(names), MaxRanking)] {
+		if _, ok := e.Candidates[name]; ok && !slices.Contains(ranking, name) {
+			ranking = append(ranking, name)
+		}
+	}
+	return ranking
+}
+
+func (e *Election) isCandidate(k key.Public) bool {
+	for _, candidate := range e.Candidates {
+		if candidate == k {
+			return true
+		}
+	}
+	return false
+}
+
+// Standing returns the ranking that counts now, without the candidates that can no longer be elected, and
+// the number of seats.
+func (r *Roll) Standing(e *Election) (ranked []key.Public, seats int) {
+	names, seats := e.Votes, e.MaxSeats
+	if len(r.Ranking) > 0 {
+		names = r.Ranking
+	}
+	if len(r.Ranking) > 0 && r.Seats > 0 {
+		seats = min(max(r.Seats, MinSeats), seats)
+	}
+
+	for _, name := range names {
+		if k, ok := e.Candidates[name]; ok && !r.IsConvicted(k) {
+			ranked = append(ranked, k)
+		}
+	}
+	return ranked, seats
+}
+
+// elect returns the delegates after a block whose rider shows that the given candidates are present.
+//
+// The invariant: the result is either the old set, or a set of which a quorum is present. So whatever the
+// ranking says, the delegates never hand over to a set that cannot make a block final.
+//
+// Seats go down the ranking, to each candidate that has a seat already or is present. For example, let A, B,
+// C and D sit, and let the ranking for four seats be X, Y, A, Z, of whom X is absent. Then Y, A and Z get
+// seats, and one of the old delegates keeps the fourth. If X starts its node later in the term, it takes that
+// seat. A delegate needs no presence to stay, so a producer cannot unseat it by leaving out its presence.
+func (r *Roll) elect(e *Election, present []key.Public) []key.Public {
+	ranked, seats := r.Standing(e)
+	mayStay := len(r.Seated) <= e.MaxSeats // after a vote for fewer seats, the remaining ones must be present
+
+	var chosen []key.Public
+	for _, k := range ranked {
+		if len(chosen) < seats && (mayStay && slices.Contains(r.Seated, k) || slices.Contains(present, k)) {
+			chosen = append(chosen, k)
+		}
+	}
+
+	size := min(len(ranked), seats)
+	switch {
+	case size == 0:
+		size = seats
+	case len(r.Ranking) > 0 || len(chosen) < size:
+		size = min(max(size, MinSeats), seats)
+	}
+	chosen = r.keepDelegates(e, chosen, size, present)
+
+	answering := 0
+	for _, k := range chosen {
+		if slices.Contains(present, k) {
+			answering++
+		}
+	}
+	if answering < consensus.Quorum(len(chosen)) {
+		return r.Seated
+	}
+	slices.SortFunc(chosen, consensus.CompareKeys)
+	return chosen
+}
+
+// keepDelegates fills a set up to a size with the old delegates that can still be elected, the present ones
+// first.
+func (r *Roll) keepDelegates(e *Election, chosen []key.Public, size int, present []key.Public) []key.Public {
+	for _, isPresent := range [...]bool{true, false} {
+		for _, k := range r.Seated {
+			if len(chosen) >= size {
+				return chosen
+			}
+			if slices.Contains(present, k) == isPresent && !slices.Contains(chosen, k) && !r.IsConvicted(k) && e.isCandidate(k) {
+				chosen = append(chosen, k)
+			}
+		}
+	}
+	return chosen
+}

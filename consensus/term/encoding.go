@@ -1,0 +1,106 @@
+package term
+
+import (
+	"aergo/consensus"
+	"aergo/repo/object"
+)
+
+// MaxRollBytes bounds an encoded roll.
+const MaxRollBytes = 8 << 20
+
+const (
+	rollItems    = 15
+	maxNameBytes = 256
+)
+
+// Encode returns the canonical encoding of r, and nil if r is nil.
+func (r *Roll) Encode() []byte {
+	if r == nil {
+		return nil
+	}
+
+	b := object.AppendArray(make([]byte, 0, 128+96*len(r.Records)), rollItems)
+	for _, n := range [...]uint64{consensus.Version, r.Length, flag(r.BySlot), r.Term, r.End} {
+		b = object.AppendUint(b, n)
+	}
+	b = appendRecords(b, r.Records)
+	b = object.AppendHash(object.AppendUint(b, r.Ended.Term), r.Ended.Seed)
+	b = appendRecords(b, r.Ended.Records)
+
+	b = object.AppendArray(b, len(r.Ranking))
+	for _, name := range r.Ranking {
+		b = object.AppendText(b, name)
+	}
+	b = object.AppendUint(object.AppendUint(b, uint64(r.Seats)), flag(r.Elected))
+	return consensus.AppendKeys(consensus.AppendKeys(consensus.AppendKeys(b, r.Seated), r.Convicted), r.Untold)
+}
+
+func flag(isSet bool) uint64 {
+	if isSet {
+		return 1
+	}
+	return 0
+}
+
+func appendRecords(b []byte, all []Record) []byte {
+	b = object.AppendArray(b, len(all))
+	for _, r := range all {
+		b = object.AppendBytes(object.AppendArray(b, 5), r.Key[:])
+		for _, n := range [...]uint64{r.Made, r.Missed, r.Originated, flag(r.Convicted)} {
+			b = object.AppendUint(b, n)
+		}
+	}
+	return b
+}
+
+// DecodeRoll decodes the result of Roll.Encode, which may be empty. The error wraps object.ErrMalformed.
+func DecodeRoll(data []byte) (*Roll, error) {
+	if len(data) == 0 {
+		return nil, nil
+	}
+
+	r := object.NewReader(data)
+	r.ArrayOf(rollItems)
+	consensus.ReadVersion(r)
+	roll := &Roll{
+		Schedule: Schedule{Length: r.Uint(), BySlot: r.UintMax(1) == 1}, Term: r.Uint(), End: r.Uint(), Records: readRecords(r),
+		Ended: Report{Term: r.Uint(), Seed: r.Hash(), Records: readRecords(r)},
+	}
+	for range r.Array(MaxRanking) {
+		roll.Ranking = append(roll.Ranking, r.Text(maxNameBytes))
+	}
+	roll.Seats = int(r.UintMax(consensus.MaxDelegates))
+	roll.Elected = r.UintMax(1) == 1
+	roll.Seated = consensus.ReadKeys(r, consensus.MaxDelegates)
+	roll.Convicted = consensus.ReadKeys(r, maxConvicted)
+	roll.Untold = consensus.ReadKeys(r, maxConvicted)
+
+	if roll.Length == 0 {
+		r.Fail("terms have no length")
+	}
+	if err := r.End(); err != nil {
+		return nil, err
+	}
+	return roll, nil
+}
+
+func readRecords(r *object.Reader) []Record {
+	var all []Record
+	for range r.Array(maxRecords) {
+		r.ArrayOf(5)
+		all = append(all, Record{
+			Key: consensus.ReadKey(r), Made: r.Uint(), Missed: r.Uint(), Originated: r.Uint(), Convicted: r.UintMax(1) == 1,
+		})
+	}
+	return all
+}
+
+// Commit returns the hash by which a block's content commits to the engine's state and the roll after its
+// parent. Without a roll that is the hash of the state alone.
+func Commit(state []byte, r *Roll) object.Hash {
+	if r == nil {
+		return object.Sum(state)
+	}
+	b := object.AppendHash(object.AppendArray(nil, 2), object.Sum(state))
+	return object.Sum(object.AppendHash(b, object.Sum(r.Encode())))
+}

@@ -1,0 +1,237 @@
+package term
+
+import (
+	"slices"
+
+	"aergo/consensus"
+	"aergo/repo/key"
+	"aergo/repo/object"
+)
+
+// Bounds of a roll. Further records and convictions are ignored.
+const (
+	maxRecords   = 1 << 10
+	maxConvicted = 1 << 16
+)
+
+// maxConvictCalls bounds the convictions that the governor is told of in one turn.
+const maxConvictCalls = 8
+
+// Schedule is the length of a network's terms.
+type Schedule struct {
+	Length uint64 // at least 1
+	BySlot bool   // Length counts slots instead of blocks
+}
+
+// position returns the slot or the height, whichever measures terms.
+func (s Schedule) position(slot, height uint64) uint64 {
+	if s.BySlot {
+		return slot
+	}
+	return height
+}
+
+// Record is the conduct of one delegate in a term.
+type Record struct {
+	Key        key.Public
+	Made       uint64 // blocks of the delegates' chain, including idle ones
+	Missed     uint64 // turns that passed without its block while the network had work
+	Originated uint64 // batches whose authors handed them to its node
+	Convicted  bool   // it was convicted of double signing in this term
+}
+
+// Report describes the terms that have ended since the last report.
+type Report struct {
+	Term    uint64      // the last of these terms; 0 if no term has ended
+	Seed    object.Hash // ID of the last block before that term ended
+	Records []Record    // by ascending key
+}
+
+// Roll is the state of terms and seats after a block. It is a function of the chain up to that block. It is
+// immutable: methods return a changed copy.
+type Roll struct {
+	Schedule
+	Term    uint64   // the block's term, from 1
+	End     uint64   // last slot or height of that term
+	Records []Record // of that term so far, by ascending key
+	Ended   Report   // not yet given to the governor
+
+	Ranking []string     // the governor's answer for this term; empty if the Directory's votes count
+	Seats   int          // likewise; 0 if it gave none
+	Elected bool         // Ranking and Seats have been read at least once
+	Seated  []key.Public // the delegates once all handovers are complete, ascending
+
+	Convicted []key.Public // never get a seat again; ascending
+	Untold    []key.Public // convicted, and not yet named to the governor; oldest first
+}
+
+// Begin returns the roll before a chain's first counted block, whose header is h. convicted lists the
+// delegates that were convicted in earlier epochs, ascending.
+func Begin(s Schedule, h *consensus.Header, convicted []key.Public) *Roll {
+	number := (s.position(h.Slot, h.Height)-1)/s.Length + 1
+	return &Roll{Schedule: s, Term: number, End: number * s.Length, Convicted: convicted}
+}
+
+func (r *Roll) clone() *Roll {
+	c := *r
+	c.Records = slices.Clone(r.Records)
+	return &c
+}
+
+// Count returns the roll after the header of the next block. It returns nil if r is nil.
+func (r *Roll) Count(h *consensus.Header, t consensus.Turn) *Roll {
+	if r == nil {
+		return nil
+	}
+
+	next := r.clone()
+	for _, miss := range t.Missed {
+		next.advanceTo(next.position(miss.Slot, h.Height), h.Parent)
+		next.add(Record{Key: miss.Delegate, Missed: 1})
+	}
+	next.advanceTo(next.position(h.Slot, h.Height), h.Parent)
+	for _, k := range t.Delegates {
+		next.add(Record{Key: k})
+	}
+	next.add(Record{Key: h.Producer, Made: 1})
+
+	for _, k := range t.Jailed {
+		next.convict(k)
+	}
+	next.Seated = t.Elected
+	return next
+}
+
+// advanceTo ends the terms before a slot or height. The cost does not depend on how many they are.
+func (r *Roll) advanceTo(position uint64, last object.Hash) {
+	if position <= r.End {
+		return
+	}
+	passed := (position-r.End-1)/r.Length + 1
+	r.endTerms(passed, last)
+	r.End += passed * r.Length
+}
+
+// endTerms ends the current term and the n-1 terms after it, and folds them into the report.
+func (r *Roll) endTerms(n uint64, last object.Hash) {
+	records := slices.Clone(r.Ended.Records)
+	for _, record := range r.Records {
+		records = addRecord(records, record)
+	}
+	r.Term += n
+	r.Ended = Report{Term: r.Term - 1, Seed: last, Records: records}
+	r.Records = nil
+}
+
+func (r *Roll) add(record Record) { r.Records = addRecord(r.Records, record) }
+
+// addRecord adds the counts of a record to its delegate's entry in a sorted list, which it may modify.
+func addRecord(all []Record, more Record) []Record {
+	i, found := findRecord(all, more.Key)
+	if found {
+		sum := &all[i]
+		sum.Made += more.Made
+		sum.Missed += more.Missed
+		sum.Originated += more.Originated
+		sum.Convicted = sum.Convicted || more.Convicted
+		return all
+	}
+	if len(all) == maxRecords {
+		return all
+	}
+	return slices.Insert(all, i, more)
+}
+
+func findRecord(all []Record, k key.Public) (int, bool) {
+	return slices.BinarySearchFunc(all, k, func(r Record, k key.Public) int { return consensus.CompareKeys(r.Key, k) })
+}
+
+// IsConvicted reports whether a delegate has been convicted of double signing.
+func (r *Roll) IsConvicted(k key.Public) bool {
+	_, found := slices.BinarySearchFunc(r.Convicted, k, consensus.CompareKeys)
+	return found
+}
+
+func (r *Roll) convict(k key.Public) {
+	i, found := slices.BinarySearchFunc(r.Convicted, k, consensus.CompareKeys)
+	if found || len(r.Convicted) == maxConvicted {
+		return
+	}
+	r.Convicted = slices.Insert(slices.Clip(r.Convicted), i, k)
+	r.Untold = append(slices.Clip(r.Untold), k)
+	r.add(Record{Key: k, Convicted: true})
+}
+
+// Calls are the calls of the governor that a turn has to make, in this order.
+type Calls struct {
+	Convict []key.Public
+	EndTerm *Report // nil if no term has ended
+}
+
+// Due returns the calls of the block that r has just counted. There are none if r is nil.
+func (r *Roll) Due() Calls {
+	if r == nil {
+		return Calls{}
+	}
+	calls := Calls{Convict: r.Untold[:min(len(r.Untold), maxConvictCalls)]}
+	if r.Ended.Term > 0 {
+		calls.EndTerm = &r.Ended
+	}
+	return calls
+}
+
+// Outcome is the result of executing a block with content.
+type Outcome struct {
+	Election *Election // read from the state after the block
+	// Called is set if the block has made the calls of Due, as far as the governor has these functions.
+	// Otherwise they stay due.
+	Called bool
+	// Closing is set if the block enacts an amendment. The governor may be another one then, so its ranking
+	// is read at once.
+	Closing    bool
+	Originated map[key.Public]uint64 // batches by the node that their authors have named
+}
+
+// Apply returns the roll after a block with content. r must have counted the block's header.
+func (r *Roll) Apply(o Outcome, c Claims) *Roll {
+	next := r.clone()
+	for i, record := range next.Records {
+		next.Records[i].Originated += o.Originated[record.Key]
+	}
+
+	isNewTerm := o.Called && r.Ended.Term > 0
+	if o.Called {
+		next.Untold = r.Untold[len(r.Due().Convict):]
+		next.Ended = Report{}
+	}
+	if isNewTerm || o.Closing || !r.Elected {
+		next.Ranking = o.Election.Ranking
+		next.Seats = o.Election.Seats
+		next.Elected = true
+	}
+
+	for _, k := range c.Convicted {
+		if r.mayConvict(o.Election, k) {
+			next.convict(k)
+		}
+	}
+	next.Seated = next.elect(o.Election, c.Present)
+	return next
+}
+
+// mayConvict reports whether evidence against a key would be news. Anybody can make up keys that contradict
+// themselves, so only delegates and candidates count.
+func (r *Roll) mayConvict(e *Election, k key.Public) bool {
+	_, sat := findRecord(r.Records, k)
+	return !r.IsConvicted(k) && len(r.Convicted) < maxConvicted && (sat || e.isCandidate(k))
+}
+
+// Reopen returns the roll at the opening of the next epoch. r is the roll after the last block of this epoch,
+// whose ID and height are given. The term ends with that block, however short it was.
+func (r *Roll) Reopen(s Schedule, last object.Hash, height uint64) *Roll {
+	next := r.clone()
+	next.endTerms(1, last)
+	next.Schedule = s
+	next.End = s.position(0, height+1) + s.Length
+	return next
+}
