@@ -162,6 +162,11 @@ func (a *admission) admitEntry(ctx context.Context, batch *admittedBatch, e *obj
 	if len(both) > 1 {
 		batch.taken = runset.Union(both)
 	}
+	if batch.IsSystem() {
+		if err := a.checkSystemEntry(e); err != nil {
+			return err
+		}
+	}
 	if e.Order == 0 {
 		return a.admitDirect(ctx, batch, e, runs)
 	}
@@ -219,7 +224,7 @@ func checkExcluded(runs, have []object.Run) error {
 
 // admitDirect adds the spans of an entry that has no order and enters by its author's permission.
 func (a *admission) admitDirect(ctx context.Context, batch *admittedBatch, e *object.Entry, runs []object.Run) error {
-	if !batch.direct {
+	if !batch.direct && !batch.IsSystem() {
 		if err := a.checkDirect(ctx, a.preparedBlock, batch.Batch); err != nil {
 			return err
 		}
@@ -351,7 +356,7 @@ func (a *admission) admitInherited(ctx context.Context, span Span, reasons []obj
 // isRevoked reports whether the key of the batch's author is revoked. No order can then apply further
 // transactions of the batch; transactions that were applied earlier stay.
 func (a *admission) isRevoked(batch *admittedBatch) bool {
-	return a.cited.KeyState(batch.Author.Key) == directory.Revoked
+	return a.cited.KeyState(batch.Actor()) == directory.Revoked
 }
 
 // admitRevoked adds the spans of an entry whose author's key is revoked.
@@ -442,7 +447,7 @@ func CountTransactions(spans []Span) int {
 func (l *Ledger) ExcludeRevoked(spans []Span) {
 	for i := range spans {
 		s := &spans[i]
-		if !s.Decided && l.Directory.KeyState(s.Batch.Author.Key) == directory.Revoked {
+		if !s.Decided && l.Directory.KeyState(s.Batch.Actor()) == directory.Revoked {
 			s.Decided, s.Verdict = true, object.VerdictExcluded
 		}
 	}

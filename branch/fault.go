@@ -112,6 +112,7 @@ const (
 	FaultBatchElsewhere Fault = "batch-mark-branch"
 	FaultBatchAuthor    Fault = "batch-author"
 	FaultBatchSize      Fault = "batch-size"
+	FaultSystem         Fault = "system"
 	FaultBatchSeal      Fault = "batch-signature"
 	FaultChunk          Fault = "chunk"
 	FaultChunkCount     Fault = chain.FaultChunkCount

@@ -135,6 +135,9 @@ func (l *Ledger) checkBatchRecord(ctx context.Context, batch Batch, edition uint
 	if editions.Of(edition).BatchExtensions {
 		known = append(known, object.ExtensionValues, object.ExtensionMerge)
 	}
+	if editions.Of(edition).SystemCalls {
+		known = append(known, object.ExtensionSystem)
+	}
 
 	if id, found := object.UnknownCritical(batch.Extensions, known...); found {
 		return fmt.Errorf("%w: critical extension %d is unknown to this version", FaultBatchExtension, id)

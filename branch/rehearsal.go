@@ -83,6 +83,9 @@ func (r *Rehearsal) LookUp(ctx context.Context, batches []Batch) error {
 // returns the ascending runs that have no verdict on the branch yet. The error wraps ErrInvalid if the batch
 // may not enter.
 func (r *Rehearsal) Admit(ctx context.Context, batch Batch) ([]object.Run, error) {
+	if batch.IsSystem() {
+		return nil, fmt.Errorf("batch %s: %w", batch.ID.Short(), errSystemSubmitted)
+	}
 	l := r.ledger
 	have, known := r.decided[batch.ID]
 	if !known {

@@ -142,12 +142,12 @@ func (s *txContext) CallSteps() uint64 {
 	return s.directory.Limits().CallSteps
 }
 
-// authorOf returns the key that signed b, or zero if b is unsigned.
+// authorOf returns the key with whose rights b runs, or zero if b is unsigned.
 func authorOf(b *Batch) [object.PublicSize]byte {
 	if b.Batch == nil {
 		return [object.PublicSize]byte{}
 	}
-	return b.Author.Key
+	return b.Actor()
 }
 
 // baseView is a read-only view of a stored state, for declarers. It is safe for concurrent use.

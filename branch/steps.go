@@ -49,8 +49,8 @@ func (l *Ledger) Steps(ctx context.Context, b Block) (uint64, error) {
 	return sumSteps(ctx, l.Chain, body.Entries, receipts, nil)
 }
 
-// sumSteps adds up the costs of the calls in entries. If after is not nil, it is called after each entry with
-// the entry's batch and the sum so far.
+// sumSteps adds up the costs of the calls in entries, except for system calls, which have budgets of their
+// own. If after is not nil, it is called after each entry with the entry's batch and the sum so far.
 func sumSteps(
 	ctx context.Context, c Chain, entries []object.Entry, receipts *object.Receipts, after func(batch object.Hash, steps uint64),
 ) (steps uint64, err error) {
@@ -75,10 +75,14 @@ func sumSteps(
 		if err != nil {
 			return 0, err
 		}
+		before := steps
 		for _, run := range entries[i].Runs {
 			if err := chunks.Transactions(ctx, batch, run.First, run.Count, add); err != nil {
 				return 0, err
 			}
+		}
+		if batch.IsSystem() {
+			steps = before
 		}
 		if after != nil {
 			after(batch.ID, steps)

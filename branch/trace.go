@@ -53,7 +53,7 @@ func (l *Ledger) Trace(ctx context.Context, b Block, fn func(TxTrace) error) err
 		if spans[i].Decided {
 			continue
 		}
-		overlay.WithAuthor(spans[i].Batch.Author.Key, p.cited)
+		overlay.WithAuthor(spans[i].Batch.Actor(), p.cited)
 		if err := l.traceSpan(ctx, overlay, &spans[i], fn); err != nil {
 			return err
 		}
@@ -68,7 +68,7 @@ func (l *Ledger) TraceBatch(ctx context.Context, batch Batch, fn func(TxTrace) e
 	if err != nil {
 		return err
 	}
-	overlay := NewOverlay(ctx, l.Runtime, l.State(mark)).WithBlock(After(mark, batch.TimeMillis)).WithAuthor(batch.Author.Key, l.Directory)
+	overlay := NewOverlay(ctx, l.Runtime, l.State(mark)).WithBlock(After(mark, batch.TimeMillis)).WithAuthor(batch.Actor(), l.Directory)
 	return l.traceSpan(ctx, overlay, &Span{Batch: batch, Count: batch.Count}, fn)
 }
 

@@ -66,6 +66,9 @@ func (s Selection) spans(ctx context.Context, c branch.Chain, onBranch object.Ha
 		if err != nil {
 			return nil, left, err
 		}
+		if batch.IsSystem() { // only a merge brings it
+			continue
+		}
 		have, err := c.Verdicts(s.Target).Runs(ctx, batch.Mark.Height, batch.ID)
 		if err != nil {
 			return nil, left, err

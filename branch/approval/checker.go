@@ -56,7 +56,24 @@ func (j Checker) CheckBlock(ctx context.Context, b chain.Block, cited *directory
 	if isEmpty && b.Header.State == parent.Header.State && b.Header.Account == parent.Header.Account {
 		return nil
 	}
+	if only, err := j.hasOnlySystemCalls(ctx, body); only || err != nil {
+		return err
+	}
 	return j.checkMerge(ctx, b, body, cited, rule)
+}
+
+// hasOnlySystemCalls reports whether a body has system batches and nothing else. A network's delegates check
+// those, and could not go on if they needed an approval.
+func (j Checker) hasOnlySystemCalls(ctx context.Context, body *object.Body) (bool, error) {
+	if len(body.Orders) > 0 {
+		return false, nil
+	}
+	for i := range body.Entries {
+		if batch, err := j.Batch(ctx, body.Entries[i].Batch); err != nil || !batch.IsSystem() {
+			return false, err
+		}
+	}
+	return len(body.Entries) > 0, nil
 }
 
 // checkMerge checks that b consists of exactly one approved merge.
@@ -89,7 +106,7 @@ func (j Checker) checkMerge(
 		if err != nil {
 			return err
 		}
-		authors[i] = batch.Author.Key
+		authors[i] = batch.Actor()
 	}
 
 	tally := newValidatorsTally(cited, *rule, b.TimeMillis, authors)

@@ -186,7 +186,11 @@ func (d *declarer) declareCall(tx *object.Transaction, dict any, add func(execut
 	if err != nil {
 		return nil //nolint:nilerr // it is excluded for that
 	}
-	err = d.predict(c, d.rt.stepLimit(tx, d.base), add)
+	limit := d.rt.stepLimit(tx, d.base)
+	if d.rt.isSystemCall(d.base, c) {
+		limit = lang.PredictionSteps
+	}
+	err = d.predict(c, limit, add)
 	if refused := new(lang.Refusal); errors.As(err, &refused) {
 		return nil
 	}

@@ -109,7 +109,15 @@ func (w *callState) decide(tx *object.Transaction, dict any, out *execution.Outc
 		out.Exclude(object.Exclusion{Reason: object.ReasonMalformed})
 		return nil //nolint:nilerr // that is its verdict
 	}
-	err = w.call(c, w.rt.stepLimit(tx, w.view), out)
+	if w.rt.isSystemCall(w.view, c) {
+		return w.decideSystemCall(tx, c, out)
+	}
+	return w.decideCall(c, w.rt.stepLimit(tx, w.view), out)
+}
+
+// decideCall runs a call in at most so many steps, and excludes it if it is refused.
+func (w *callState) decideCall(c *Call, limit int, out *execution.Outcome) error {
+	err := w.call(c, limit, out)
 	if refused := new(lang.Refusal); errors.As(err, &refused) {
 		out.Exclude(object.Exclusion{Reason: object.ReasonContract, Found: []byte(refusalText(c, refused.Words))})
 		out.Place = execution.SourceLine{Contract: cmp.Or(refused.Contract, c.Contract), Line: refused.Line}
@@ -206,6 +214,9 @@ func refuse(format string, args ...any) error { return lang.Refuse(format, args.
 // callerName returns who a call says it is from, and refuses one that somebody else has signed. isTimed says
 // that the key has been replaced, so that it counts only in blocks up to some time.
 func (rt *Runtime) callerName(view execution.View, c *Call) (name string, isTimed bool, err error) {
+	if rt.isSystemCall(view, c) {
+		return networkName, false, nil
+	}
 	name, signed, err := view.Identity(c.Caller)
 	switch {
 	case err != nil:

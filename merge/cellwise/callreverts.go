@@ -97,7 +97,7 @@ func (t *trial) copyRow(k []byte) []byte {
 
 // runAndRecord runs a transaction on the overlay. If an incoming revert names it, it records its rows.
 func (t *trial) runAndRecord(span *branch.Span, in *incomingTx, keep bool) (*execution.Outcome, error) {
-	overlay := t.overlay.WithAuthor(span.Batch.Author.Key, t.Directory)
+	overlay := t.overlay.WithAuthor(span.Batch.Actor(), t.Directory)
 	if !keep || !in.isCall || !t.revertedCalls[in.Tx] {
 		return overlay.Run(span, in.Index, in.tx, in.dict, keep)
 	}

@@ -135,7 +135,7 @@ func (p *planner) readIncoming(spans []branch.Span) {
 	chunks := &branch.ChunkReader{Chain: p.ledger.Chain}
 	for i := range spans {
 		s := &spans[i]
-		isRevoked := p.Directory.KeyState(s.Batch.Author.Key) == directory.Revoked
+		isRevoked := p.Directory.KeyState(s.Batch.Actor()) == directory.Revoked
 		p.eachTransaction(chunks, s.Batch, s.First, s.Count, func(id cellmerge.Tx, tx *object.Transaction, dict any) {
 			t := incomingTx{Tx: id, span: s, tx: tx, dict: dict, isCall: p.runsAgain(tx)}
 			t.isOut = isRevoked || s.Merged && (s.Verdict == object.VerdictDropped || p.status(p.theirs, id).IsAbsent)

@@ -133,8 +133,8 @@ func prioritise(ctx context.Context, c *governance.Charter, batches []*branch.Ac
 	return err
 }
 
-// checkCharter checks that a change enacts the amendment that is due, and only that, and that the governor
-// allows its blocks.
+// checkCharter checks that a change has the amendment that is due, and no other, and that the governor allows
+// its blocks.
 func (t *transition) checkCharter(ctx context.Context, change *directorytree.Change) error {
 	c, err := charterOf(ctx, t.repo, t.from)
 	if err != nil {
@@ -144,17 +144,14 @@ func (t *transition) checkCharter(ctx context.Context, change *directorytree.Cha
 		return err
 	}
 
-	old, _ := t.from.Branch(t.from.Default)
-	now, _ := t.to.Branch(t.from.Default)
-	for at := now.Head; at != old.Head && c.Directory.Network().Governor != ""; {
-		b, err := t.ledger.Block(ctx, at)
-		if err != nil {
-			return err
+	governed, _ := t.from.Branch(t.from.Default)
+	for _, b := range t.blocks {
+		if b.Branch != governed.ID || b.isOnlySystem() {
+			continue
 		}
 		if err := c.MayProduce(ctx, t.producer, b.Height); err != nil {
-			return fmt.Errorf("branch %s: %w", now.Name, err)
+			return fmt.Errorf("branch %s: %w", governed.Name, err)
 		}
-		at = b.Parent
 	}
 	return nil
 }

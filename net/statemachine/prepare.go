@@ -58,10 +58,10 @@ func (s *Sandbox) Execute(ctx context.Context, caller *repo.Repo, verb func(r *r
 	if change := directorytree.Diff(before, after); change.IsEmpty() {
 		return refusal, nil
 	}
-	parent := s.at
+	parent, due := s.at, s.due
 	s.repo = nil // has MoveTo make new files: the operation may have changed more than the difference of trees shows
 	err = s.MoveTo(ctx, before)
-	s.at = parent
+	s.at, s.due = parent, due
 	return refusal, err
 }
 
@@ -113,9 +113,12 @@ func (s *Sandbox) checkProposal(ctx context.Context, before, next *directorytree
 	if err != nil {
 		return err
 	}
-	t := transition{ledger: l, repo: s.repo, from: s.at, to: next, producer: key.Public(sealer.Identity.Key)}
+	t := transition{ledger: l, repo: s.repo, from: s.at, to: next, producer: key.Public(sealer.Identity.Key), isUnfinished: true}
 	t.maxBlocks = s.home.Opts.Limits.TurnBlocks - 1 // PrepareProposal may add one more to each branch
-	return t.check(ctx, &change)
+	if err := t.check(ctx, &change); err != nil {
+		return err
+	}
+	return t.checkSystemCalls(ctx, &change)
 }
 
 // PrepareProposal makes blocks of the submissions in the mempool and of signed changes of the Directory, on
@@ -154,8 +157,8 @@ func (s *Sandbox) PrepareProposal(ctx context.Context, changes []repo.Submission
 	return next, err
 }
 
-// sealBatches makes a block on each branch of the batches that this node and others have accepted for it. It
-// returns how many batches are in blocks.
+// sealBatches makes a block on each branch of the batches that this node and others have accepted for it, and
+// the system block. It returns how many batches are in blocks.
 func (s *Sandbox) sealBatches(ctx context.Context, within time.Duration) (batches uint64, err error) {
 	open, err := mempool.Of(s.home).Open(ctx)
 	if err != nil {
@@ -180,6 +183,10 @@ func (s *Sandbox) sealBatches(ctx context.Context, within time.Duration) (batche
 	}
 
 	room := s.pace.startTurn(within)
+	var system mempool.Frame
+	if len(s.due) > 0 {
+		system = &systemFrame{charter: c, due: s.due}
+	}
 	for _, name := range slices.Sorted(maps.Keys(open)) {
 		may, err := s.mayContinue(ctx, c, l, name)
 		if err = errors.Join(err, prioritise(ctx, c, open[name])); err != nil {
@@ -188,13 +195,21 @@ func (s *Sandbox) sealBatches(ctx context.Context, within time.Duration) (batche
 		if !may {
 			continue
 		}
-		n, err := s.sealOn(ctx, name, open[name], &room)
+		var frame mempool.Frame
+		if name == s.at.Default {
+			frame = system
+		}
+		out, err := s.sealOn(ctx, name, open[name], &room, frame)
 		if err != nil {
 			return batches, fmt.Errorf("branch %s: %w", name, err)
 		}
-		batches += n
+		if name == s.at.Default && !out.Block.IsZero() {
+			system = nil
+		}
+		batches += out.Batches
 	}
-	return batches, nil
+	_, err = s.seal(ctx, s.at.Default, nil, system)
+	return batches, err
 }
 
 // mergeByArrival merges the batches that this node has accepted with those that were relayed to it, each once
@@ -226,28 +241,29 @@ func mergeByArrival(accepted, relayed []*branch.AcceptedBatch) []*branch.Accepte
 }
 
 // sealOn makes a block of batches on one branch, up to the limit of transactions.
-func (s *Sandbox) sealOn(ctx context.Context, name ref.Name, open []*branch.AcceptedBatch, room *uint64) (uint64, error) {
+func (s *Sandbox) sealOn(
+	ctx context.Context, name ref.Name, open []*branch.AcceptedBatch, room *uint64, frame mempool.Frame,
+) (out repo.SealedSubmissions, err error) {
 	var postponed []*branch.AcceptedBatch
 	defer func() { mempool.RelayedTo(s.home).Forget(open, postponed) }()
 	l, err := s.repo.Ledger(ctx)
 	if err != nil {
-		return 0, err
+		return out, err
 	}
 	b, head, err := mempool.SealingHead(ctx, s.repo, l, name)
 	if err != nil || b.Name == "" {
-		return 0, err
+		return out, err
 	}
 	undecided, err := mempool.Undecided(ctx, l, head, open)
 	if err == nil {
 		undecided, postponed, err = partitionByFiles(s.home, undecided)
 	}
 	if err != nil {
-		return 0, err
+		return out, err
 	}
 
 	early := earlyCalls{ledger: l, now: s.repo.Now, authors: map[[object.PublicSize]byte]bool{}}
-	var out repo.SealedSubmissions
-	for len(undecided) > 0 && out.Batches == 0 && err == nil { // batches that no block can hold do not count against the limit
+	for len(undecided) > 0 && out.Block.IsZero() && err == nil { // batches that no block can hold do not count against the limit
 		var batches []*branch.AcceptedBatch
 		left := *room
 		for ; len(undecided) > 0 && (undecided[0].Batch.Count <= left || len(batches) == 0); undecided = undecided[1:] {
@@ -260,13 +276,13 @@ func (s *Sandbox) sealOn(ctx context.Context, name ref.Name, open []*branch.Acce
 			}
 		}
 
-		if out, err = s.seal(ctx, name, batches); out.Batches > 0 {
+		if out, err = s.seal(ctx, name, batches, frame); out.Batches > 0 {
 			*room = left
 		}
 		postponed = append(postponed, batches[uint64(len(batches))-out.Postponed:]...)
 	}
 	postponed = append(postponed, undecided...)
-	return out.Batches, err
+	return out, err
 }
 
 // withReceipt returns a batch as the mempool seals it on a branch, and nil for a relayed one that cannot be
@@ -283,9 +299,11 @@ func withReceipt(a *branch.AcceptedBatch, on ref.Branch) *branch.AcceptedBatch {
 	return a
 }
 
-// seal makes a block of batches, if there are any, and notes how long that takes.
-func (s *Sandbox) seal(ctx context.Context, name ref.Name, batches []*branch.AcceptedBatch) (out repo.SealedSubmissions, err error) {
-	if len(batches) == 0 {
+// seal makes a block of batches in a frame, unless it would be empty, and notes how long that takes.
+func (s *Sandbox) seal(
+	ctx context.Context, name ref.Name, batches []*branch.AcceptedBatch, frame mempool.Frame,
+) (out repo.SealedSubmissions, err error) {
+	if len(batches) == 0 && frame == nil {
 		return out, nil
 	}
 	transactions, began := uint64(0), time.Now()
@@ -296,7 +314,7 @@ func (s *Sandbox) seal(ctx context.Context, name ref.Name, batches []*branch.Acc
 
 	err = s.repo.Update(ctx, "seal", func(c *plumbing.Change) (err error) {
 		if err = beginBlocks(ctx, c); err == nil {
-			out, _, err = mempool.Seal(ctx, s.repo, c, name, batches)
+			out, _, err = mempool.Seal(ctx, c, name, batches, frame)
 		}
 		return err
 	})

@@ -87,7 +87,7 @@ func (s *Sandbox) process(
 		if err := ready(rc, headsOf(&change)); err != nil {
 			return err
 		}
-		t := transition{ledger: rc.Ledger, repo: r, from: s.at, to: next, producer: producer, maxBlocks: r.Opts.Limits.TurnBlocks}
+		t := transition{ledger: rc.Ledger, repo: r, from: s.at, to: next, producer: producer, maxBlocks: r.Opts.Limits.TurnBlocks, due: s.due}
 		if err := t.check(ctx, &change); err != nil {
 			return err
 		}
@@ -99,6 +99,9 @@ func (s *Sandbox) process(
 			return fmt.Errorf("%w: a tag points to a block that this node does not have", directorytree.ErrInvalid)
 		}
 		if err := s.checkErasures(ctx, c, rc.Ledger.Objects, &change); err != nil {
+			return err
+		}
+		if err := t.checkSystemCalls(ctx, &change); err != nil {
 			return err
 		}
 		walk.Retain(r, next)

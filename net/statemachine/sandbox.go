@@ -14,6 +14,7 @@ import (
 	"aergo/branch"
 	"aergo/branch/erasure"
 	"aergo/consensus/directorytree"
+	"aergo/ops/governance"
 	"aergo/ops/plumbing"
 	"aergo/ops/walk"
 	"aergo/repo/object"
@@ -31,7 +32,8 @@ type Sandbox struct {
 	at   *directorytree.Tree
 	uses int // calls of MoveTo since the files in memory were made
 
-	erasing []ref.Tag // that may hold erasures which are not final here, see IsErasing
+	erasing []ref.Tag               // that may hold erasures which are not final here, see IsErasing
+	due     []governance.SystemCall // see SetDue
 
 	refs      *directorytree.Tree // the refs when current has last read them
 	edited    []ref.Name          // refs that may have changed since then
@@ -55,6 +57,7 @@ func (s *Sandbox) MoveTo(ctx context.Context, to *directorytree.Tree) error {
 		}
 	}
 	s.uses++
+	s.due = nil
 	if s.at == to {
 		return nil
 	}

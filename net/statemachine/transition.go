@@ -11,6 +11,7 @@ import (
 	"aergo/internal/hint"
 	"aergo/merge"
 	"aergo/ops/edit"
+	"aergo/ops/governance"
 	"aergo/ops/plumbing"
 	"aergo/repo/key"
 	"aergo/repo/object"
@@ -25,8 +26,12 @@ type transition struct {
 	from, to  *directorytree.Tree
 	producer  key.Public // the delegate whose turn it is
 	maxBlocks int        // new blocks on one branch
+	due       []governance.SystemCall
+	// isUnfinished is set if the producer is yet to add submissions and the system block.
+	isUnfinished bool
 
-	transactions uint64 // in the new blocks, counted by check
+	blocks       []*newBlock // of all branches and of the Directory, collected by check
+	transactions uint64      // in those blocks
 }
 
 // check returns an error that wraps directorytree.ErrInvalid if the change breaks a rule, or
@@ -177,16 +182,26 @@ func (t *transition) checkBlocks(ctx context.Context, head, after, id object.Has
 		case !id.IsZero() && b.Directory != t.from.Service:
 			return fmt.Errorf("%w: block %s refers to a Directory block that is not in effect", directorytree.ErrInvalid, at.Short())
 		}
-		body, err := t.ledger.Body(ctx, b)
-		if err != nil {
+		if err := t.addBlock(ctx, b); err != nil {
 			return err
-		}
-		for i := range body.Entries {
-			t.transactions += runset.Count(body.Entries[i].Runs)
 		}
 		at = b.Parent
 	}
 	return nil
+}
+
+// addBlock notes a new block.
+func (t *transition) addBlock(ctx context.Context, b branch.Block) error {
+	body, err := t.ledger.Body(ctx, b)
+	if err != nil {
+		return err
+	}
+	for i := range body.Entries {
+		t.transactions += runset.Count(body.Entries[i].Runs)
+	}
+	added := &newBlock{Block: b, body: body}
+	t.blocks = append(t.blocks, added)
+	return added.readBatches(ctx, t.ledger)
 }
 
 // checkRemoved checks that a branch is only deleted if another branch or a tag keeps its blocks.

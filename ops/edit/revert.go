@@ -172,7 +172,7 @@ func traceItems(ctx context.Context, l *branch.Ledger, head branch.Block, items 
 		var traced []branch.TxTrace
 		if inOrder != nil {
 			err = l.Trace(ctx, b, func(t branch.TxTrace) error {
-				if runset.Has(chosen[t.Batch.ID], t.Index) {
+				if runset.Has(chosen[t.Batch.ID], t.Index) && !t.Batch.IsSystem() {
 					traced = append(traced, t)
 				}
 				return nil

@@ -236,7 +236,7 @@ func (c *Charter) findModified(ctx context.Context, before, after state.Tree, no
 // checkEntry refuses the entry of a writer's batch if an applied transaction can have modified an input.
 func (c *Charter) checkEntry(ctx context.Context, l *branch.Ledger, entry object.Entry, modified []input) error {
 	batch, err := l.Batch(ctx, entry.Batch)
-	if err != nil || c.Directory.Administers(batch.Author.Key) {
+	if err != nil || batch.IsSystem() || c.Directory.Administers(batch.Author.Key) {
 		return err
 	}
 	for _, run := range entry.Runs {

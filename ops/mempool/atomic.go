@@ -64,7 +64,7 @@ func sealAlone(
 
 	// With a receipt that predicts nothing, Seal reports all verdicts.
 	a.Receipt = branch.PoolReceipt{PoolReceipt: &object.PoolReceipt{Branch: b.ID, Batch: a.Batch.ID}}
-	_, settled, err := Seal(ctx, r, c, s.Branch, []*branch.AcceptedBatch{a})
+	_, settled, err := Seal(ctx, c, s.Branch, []*branch.AcceptedBatch{a}, nil)
 	if err != nil {
 		return out, err
 	}

@@ -46,7 +46,7 @@ func SealSubmissions(ctx context.Context, r *plumbing.Repository, name ref.Name)
 		if err != nil || len(open) == 0 {
 			return err
 		}
-		out, settled, err = Seal(ctx, r, c, name, open)
+		out, settled, err = Seal(ctx, c, name, open, nil)
 		if err != nil {
 			return err
 		}
@@ -67,17 +67,55 @@ func SealSubmissions(ctx context.Context, r *plumbing.Repository, name ref.Name)
 	return out, err
 }
 
+// Frame adds a network's own batches to a block of submissions. Seal may run a block several times, and calls
+// both methods for each attempt.
+type Frame interface {
+	// Open returns the spans that run before the submissions.
+	Open(ctx context.Context, b *Draft) ([]branch.Span, error)
+	// Close returns the spans that run after the submissions, which x has run.
+	Close(ctx context.Context, b *Draft, x *branch.Executor) ([]branch.Span, error)
+}
+
+// Draft is a block of submissions that is being made.
+type Draft struct {
+	Ledger *branch.Ledger
+	Writer store.Writer
+	Parent branch.Block
+	Sealer branch.Signer
+	Spans  []branch.Span // of the submissions
+}
+
+// RetryError makes Seal run a block again, without the batches that it refuses.
+type RetryError struct {
+	Refusals map[object.Hash]error // by batch
+}
+
+func (e *RetryError) Error() string {
+	return fmt.Sprintf("%d batches cannot enter the block", len(e.Refusals))
+}
+
 // Seal adds a block of accepted batches to a change of the repository. It returns the outcome of each batch,
 // which holds once the change is made. The block ends before the batch with which calls would take too many
 // steps; one that takes too many by itself is refused. So is a writer's batch that changes the governor.
+// frame may be nil.
 func Seal(
-	ctx context.Context, r *plumbing.Repository, c *plumbing.Change, name ref.Name, open []*branch.AcceptedBatch,
+	ctx context.Context, c *plumbing.Change, name ref.Name, open []*branch.AcceptedBatch, frame Frame,
 ) (SealedSubmissions, []inbox.Outcome, error) {
 	var refused []inbox.Outcome
 	for count := len(open); ; { // the block takes open[:count]
-		out, settled, err := sealAllOf(ctx, r, c, name, open[:count])
+		out, settled, err := sealAllOf(ctx, c, name, open[:count], frame)
 		var many *branch.StepsError
+		var retry *RetryError
 		switch {
+		case errors.As(err, &retry):
+			open = slices.DeleteFunc(slices.Clone(open), func(a *branch.AcceptedBatch) bool {
+				why := retry.Refusals[a.Batch.ID]
+				if why != nil {
+					refused = append(refused, inbox.Outcome{Receipt: a.Receipt, Refusal: why.Error()})
+				}
+				return why != nil
+			})
+			count -= len(retry.Refusals)
 		case errors.Is(err, governance.ErrGovernorInput) && count > 1:
 			count /= 2 // until the batch that changes the governor is alone, or waits for a later block
 		case errors.Is(err, governance.ErrGovernorInput):
@@ -101,12 +139,12 @@ func Seal(
 	}
 }
 
-// sealAllOf is Seal that fails with a *branch.StepsError or governance.ErrGovernorInput if one block cannot
-// hold all the batches.
+// sealAllOf is Seal that fails with a *RetryError, a *branch.StepsError or governance.ErrGovernorInput if one
+// block cannot hold all the batches.
 func sealAllOf(
-	ctx context.Context, r *plumbing.Repository, c *plumbing.Change, name ref.Name, open []*branch.AcceptedBatch,
+	ctx context.Context, c *plumbing.Change, name ref.Name, open []*branch.AcceptedBatch, frame Frame,
 ) (SealedSubmissions, []inbox.Outcome, error) {
-	out := SealedSubmissions{Branch: name}
+	r, out := c.Repo, SealedSubmissions{Branch: name}
 	if err := r.RefreshConfig(); err != nil {
 		return out, nil, err
 	}
@@ -121,7 +159,7 @@ func sealAllOf(
 	at, now := tip{l, b, head}, blockTime(l, open, r.Now())
 	spans, settled, err := at.admit(ctx, w, open, now)
 	out.Refused = uint64(len(settled))
-	if err != nil || len(spans) == 0 {
+	if err != nil || len(spans) == 0 && frame == nil {
 		return out, settled, err
 	}
 	sealer, err := r.Sealer(ctx, l)
@@ -132,13 +170,13 @@ func sealAllOf(
 	if err != nil {
 		return out, nil, err
 	}
-	x, refused, err := executeAccepted(ctx, l, w, branch.After(head, now), spans, open)
-	if err != nil {
-		return out, nil, err
+	draft := &Draft{Ledger: l, Writer: w, Parent: head, Sealer: sealer, Spans: spans}
+	x, err := draft.execute(ctx, now, frame)
+	if errors.Is(err, execution.ErrUndeclared) {
+		err = findUndeclared(ctx, l, branch.After(head, now), spans, open)
 	}
-	out.Refused, settled = out.Refused+uint64(len(refused)), append(settled, refused...)
-	if x.Count() == 0 {
-		return out, settled, nil
+	if err != nil || x.Count() == 0 {
+		return out, settled, err
 	}
 	block, err := l.Seal(ctx, w, branch.Draft{Branch: b.ID, Orders: orders, Run: x}, sealer)
 	if err != nil {
@@ -193,7 +231,11 @@ func outcomesIn(block branch.Block, x *branch.Executor, open []*branch.AcceptedB
 	}
 	var out []inbox.Outcome
 	for _, e := range joinEntries(x.Entries()) {
-		s := inbox.Outcome{Receipt: receipts[e.Batch], Block: block.ID, Height: block.Height}
+		receipt, isSubmitted := receipts[e.Batch]
+		if !isSubmitted {
+			continue
+		}
+		s := inbox.Outcome{Receipt: receipt, Block: block.ID, Height: block.Height}
 		if !s.Receipt.Kept(e.Runs, e.Excluded) {
 			s.Runs, s.Excluded = e.Runs, e.Excluded
 		}
@@ -202,30 +244,31 @@ func outcomesIn(block branch.Block, x *branch.Executor, open []*branch.AcceptedB
 	return out
 }
 
-// executeAccepted executes the transactions of a new block. Batches that no block can hold are left out, and
-// returned as refused.
-func executeAccepted(
-	ctx context.Context, l *branch.Ledger, w store.Writer, next branch.NextBlock, spans []branch.Span, open []*branch.AcceptedBatch,
-) (*branch.Executor, []inbox.Outcome, error) {
-	x := l.NewExecutor(w, next)
-	err := x.Propose(ctx, spans)
-	if !errors.Is(err, execution.ErrUndeclared) {
-		return x, nil, err
+// execute executes the transactions of a new block, within its frame if it has one.
+func (b *Draft) execute(ctx context.Context, now uint64, frame Frame) (*branch.Executor, error) {
+	x := b.Ledger.NewExecutor(b.Writer, branch.After(b.Parent, now))
+	if frame == nil {
+		return x, x.Propose(ctx, b.Spans)
 	}
-	rest, refused, err := withoutUndeclared(ctx, l, next, spans, open)
+
+	opening, err := frame.Open(ctx, b)
+	if err == nil {
+		err = x.Propose(ctx, append(opening, b.Spans...))
+	}
 	if err != nil {
-		return nil, nil, err
+		return nil, err
 	}
-	x = l.NewExecutor(w, next)
-	return x, refused, x.Propose(ctx, rest)
+	closing, err := frame.Close(ctx, b, x)
+	if err != nil || len(closing) == 0 {
+		return x, err
+	}
+	return x, x.Propose(ctx, closing)
 }
 
-// withoutUndeclared finds batches with a transaction that reads or writes more than it declares. No block can
-// hold it, and it must not hold up other batches. withoutUndeclared returns the spans of the other batches.
-func withoutUndeclared(
-	ctx context.Context, l *branch.Ledger, next branch.NextBlock, spans []branch.Span, open []*branch.AcceptedBatch,
-) (rest []branch.Span, refused []inbox.Outcome, err error) {
-	fault := fmt.Errorf("no transaction does so by itself: %w", execution.ErrUndeclared)
+// findUndeclared returns a *RetryError for the batches with a transaction that reads or writes more than it
+// declares. No block can hold it, and it must not hold up other batches.
+func findUndeclared(ctx context.Context, l *branch.Ledger, next branch.NextBlock, spans []branch.Span, open []*branch.AcceptedBatch) error {
+	refusals := map[object.Hash]error{}
 	for _, a := range open {
 		var own []branch.Span
 		for _, s := range spans {
@@ -235,23 +278,22 @@ func withoutUndeclared(
 		}
 		scratch, err := store.NewScratch(ctx, l.Objects)
 		if err != nil {
-			return nil, nil, err
+			return err
 		}
 		if err := a.Put(scratch); err != nil {
-			return nil, nil, err
+			return err
 		}
 		err = l.NewExecutor(scratch, next).Propose(ctx, own)
-		switch {
-		case errors.Is(err, execution.ErrUndeclared):
-			fault = nil
-			refused = append(refused, inbox.Outcome{Receipt: a.Receipt, Refusal: err.Error()})
-		case err != nil:
-			return nil, nil, err
-		default:
-			rest = append(rest, own...)
+		if errors.Is(err, execution.ErrUndeclared) {
+			refusals[a.Batch.ID] = err
+		} else if err != nil {
+			return err
 		}
 	}
-	return rest, refused, fault
+	if len(refusals) == 0 {
+		return fmt.Errorf("no transaction does so by itself: %w", execution.ErrUndeclared)
+	}
+	return &RetryError{refusals}
 }
 
 // joinEntries joins the entries of each batch into one. A batch has several if parts of it came by different

@@ -156,6 +156,8 @@ type Rules struct {
 	KeepsEthereumFailures bool
 	// BankQueries answers all queries of CosmWasm's bank, not only those for one balance and for the supply.
 	BankQueries bool
+	// SystemCalls lets a network call the hooks of its governor in system batches, and so charge fees.
+	SystemCalls bool
 
 	// Links to other ledgers.
 
@@ -316,6 +318,7 @@ var table = [Latest + 1]Rules{
 
 		KeepsEthereumFailures: true,
 		BankQueries:           true,
+		SystemCalls:           true,
 		CompleteQuotes:        true,
 		ContinuousHeads:       true,
 		SignedRows:            true,

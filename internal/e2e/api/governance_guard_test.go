@@ -229,7 +229,7 @@ func TestSubmissionsCannotChangeAGovernor(t *testing.T) {
 	var sealed mempool.SealedSubmissions
 	must.Do(t, n.Inside().Update(t.Context(), "seal", func(c *plumbing.Change) (err error) {
 		c.Delegated = true
-		sealed, _, err = mempool.Seal(t.Context(), n.Inside(), c, "master", open)
+		sealed, _, err = mempool.Seal(t.Context(), c, "master", open, nil)
 		return err
 	}))
 	if sealed.Refused != 1 || sealed.Batches != 3 || len(n.charter().Denied) > 0 {

@@ -1,0 +1,38 @@
+package branch
+
+import (
+	"fmt"
+
+	"aergo/internal/hint"
+	"aergo/repo/object"
+	"aergo/repo/store"
+)
+
+// A system batch holds the calls that a network makes to its governor. This package only checks that such a
+// batch enters a branch of a network directly, or comes along with a merge. Which batches are due depends on
+// the delegates' chain, so package statemachine checks that, and keeps all others out of the network.
+
+// errSystemSubmitted refuses a system batch that somebody submits.
+var errSystemSubmitted = hint.With(fmt.Errorf("%w: only the network makes system calls", FaultSystem),
+	"nothing was submitted; call one of the contract's other functions with aergo call")
+
+// PutSystemBatch signs and writes a system batch with the closed chunks of p, for the block after parent.
+// data goes into its extension.
+func (l *Ledger) PutSystemBatch(w store.Writer, p *PendingBatch, parent Block, data []byte, producer Signer) (Batch, error) {
+	return PutBatch(w, &object.Batch{
+		Lineage: l.Directory.Lineage, Message: "System calls", TimeMillis: parent.TimeMillis, Mark: parent.Mark(),
+		Count: p.Count(), Chunks: p.Closed,
+		Extensions: []object.Extension{{ID: object.ExtensionSystem, Critical: true, Data: data}},
+	}, producer)
+}
+
+// checkSystemEntry checks that an entry may hold a system batch.
+func (p *preparedBlock) checkSystemEntry(e *object.Entry) error {
+	switch {
+	case e.Order > 0 && p.orders[e.Order-1].Kind != object.OrderMerge:
+		return fmt.Errorf("%w: no order to %s covers system calls", FaultSystem, p.orders[e.Order-1].Kind)
+	case e.Order == 0 && (p.Branch.IsZero() || p.cited.Network() == nil):
+		return fmt.Errorf("%w: only a branch of a network has system calls", FaultSystem)
+	}
+	return nil
+}

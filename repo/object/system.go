@@ -1,0 +1,22 @@
+package object
+
+// ExtensionSystem marks a system batch, by which a network calls the hooks of its governor. It is critical.
+const ExtensionSystem = 4
+
+// NetworkKey is the caller that the calls of a system batch name. Nobody can sign with it.
+var NetworkKey = [PublicSize]byte{'n', 'e', 't', 'w', 'o', 'r', 'k', ':'}
+
+// IsSystem reports whether b is a system batch.
+func (b *Batch) IsSystem() bool {
+	_, ok := FindExtension(b.Extensions, ExtensionSystem)
+	return ok
+}
+
+// Actor returns the key with whose rights the transactions of b run: NetworkKey for a system batch, and the
+// author's for any other.
+func (b *Batch) Actor() [PublicSize]byte {
+	if b.IsSystem() {
+		return NetworkKey
+	}
+	return b.Author.Key
+}
