@@ -3,9 +3,9 @@
 //
 //   - {{name}} is the name of the contract, and {{table}} the prefix of its tables' names, so that a
 //     repository can hold two contracts from one template.
-//   - {{payments}} is parts/payments.sql, the code to receive and pay out tokens that is shared by the
-//     contracts that hold tokens for others.
-//   - {{peers}} is parts/peers.sql, the code by which coins and items trust other ledgers.
+//   - {{PART}}, on a line of its own, is parts/PART.sql: code that several templates share. payments
+//     receives and pays out tokens, transfers keeps a token's balances, peers trusts other ledgers, and moves
+//     sends tokens there.
 //   - {{token}} is the template token, without its first comment.
 //
 // The package only returns sources; it neither compiles nor stores them.
@@ -14,18 +14,13 @@ package templates
 import (
 	"embed"
 	"io/fs"
+	"slices"
 	"strings"
 	"unicode"
 )
 
-//go:embed *.sql
+//go:embed *.sql parts/*.sql
 var files embed.FS
-
-//go:embed parts/payments.sql
-var payments string
-
-//go:embed parts/peers.sql
-var peers string
 
 // Starter is the template of a first contract.
 const Starter = "shop"
@@ -46,13 +41,35 @@ func Source(template, name string) (string, bool) {
 		return "", false
 	}
 
-	whole := strings.NewReplacer("{{payments}}\n", payments, "{{peers}}\n", peers).Replace(string(text))
-	if strings.Contains(whole, "{{token}}") {
-		token, _ := files.ReadFile("token.sql")
-		_, body, _ := strings.Cut(string(token), "\n\n")
-		whole = strings.Replace(whole, "{{token}}\n", body, 1)
+	if HasFixedName(template) {
+		name = template
 	}
-	return strings.NewReplacer("{{name}}", name, "{{table}}", identifier(name)).Replace(whole), true
+	return strings.NewReplacer("{{name}}", name, "{{table}}", identifier(name)).Replace(expandParts(string(text))), true
+}
+
+// HasFixedName reports whether a contract has to have its template's name, because other contracts call it or
+// trust it by that name.
+func HasFixedName(template string) bool {
+	return slices.Contains([]string{"governor", "stake", "treasury"}, template)
+}
+
+// expandParts replaces the lines that name a part, or the template token, with that code.
+func expandParts(text string) string {
+	var whole strings.Builder
+	for line := range strings.Lines(text) {
+		switch name := strings.Trim(line, "{}\n"); {
+		case line != "{{"+name+"}}\n":
+			whole.WriteString(line)
+		case name == "token":
+			token, _ := files.ReadFile("token.sql")
+			_, body, _ := strings.Cut(string(token), "\n\n")
+			whole.WriteString(expandParts(body))
+		default:
+			part, _ := files.ReadFile("parts/" + name + ".sql") // without it, the template fails its cases
+			whole.Write(part)
+		}
+	}
+	return whole.String()
 }
 
 // identifier returns a name as a program writes it without quotes.

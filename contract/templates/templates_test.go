@@ -37,6 +37,14 @@ func sourceOf(t *testing.T, template, name string) string {
 	return source
 }
 
+// nameFor returns name, unless the template needs its own.
+func nameFor(template, name string) string {
+	if templates.HasFixedName(template) {
+		return template
+	}
+	return name
+}
+
 func compile(t *testing.T, source string) lang.Program {
 	t.Helper()
 	language, _ := languages.Of(2).ForSource(source)
@@ -48,12 +56,12 @@ func compile(t *testing.T, source string) lang.Program {
 }
 
 // TestCases holds each template to its cases, which reach every line: under an odd name, and under another
-// one than it was written for.
+// one than it was written for, unless its name is fixed.
 func TestCases(t *testing.T) {
 	for _, template := range templates.Names() {
 		t.Run(template, func(t *testing.T) {
 			source := sourceOf(t, template, `3 é's-"x"`)
-			if result := hold(t, "it's renamed", source); len(result.Missed) > 0 {
+			if result := hold(t, nameFor(template, "it's renamed"), source); len(result.Missed) > 0 {
 				t.Errorf("no case reaches the lines %v", result.Missed)
 			}
 			if warnings := compile(t, source).(lang.Inspector).Inspect(); len(warnings) > 0 {
@@ -66,8 +74,9 @@ func TestCases(t *testing.T) {
 // TestTables lets a repository have two of a kind, whose rows nothing but their functions changes.
 func TestTables(t *testing.T) {
 	for _, template := range templates.Names() {
-		for _, table := range compile(t, sourceOf(t, template, "mine")).Describe().Tables {
-			if template != templates.Starter && (!table.Closed || !strings.HasPrefix(table.Name, "mine_")) {
+		name := nameFor(template, "mine")
+		for _, table := range compile(t, sourceOf(t, template, name)).Describe().Tables {
+			if template != templates.Starter && (!table.Closed || !strings.HasPrefix(table.Name, name+"_")) {
 				t.Errorf("%s: table %s is open, or is not named after its contract", template, table.Name)
 			}
 		}
@@ -77,8 +86,8 @@ func TestTables(t *testing.T) {
 var (
 	// goodCall is a line with a call of the contract itself: its mark and function, its arguments, its
 	// caller.
-	goodCall = regexp.MustCompile(`^(-- (?:case|then|given): (\w+)\()(.+)(\) by \w+)(?:  answers .*)?$`)
-	argument = regexp.MustCompile(`'[^']*'|\[[^]]*]|\w+(\(\))?`)
+	goodCall = regexp.MustCompile(`^(-- (?:case|then|given): (\w+)\()(.+)(\) by \w+:?)(?:  answers .*)?$`)
+	argument = regexp.MustCompile(`x?'[^']*'|\[(\[[^]]*]|[^]])*]|\w+(\(\))?`)
 	number   = regexp.MustCompile(`^\d+$`)
 )
 
@@ -88,11 +97,13 @@ func TestBadArguments(t *testing.T) {
 		"token: approve('ben', 0)", "items: approve(NULL, 'owl')", "council: prefer('ben', 0)", "coin: approve('ben', 0)",
 		"hub: charge('cash', 0)", "hub: appoint('kim', 0)",
 		"hub: agree(0, 60, TRUE, 7)", "hub: agree(20, 0, TRUE, 7)", "hub: agree(20, 60, TRUE, 0)",
+		"treasury: approve('ben', 0)", "stake: nominate(500, 0)",
+		"governor: reserve('ada', 0)", "governor: charge('ada', 500, [1000, 10, 100], 0)",
 	}
 	for _, call := range []string{
 		"trust('acme', 0, 0)", "trust('acme', 50, 0)", "split('market', 0, 5, 3)", "split('market', 2, 0, 3)", "split('market', 2, 5, 0)",
 	} {
-		takesBack = append(takesBack, "coin: "+call, "items: "+call)
+		takesBack = append(takesBack, "coin: "+call, "items: "+call, "treasury: "+call)
 	}
 	for _, template := range templates.Names() {
 		if template == templates.Starter {
@@ -114,7 +125,7 @@ func TestBadArguments(t *testing.T) {
 			if len(spoiled) < 3 {
 				t.Errorf("only %v are tried", spoiled)
 			}
-			hold(t, "mine", strings.Join(lines, "\n"))
+			hold(t, nameFor(template, "mine"), strings.Join(lines, "\n"))
 		})
 	}
 }

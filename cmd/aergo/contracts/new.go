@@ -28,7 +28,7 @@ func (a Commands) new() *cobra.Command {
 		},
 	}
 	c.Flags().StringVar(&template, "template", templates.Starter,
-		"start from `TEMPLATE`: token, items, registry, escrow, signers, auction, orderbook, oracle, locks, election, council, coin, hub, bridges or index")
+		"start from `TEMPLATE`: "+strings.Join(templates.Names(), ", "))
 	_ = c.RegisterFlagCompletionFunc("template", func(*cobra.Command, []string, string) ([]string, cobra.ShellCompDirective) {
 		return templates.Names(), cobra.ShellCompDirectiveNoFileComp
 	})
@@ -39,6 +39,10 @@ func (a Commands) writeContract(name, template string) error {
 	source, ok := templates.Source(template, filepath.Base(name))
 	if !ok {
 		return cli.Usagef("write --template and one of "+strings.Join(templates.Names(), ", "), "there is no template %q", template)
+	}
+	if templates.HasFixedName(template) && filepath.Base(name) != template {
+		return cli.Usagef("aergo contract new "+template+" --template "+template,
+			"a contract from the template %s must be named %[1]s, because other contracts know it by that name", template)
 	}
 	path, err := a.Path(name + ".sql")
 	if err != nil {

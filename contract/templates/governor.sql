@@ -1,0 +1,114 @@
+-- governor: the hooks by which a network elects its delegates by stake, charges fees and pays rewards.
+-- It has to be set as governor, after treasury and stake, which have the policy. It counts once the delegates have voted for
+-- it: aergo network change --governor governor
+--
+-- Nodes ask delegates, seats, price, funds and priority. Only the network calls the other functions, as network:.
+
+-- The network's number of the last term that has ended.
+CREATE TABLE governor_about (id INTEGER PRIMARY KEY CHECK (id = 1), ended INTEGER) CLOSED;
+
+-- given: contract treasury from treasury
+-- given: contract stake from stake
+-- given: treasury.setup() by ada
+-- given: stake.setup() by ada
+-- given: setup() by ada
+-- given: treasury.mint('ada', 5000) by ada
+-- given: stake.seat('ben', 2000) by ada
+-- given: stake.seat('cy', 1000) by ada
+CREATE UPGRADE FUNCTION setup() AS
+  INSERT INTO governor_about (id) VALUES (1);
+END;
+
+-- The candidates, best first, with the backups. An empty list leaves the Directory's votes in force.
+-- case: delegates()  answers ["ben","cy"]
+CREATE FUNCTION delegates() RETURNS LIST AS
+  LET ranked = CALL stake.delegates();
+  RETURN ranked;
+END;
+
+-- How many of them sit.
+-- case: seats()  answers 7
+CREATE FUNCTION seats() RETURNS INTEGER AS
+  LET seated = CALL stake.seats();
+  RETURN seated;
+END;
+
+-- The fee for so many steps, bytes stored and bytes sent.
+-- case: price(1000, 10, 100)  answers 130
+CREATE FUNCTION price(steps INTEGER, stored INTEGER, sent INTEGER) RETURNS INTEGER AS
+  LET fee = CALL treasury.price(steps, stored, sent);
+  RETURN fee;
+END;
+
+-- The most that an author can reserve now.
+-- case: funds('ada')  answers 2000
+CREATE FUNCTION funds(author TEXT) RETURNS INTEGER AS
+  LET most = CALL treasury.funds(author);
+  RETURN most;
+END;
+
+-- Authors who have tokens come before those who have only an allowance, whose offers cost them nothing. Among equals, nodes take
+-- the higher offer first.
+-- case: priority('ada')  answers 1
+-- case: priority('eve')  answers 0
+CREATE FUNCTION priority(author TEXT) RETURNS INTEGER AS
+  LET tokens = CALL treasury.tokensFor(author);
+  RETURN sign(tokens);
+END;
+
+-- Holds the most that an author may have to pay for a block.
+-- case: reserve('ada', 500) by network:
+-- then: funds('ada')  answers 1500
+-- case: reserve('ada', 500) by ben  refuses only the network
+CREATE FUNCTION reserve(author TEXT, amount INTEGER) AS
+  REQUIRE caller() = 'network:' ELSE 'only the network calls this';
+  CALL treasury.reserve(author, amount);
+END;
+
+-- Takes an author's fee, and returns the rest of the reserved amount.
+-- case: reserve('ada', 500) by network:
+-- then: charge('ada', 500, [1000, 10, 100], 501) by network:  refuses a fee is at most the reserved amount
+-- then: charge('ada', 500, [1000, 10, 100], 130) by ben  refuses only the network
+-- then: charge('ada', 500, [1000, 10, 100], 130) by network:
+-- then: funds('ada')  answers 1870
+CREATE FUNCTION charge(author TEXT, reserved INTEGER, usage LIST, fee INTEGER) AS
+  REQUIRE caller() = 'network:' ELSE 'only the network calls this';
+  REQUIRE fee <= reserved AND length(usage) >= 3 ELSE 'a fee is at most the reserved amount, and a usage has three numbers';
+  CALL treasury.charge(author, fee);
+END;
+
+-- Takes the seat and the vote of a delegate who has signed twice, and extends the locks.
+-- case: convict('ben') by network:
+-- then: delegates()  answers ["cy"]
+-- case: convict('ben') by cy  refuses only the network
+CREATE FUNCTION convict(name TEXT) AS
+  REQUIRE caller() = 'network:' ELSE 'only the network calls this';
+  CALL treasury.convict(name);
+  CALL stake.convict(name);
+END;
+
+-- Pays the rewards of a term, and ranks the candidates anew. The report has [name, blocks made, slots missed, convicted, batches
+-- originated] for each delegate. With the setting reputation, that contract gets the report too; a failure there stops nothing.
+-- given: treasury_settings {"name":"reputation","value":true}
+-- case: end_term(7, [['ben', 3, 0, FALSE, 1], ['cy', 1, 0, FALSE, 0]], x'00') by network:
+-- then: treasury.balanceOf('cy')  answers 200
+-- then: stake.withdraw('cy') by cy  answers 1800
+-- then: treasury.check_supply()  answers true
+-- then: end_term(7, [], x'00') by network:  refuses term 7 has ended already
+-- case: end_term(7, [], x'00') by ada  refuses only the network
+CREATE FUNCTION end_term(term INTEGER, report LIST, seed BYTES) AS
+  REQUIRE caller() = 'network:' ELSE 'only the network calls this';
+  REQUIRE term > 0 AND report IS NOT NULL AND seed IS NOT NULL ELSE 'a term has a number, a report and a seed';
+  REQUIRE term > coalesce((SELECT ended FROM governor_about WHERE id = 1), 0) ELSE 'term ' || term || ' has ended already';
+  UPDATE governor_about SET ended = term WHERE id = 1;
+
+  LET income = CALL treasury.end_term(report);
+  LET backing = CALL stake.end_term(term, report, seed, income);
+
+  LET recorder = 'reputation';
+  IF (SELECT value FROM treasury_settings WHERE name = recorder) THEN
+    TRY
+      CALL recorder.record(term, report, backing);
+    CATCH (why) EMIT Skipped(recorder, why); END TRY;
+  END IF;
+END;
