@@ -50,7 +50,7 @@ func Source(template, name string) (string, bool) {
 // HasFixedName reports whether a contract has to have its template's name, because other contracts call it or
 // trust it by that name.
 func HasFixedName(template string) bool {
-	return slices.Contains([]string{"governor", "stake", "treasury"}, template)
+	return slices.Contains([]string{"governor", "puzzles", "reputation", "stake", "treasury"}, template)
 }
 
 // expandParts replaces the lines that name a part, or the template token, with that code.

@@ -99,6 +99,7 @@ func TestBadArguments(t *testing.T) {
 		"hub: agree(0, 60, TRUE, 7)", "hub: agree(20, 0, TRUE, 7)", "hub: agree(20, 60, TRUE, 0)",
 		"treasury: approve('ben', 0)", "stake: nominate(500, 0)",
 		"governor: reserve('ada', 0)", "governor: charge('ada', 500, [1000, 10, 100], 0)",
+		"puzzles: configure('hash', 3, 0, 300)", "reputation: rate('ben', 0)",
 	}
 	for _, call := range []string{
 		"trust('acme', 0, 0)", "trust('acme', 50, 0)", "split('market', 0, 5, 3)", "split('market', 2, 0, 3)", "split('market', 2, 5, 0)",
@@ -122,7 +123,7 @@ func TestBadArguments(t *testing.T) {
 				}
 				lines = append(lines, line)
 			}
-			if len(spoiled) < 3 {
+			if len(spoiled) < 3 && !slices.Equal(spoiled, []string{"rate"}) { // reputation has no other such function
 				t.Errorf("only %v are tried", spoiled)
 			}
 			hold(t, nameFor(template, "mine"), strings.Join(lines, "\n"))

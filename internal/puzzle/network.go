@@ -1,0 +1,97 @@
+package puzzle
+
+import (
+	"crypto/sha256"
+	"math/rand/v2"
+	"slices"
+)
+
+// The shape of a network puzzle. Each hidden unit has a weight for each input, and one towards the output.
+const (
+	inputs    = 4
+	units     = 4
+	samples   = 24
+	maxWeight = 64  // in sixteenths
+	scale     = 256 // of the output, which is a product of two weights
+)
+
+// trainingSteps is the effort for one attempt. Attempts differ in how well any network can fit them, so going
+// on to the next is better than training for long.
+const trainingSteps = 30_000
+
+// sample is the inputs of the network, followed by the target.
+type sample [inputs + 1]int64
+
+// unit is the weights of a hidden unit: those of the inputs, followed by that towards the output.
+type unit [inputs + 1]int64
+
+// output returns the unit's part of the network's output.
+func (u *unit) output(s *sample) int64 {
+	return u[inputs] * max(0, u[0]*s[0]+u[1]*s[1]+u[2]*s[2]+u[3]*s[3])
+}
+
+func (p Puzzle) searchNetworks(from, to int64) *Solution {
+	for attempt := from; attempt < to; attempt++ {
+		text := p.appendText(nil, attempt)
+		if weights := train(deriveSamples(text), p.Difficulty, rand.New(rand.NewChaCha8(sha256.Sum256(text)))); weights != nil {
+			return &Solution{Attempt: attempt, Weights: weights}
+		}
+	}
+	return nil
+}
+
+// deriveSamples reads the samples of an attempt from the hexadecimal digits of two hashes.
+func deriveSamples(text []byte) *[samples]sample {
+	var digits []int64
+	for _, suffix := range []string{":a", ":b"} {
+		for _, b := range sha256.Sum256(slices.Concat(text, []byte(suffix))) {
+			digits = append(digits, int64(b>>4)-8, int64(b&15)-8)
+		}
+	}
+
+	var all [samples]sample
+	for i := range all {
+		all[i] = sample(digits[i*len(sample{}):])
+	}
+	return &all
+}
+
+// train returns weights within a distance of the targets, or nil. It searches by threshold accepting: a
+// random change of one weight is kept unless it adds more to the distance than a threshold, which falls to
+// zero. Early on that lets the search leave local minima.
+func train(all *[samples]sample, allowed int64, rng *rand.Rand) []int64 {
+	var network [units]unit
+	var misses, changed [samples]int64 // output minus target
+	distance := int64(0)
+	for i := range all {
+		misses[i] = -scale * all[i][inputs]
+		distance += abs(misses[i])
+	}
+
+	for left := int64(trainingSteps); left > 0 && distance > allowed; left-- {
+		old := &network[rng.IntN(units)]
+		next := *old
+		weight := &next[rng.IntN(len(next))]
+		*weight = min(max(*weight+rng.Int64N(9)-4, -maxWeight), maxWeight)
+
+		sum := int64(0)
+		for i := range all {
+			changed[i] = misses[i] + next.output(&all[i]) - old.output(&all[i])
+			sum += abs(changed[i])
+		}
+		if sum-distance <= 2*scale*left/trainingSteps {
+			*old, misses, distance = next, changed, sum
+		}
+	}
+
+	if distance > allowed {
+		return nil
+	}
+	var weights []int64
+	for _, u := range network {
+		weights = append(weights, u[:]...)
+	}
+	return weights
+}
+
+func abs(n int64) int64 { return max(n, -n) }
