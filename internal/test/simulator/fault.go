@@ -30,6 +30,8 @@ func (c *cluster) honest(host int) bool {
 
 func (c *cluster) valid(b *consensus.Block) bool { return !c.falsehoods[b.Content] }
 
+func (c *cluster) validate(_ *world, _ int, b *consensus.Block) bool { return c.valid(b) }
+
 func (c *cluster) start(host int, records []consensus.Record) (consensus.Engine, error) {
 	d := c.of(host)
 	return dpos.New(dpos.Config{

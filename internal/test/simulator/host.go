@@ -107,7 +107,7 @@ func (h *host) do(out consensus.Output) {
 		}
 	case consensus.Execute:
 		w.blocks[out.Block.ID] = out.Block
-		answer := consensus.ExecuteResult{ID: out.Block.ID, Valid: w.valid(out.Block)}
+		answer := consensus.ExecuteResult{ID: out.Block.ID, Valid: w.validate(w, h.index, out.Block)}
 		w.schedule(1+w.rng.Uint64N(w.slotMillis/20), h.index, h.life, answer)
 	case consensus.HeadEvent:
 		w.noteHash('h', h.index, out.ID)

@@ -240,8 +240,8 @@ func (r *instantRules) final(w *world, host int, b *consensus.Block) {
 	due := b.Delegates == r.protocol.Genesis().Delegates && b.NextDelegates == b.Delegates
 	if parent := w.blocks[b.Parent]; parent != nil {
 		next := parent.NextDelegates
-		if len(parent.Body) > 0 {
-			next = object.Sum(parent.Body)
+		if len(parent.EngineBody()) > 0 {
+			next = object.Sum(parent.EngineBody())
 		}
 		due = b.Delegates == parent.NextDelegates && b.NextDelegates == next
 	}
@@ -253,11 +253,11 @@ func (r *instantRules) final(w *world, host int, b *consensus.Block) {
 	}
 
 	var elected []key.Public
-	body := object.NewReader(b.Body)
+	body := object.NewReader(b.EngineBody())
 	for range body.Array(consensus.MaxDelegates) {
 		elected = append(elected, consensus.ReadKey(body))
 	}
-	r.sets[object.Sum(b.Body)] = elected
+	r.sets[object.Sum(b.EngineBody())] = elected
 }
 
 // note returns a statement as a host signs it.

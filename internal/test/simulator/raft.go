@@ -17,12 +17,12 @@ const (
 	letterHeartbeat = 8
 )
 
-// term is a term of Raft, which begins anew in each era.
-type term struct{ era, number uint64 }
+// raftTerm is a term of Raft, which begins anew in each era.
+type raftTerm struct{ era, number uint64 }
 
 // ballot is a host's vote in a term.
 type ballot struct {
-	term
+	raftTerm
 	host int
 }
 
@@ -30,7 +30,7 @@ type ballot struct {
 type raftRules struct {
 	*cluster
 	protocol *raft.Protocol
-	leaders  map[term]int      // host
+	leaders  map[raftTerm]int  // host
 	votes    map[ballot]uint64 // number of the delegate; 0 for the host's own
 	checked  uint64            // highest final block that final has looked at
 	sets     [2][]key.Public   // of the two heights after it
@@ -51,7 +51,7 @@ func newRaftRules(c *cluster) (*raftRules, error) {
 
 	p.Verifier = verifier{}
 	first := e.Elect(g.Params.Seats)
-	return &raftRules{cluster: c, protocol: p, leaders: map[term]int{}, votes: map[ballot]uint64{}, sets: [2][]key.Public{first, first}}, nil
+	return &raftRules{cluster: c, protocol: p, leaders: map[raftTerm]int{}, votes: map[ballot]uint64{}, sets: [2][]key.Public{first, first}}, nil
 }
 
 func (r *raftRules) start(host int, records []consensus.Record) (consensus.Engine, error) {
@@ -79,7 +79,7 @@ func (r *raftRules) filter(w *world, host int, s consensus.Send) []consensus.Sen
 	in.Skip(2)
 	_, refuses := in.Uint(), in.Uint()
 
-	switch t := (term{era, number}); {
+	switch t := (raftTerm{era, number}); {
 	case in.Err() != nil:
 		w.wrong("host %d: sends a letter that cannot be read: %v", host, in.Err())
 	case kind == letterAppend || kind == letterHeartbeat:

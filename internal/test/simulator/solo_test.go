@@ -32,6 +32,7 @@ func (p soloRules) filter(_ *world, _ int, s consensus.Send) []consensus.Send {
 	return []consensus.Send{s}
 }
 func (p soloRules) valid(*consensus.Block) bool                             { return true }
+func (p soloRules) validate(*world, int, *consensus.Block) bool             { return true }
 func (p soloRules) honest(int) bool                                         { return true }
 func (p soloRules) found(*world, int, consensus.Output)                     {}
 func (p soloRules) condense(*world, int) []consensus.Record                 { return nil }

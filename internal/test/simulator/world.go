@@ -22,6 +22,8 @@ type protocol interface {
 	filter(w *world, host int, s consensus.Send) []consensus.Send
 	// valid says whether a block's content is right.
 	valid(b *consensus.Block) bool
+	// validate is a host's own verdict on a block that its engine asks about.
+	validate(w *world, host int, b *consensus.Block) bool
 	// honest says whether a host does as it should.
 	honest(host int) bool
 	// found hears of outputs that the world itself does not look at, and of new heads.

@@ -1,0 +1,232 @@
+package simulator
+
+import (
+	"bytes"
+	"fmt"
+	"slices"
+
+	"aergo/consensus"
+	"aergo/consensus/term"
+	"aergo/repo/key"
+	"aergo/repo/object"
+)
+
+// governed is the protocol of a cluster whose delegates a contract elects. It drives package term as a node
+// does, on top of the protocol of an engine, which still decides when blocks are made and how delegates lie.
+//
+// Every host checks every block with its own engine, but contracts run only once for each block, because they
+// are most of the cost. That contracts are deterministic is for other tests to show.
+type governed struct {
+	protocol
+	cluster  *cluster
+	economy  *economy
+	chain    consensus.Protocol
+	schedule term.Schedule
+	electors consensus.Electorate
+
+	states  map[object.Hash]*governedState // after each valid block
+	refused map[object.Hash]bool
+	batches map[object.Hash][]batch // by the content of a block
+	sincere map[object.Hash]bool    // blocks that were made by the rules
+	pools   map[[2]int]*term.Pool   // by host and life, since a crash empties a pool
+}
+
+// governedState is the state after a block.
+type governedState struct {
+	roll     *term.Roll
+	election *term.Election
+	books    *books
+}
+
+func (g *governed) pool(h *host) *term.Pool {
+	at := [2]int{h.index, h.life}
+	if g.pools[at] == nil {
+		g.pools[at] = term.NewPool(g.chain, verifier{})
+	}
+	return g.pools[at]
+}
+
+// head returns the state after the head of a running host.
+func (g *governed) head(h *host) *governedState { return g.states[h.engine.Status().Head] }
+
+func (g *governed) hasWork(h *host) bool {
+	s := g.head(h)
+	return g.pool(h).HasWork(s.roll, s.election, h.clock())
+}
+
+// announce sends a host's presence to all hosts, now and at each interval from now on.
+func (g *governed) announce(h *host) {
+	w := h.w
+	w.schedule(term.PresenceSlots*slotMillis, h.index, 0, g.announce)
+	if h.engine == nil || g.cluster.of(h.index).fault == silent {
+		return
+	}
+
+	presence := term.SignPresence(g.cluster.of(h.index).signer, g.cluster.genesis.Lineage, h.clock())
+	receive := func(to *host) {
+		if to.engine != nil {
+			g.pool(to).AddPresence(presence, g.head(to).election, to.clock())
+		}
+	}
+	receive(h)
+	for _, to := range w.hosts {
+		if to != h && h.linked(to.index) && to.linked(h.index) {
+			for _, delay := range w.delays(h.index, to.index) {
+				w.schedule(delay, to.index, 0, receive)
+			}
+		}
+	}
+}
+
+func (g *governed) found(w *world, host int, out consensus.Output) {
+	if conviction, ok := out.(consensus.ConvictionEvent); ok {
+		g.pool(w.hosts[host]).AddEvidence(conviction.Evidence)
+	}
+	g.protocol.found(w, host, out)
+}
+
+func (g *governed) valid(b *consensus.Block) bool { return !g.refused[b.ID] && g.protocol.valid(b) }
+
+// count returns the state of a block's parent, with the block's header counted. It returns false if the host
+// can no longer build on that parent.
+func (g *governed) count(h *host, header *consensus.Header) (governedState, bool) {
+	turn, ok := h.engine.Turn(header)
+	if !ok {
+		return governedState{}, false
+	}
+
+	s := *g.states[header.Parent]
+	if s.roll == nil {
+		s.roll = term.Begin(g.schedule, header, nil)
+	}
+	s.roll = s.roll.Count(header, turn)
+	return s, true
+}
+
+// build adds batches, the governor's calls and a rider to the block that the engine's protocol makes.
+func (g *governed) build(w *world, host int, p consensus.Produce) *consensus.BuildResult {
+	h := w.hosts[host]
+	hasWork := g.hasWork(h)
+	p.Rests = p.Rests && !hasWork
+	built := g.protocol.build(w, host, p)
+	if built == nil || built.Raw == nil {
+		return built
+	}
+
+	header, _ := consensus.DecodeHeader(built.Raw) // build has just encoded it
+	s, ok := g.count(h, header)
+	if !ok {
+		w.wrong("host %d: is asked for a block on %s, whose turn it cannot describe", host, header.Parent.Short())
+		return nil
+	}
+	if hasWork && header.Content.IsZero() {
+		header.Content = object.Sum(fmt.Appendf(nil, "chore %d of host %d", w.sequence, host))
+	}
+
+	body, isSincere := p.Body, true
+	if !header.Content.IsZero() {
+		g.batches[header.Content] = g.economy.drawBatches(w, s.books)
+		outcome := g.runContracts(w, &s, header)
+		var rider []byte
+		s.roll, rider = g.pool(h).Propose(s.roll, header, outcome)
+
+		seated := s.roll.Seated
+		if g.cluster.of(host).fault == lying && w.rng.IntN(2) == 0 {
+			seated, isSincere = []key.Public{header.Producer}, false
+		}
+		body = consensus.JoinBody(rider, h.engine.Body(header.Parent, p.Body, consensus.Change{After: g.electors, Seated: seated}))
+	}
+
+	header.Operations = consensus.HashBody(body)
+	raw := header.Encode()
+	g.states[object.Sum(raw)], g.sincere[object.Sum(raw)] = &s, isSincere
+	return &consensus.BuildResult{Raw: raw, Body: body}
+}
+
+// runContracts executes a block with content, and leaves the resulting books and election in s.
+func (g *governed) runContracts(w *world, s *governedState, h *consensus.Header) term.Outcome {
+	batches := g.batches[h.Content]
+	s.books = g.economy.execute(w, s.books, h.TimeMillis, s.roll.Due(), batches)
+	if s.roll.Due().EndTerm != nil || !s.roll.Elected {
+		s.election = g.economy.askGovernor(s.books)
+	}
+	return g.outcome(s, h)
+}
+
+func (g *governed) outcome(s *governedState, h *consensus.Header) term.Outcome {
+	originated := map[key.Public]uint64{h.Producer: uint64(len(g.batches[h.Content]))}
+	return term.Outcome{Election: s.election, Called: true, Originated: originated}
+}
+
+// validate recomputes the roll after a block with a host's own engine, and holds all hosts to one result.
+func (g *governed) validate(w *world, host int, b *consensus.Block) bool {
+	h := w.hosts[host]
+	s, ok := g.count(h, &b.Header)
+	if !ok || !g.protocol.valid(b) {
+		return false
+	}
+
+	known := g.states[b.ID]
+	if !g.apply(w, h, b, &s, known) {
+		if g.sincere[b.ID] {
+			w.wrong("host %d: refuses %s at height %d, which was made by the rules", host, b.ID.Short(), b.Height)
+		}
+		g.refused[b.ID] = true
+		return false
+	}
+
+	switch {
+	case g.refused[b.ID]:
+		w.wrong("host %d: accepts %s at height %d, which another host has refused", host, b.ID.Short(), b.Height)
+	case known == nil:
+		g.states[b.ID] = &s
+	case !bytes.Equal(known.roll.Encode(), s.roll.Encode()):
+		w.wrong("host %d: the roll after %s is %+v, and at another host %+v", host, b.ID.Short(), s.roll, known.roll)
+	}
+	return true
+}
+
+// apply takes s past the content and the rider of a block, and reports whether the block's body agrees.
+func (g *governed) apply(w *world, h *host, b *consensus.Block, s, known *governedState) bool {
+	rider, operations := consensus.SplitBody(b.Body)
+	if b.Content.IsZero() {
+		return len(rider) == 0 && bytes.Equal(operations, h.engine.Body(b.Parent, operations, consensus.Change{}))
+	}
+
+	claims, err := term.ReadRider(rider, &b.Header, g.chain, verifier{})
+	if err != nil {
+		return false
+	}
+	if known == nil {
+		g.runContracts(w, s, &b.Header)
+	} else {
+		s.books, s.election = known.books, known.election
+	}
+	s.roll = s.roll.Apply(g.outcome(s, &b.Header), claims)
+	return bytes.Equal(operations, h.engine.Body(b.Parent, operations, consensus.Change{After: g.electors, Seated: s.roll.Seated}))
+}
+
+// final returns the state after the highest final block.
+func (g *governed) final(w *world) *governedState {
+	if w.top == 0 {
+		return g.states[w.genesis]
+	}
+	return g.states[w.finals[w.top]]
+}
+
+// isSettled reports whether the final state has seated the delegates that it should: no convicted one, and
+// every sound candidate that ranks high enough.
+func (g *governed) isSettled(w *world) bool {
+	s := g.final(w)
+	if len(s.roll.Untold) > 0 || slices.ContainsFunc(s.roll.Seated, s.roll.IsConvicted) {
+		return false
+	}
+
+	ranked, seats := s.roll.Standing(s.election)
+	for _, d := range g.cluster.delegates {
+		if d.fault == sound && slices.Contains(ranked[:min(seats, len(ranked))], d.signer.public) && !slices.Contains(s.roll.Seated, d.signer.public) {
+			return false
+		}
+	}
+	return true
+}

@@ -1,0 +1,38 @@
+package simulator_test
+
+import (
+	"maps"
+	"slices"
+	"testing"
+
+	"aergo/internal/test/random"
+	"aergo/internal/test/simulator"
+	"aergo/internal/test/tier"
+)
+
+var economies = tier.Flag("economies", 10, "clusters that TestEconomies runs")
+
+// TestEconomies runs networks with stakes, fees and rewards through crashes, partitions, double signing and
+// broken governors. Even seeds have dpos, and odd ones instant.
+func TestEconomies(t *testing.T) {
+	first, total, failed := random.Seed(t), simulator.Tally{}, 0
+	for i := 0; i < economies.For(t) && failed < maxFailures; i++ {
+		seed := first + uint64(i)
+		engine := [...]string{"dpos", "instant"}[seed%2]
+		r, tally := simulator.RunGoverned(seed, engine)
+		if len(r.Violations) > 0 {
+			failed++
+			t.Errorf("%s: %s", engine, r)
+		}
+
+		total["seeds"]++
+		total["crashes"] += r.Restarts
+		total["final blocks"] += int(r.Final)
+		for name, n := range tally {
+			total[name] += n
+		}
+	}
+	for _, name := range slices.Sorted(maps.Keys(total)) {
+		t.Logf("%8d %s", total[name], name)
+	}
+}
