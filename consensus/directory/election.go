@@ -9,6 +9,7 @@ import (
 	"slices"
 
 	"aergo/consensus"
+	"aergo/repo/key"
 	"aergo/repo/object"
 	rowkey "aergo/repo/state/key"
 )
@@ -98,6 +99,18 @@ func (v *View) Ranking() []*Identity {
 		return cmp.Or(cmp.Compare(weight[b.Name], weight[a.Name]), bytes.Compare(a.Key[:], b.Key[:]))
 	})
 	return all
+}
+
+// Electable returns the keys of the candidates that could make a block at a time and have not resigned, by
+// name. They need no votes.
+func (d *Directory) Electable(atMillis uint64) map[string]key.Public {
+	keys := map[string]key.Public{}
+	for name, c := range d.candidates {
+		if k := d.keyOf(name); !c.Resigned && d.Produces(k, atMillis) {
+			keys[name] = k
+		}
+	}
+	return keys
 }
 
 // Voters returns the sorted names of those who vote on a new amendment: the first of the ranking, one for

@@ -2,6 +2,7 @@ package dpos
 
 import (
 	"maps"
+	"slices"
 
 	"aergo/consensus"
 	"aergo/repo/key"
@@ -92,7 +93,11 @@ func (e *Engine) collectAttestation(a consensus.Attestation) {
 	if known, ok := e.certifier.attestations[a.Height][a.Signer]; ok && known.ID == a.ID {
 		return
 	}
-	if e.head.state.sitting.index(a.Signer) < 0 && e.head.state.votes.next.index(a.Signer) < 0 {
+	// The signers of a handover may have left their seats by now.
+	isAwaited := slices.ContainsFunc(e.certifier.pending, func(p *pendingCertificate) bool {
+		return p.height == a.Height && p.voters.index(a.Signer) >= 0
+	})
+	if !isAwaited && e.head.state.sitting.index(a.Signer) < 0 && e.head.state.votes.next.index(a.Signer) < 0 {
 		return
 	}
 	if a.Verify(e.Genesis.Lineage, e.Genesis.Branch, e.Verifier) != nil {

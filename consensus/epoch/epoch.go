@@ -34,6 +34,9 @@ type Terms struct {
 	Directory object.Hash  // block of the Directory that has enacted its parameters
 	Convicted []key.Public // by the engines so far; they are never elected again
 	Denied    []key.Public // by the governing contract; they are not among the first delegates
+	// Seated are the first delegates if package term has elected them. The Directory's votes, Convicted and
+	// Denied then have no say.
+	Seated []key.Public
 }
 
 // NewOpening returns the opening after the last block of an epoch. content is the hash of its content, and d
@@ -72,7 +75,8 @@ func (o *OpeningBlock) Protocol(d *directory.Directory) (consensus.Protocol, err
 		return nil, fmt.Errorf("opening at height %d: %w: its Directory block changes no settings", o.Height, consensus.ErrInvalid)
 	}
 	g := consensus.Genesis{Lineage: o.Lineage, Branch: o.Branch, ID: o.ID, Height: o.Height, TimeMillis: o.TimeMillis}
-	return NewProtocol(*n, g, ExcludeCandidates(ExcludeCandidates(d.Electorate(), o.Denied), o.Convicted), d.Owner.Key)
+	electorate := ExcludeCandidates(ExcludeCandidates(d.Electorate(), o.Denied), o.Convicted)
+	return NewProtocol(*n, g, electorate.Only(o.Seated), d.Owner.Key)
 }
 
 // ExcludeCandidates returns an electorate in which some candidates have resigned, unless nobody could be
@@ -93,9 +97,17 @@ func ExcludeCandidates(e consensus.Electorate, barred []key.Public) consensus.El
 }
 
 func (t *Terms) encode() []byte {
-	b := object.AppendUint(object.AppendArray(nil, 4), consensus.Version)
+	lists := [][]key.Public{t.Convicted, t.Denied}
+	if len(t.Seated) > 0 {
+		lists = append(lists, t.Seated)
+	}
+
+	b := object.AppendUint(object.AppendArray(nil, 2+len(lists)), consensus.Version)
 	b = object.AppendHash(b, t.Directory)
-	return consensus.AppendKeys(consensus.AppendKeys(b, t.Convicted), t.Denied)
+	for _, keys := range lists {
+		b = consensus.AppendKeys(b, keys)
+	}
+	return b
 }
 
 // DecodeOpening decodes what OpeningBlock.Encode has written. The error wraps object.ErrMalformed.
@@ -106,10 +118,13 @@ func DecodeOpening(data []byte) (*OpeningBlock, error) {
 	}
 
 	r := object.NewReader(b.Body)
-	r.ArrayOf(4)
+	items := r.Array(5)
 	consensus.ReadVersion(r)
 	t := Terms{Directory: r.Hash(), Convicted: consensus.ReadKeys(r, maxBarred), Denied: consensus.ReadKeys(r, maxBarred)}
-	if !b.Producer.IsZero() || b.Height < 2 {
+	if items == 5 {
+		t.Seated = consensus.ReadKeys(r, consensus.MaxDelegates)
+	}
+	if items < 4 || items == 5 && len(t.Seated) == 0 || !b.Producer.IsZero() || b.Height < 2 {
 		r.Fail("block %s does not start an epoch", b.ID.Short())
 	}
 	if err := r.End(); err != nil {

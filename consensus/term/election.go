@@ -37,7 +37,8 @@ func (e *Election) Rank(names []string) []string {
 	return ranking
 }
 
-func (e *Election) isCandidate(k key.Public) bool {
+// IsCandidate reports whether a key is that of a candidate.
+func (e *Election) IsCandidate(k key.Public) bool {
 	for _, candidate := range e.Candidates {
 		if candidate == k {
 			return true
@@ -115,7 +116,7 @@ func (r *Roll) keepDelegates(e *Election, chosen []key.Public, size int, present
 			if len(chosen) >= size {
 				return chosen
 			}
-			if slices.Contains(present, k) == isPresent && !slices.Contains(chosen, k) && !r.IsConvicted(k) && e.isCandidate(k) {
+			if slices.Contains(present, k) == isPresent && !slices.Contains(chosen, k) && !r.IsConvicted(k) && e.IsCandidate(k) {
 				chosen = append(chosen, k)
 			}
 		}

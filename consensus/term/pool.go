@@ -31,7 +31,7 @@ func (p *Pool) AddPresence(presence Presence, e *Election, nowMillis uint64) boo
 	if wasPresent && old.TimeMillis >= presence.TimeMillis || !presence.isFresh(g, nowMillis) {
 		return false
 	}
-	if !e.isCandidate(presence.Key) || presence.verify(g, p.verifier) != nil {
+	if !e.IsCandidate(presence.Key) || presence.verify(g, p.verifier) != nil {
 		return false
 	}
 	p.presences[presence.Key] = presence

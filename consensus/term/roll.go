@@ -40,6 +40,15 @@ type Record struct {
 	Convicted  bool   // it was convicted of double signing in this term
 }
 
+// Plus returns r with the counts of another record added.
+func (r Record) Plus(more Record) Record {
+	r.Made += more.Made
+	r.Missed += more.Missed
+	r.Originated += more.Originated
+	r.Convicted = r.Convicted || more.Convicted
+	return r
+}
+
 // Report describes the terms that have ended since the last report.
 type Report struct {
 	Term    uint64      // the last of these terms; 0 if no term has ended
@@ -102,6 +111,14 @@ func (r *Roll) Count(h *consensus.Header, t consensus.Turn) *Roll {
 	return next
 }
 
+// TermAt returns the term that a block in a later slot would belong to, and the last slot or height of that
+// term.
+func (r *Roll) TermAt(slot, height uint64) (number, end uint64) {
+	next := r.clone()
+	next.advanceTo(r.position(slot, height), object.Hash{})
+	return next.Term, next.End
+}
+
 // advanceTo ends the terms before a slot or height. The cost does not depend on how many they are.
 func (r *Roll) advanceTo(position uint64, last object.Hash) {
 	if position <= r.End {
@@ -129,11 +146,7 @@ func (r *Roll) add(record Record) { r.Records = addRecord(r.Records, record) }
 func addRecord(all []Record, more Record) []Record {
 	i, found := findRecord(all, more.Key)
 	if found {
-		sum := &all[i]
-		sum.Made += more.Made
-		sum.Missed += more.Missed
-		sum.Originated += more.Originated
-		sum.Convicted = sum.Convicted || more.Convicted
+		all[i] = all[i].Plus(more)
 		return all
 	}
 	if len(all) == maxRecords {
@@ -192,6 +205,11 @@ type Outcome struct {
 	Originated map[key.Public]uint64 // batches by the node that their authors have named
 }
 
+// NeedsRanking reports whether Apply reads the governor's answers in o.Election. It does once in each term.
+func (r *Roll) NeedsRanking(o Outcome) bool {
+	return o.Called && r.Ended.Term > 0 || o.Closing || !r.Elected
+}
+
 // Apply returns the roll after a block with content. r must have counted the block's header.
 func (r *Roll) Apply(o Outcome, c Claims) *Roll {
 	next := r.clone()
@@ -199,12 +217,11 @@ func (r *Roll) Apply(o Outcome, c Claims) *Roll {
 		next.Records[i].Originated += o.Originated[record.Key]
 	}
 
-	isNewTerm := o.Called && r.Ended.Term > 0
 	if o.Called {
 		next.Untold = r.Untold[len(r.Due().Convict):]
 		next.Ended = Report{}
 	}
-	if isNewTerm || o.Closing || !r.Elected {
+	if r.NeedsRanking(o) {
 		next.Ranking = o.Election.Ranking
 		next.Seats = o.Election.Seats
 		next.Elected = true
@@ -223,7 +240,7 @@ func (r *Roll) Apply(o Outcome, c Claims) *Roll {
 // themselves, so only delegates and candidates count.
 func (r *Roll) mayConvict(e *Election, k key.Public) bool {
 	_, sat := findRecord(r.Records, k)
-	return !r.IsConvicted(k) && len(r.Convicted) < maxConvicted && (sat || e.isCandidate(k))
+	return !r.IsConvicted(k) && len(r.Convicted) < maxConvicted && (sat || e.IsCandidate(k))
 }
 
 // Reopen returns the roll at the opening of the next epoch. r is the roll after the last block of this epoch,

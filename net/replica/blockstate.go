@@ -1,6 +1,7 @@
 package replica
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
@@ -12,7 +13,7 @@ import (
 // baseState returns the block state on which the journal's records build: the state of the leading
 // RecordState, if any, and otherwise of the genesis.
 func baseState(genesis consensus.Genesis, base *journalBase, entries []journalEntry) (*blockState, error) {
-	s := &blockState{id: genesis.ID, height: genesis.Height, tree: base.tree, history: base.history, idle: true}
+	s := &blockState{id: genesis.ID, height: genesis.Height, tree: base.tree, history: base.history, roll: base.roll, idle: true}
 	if len(entries) == 0 || entries[0].Kind != consensus.RecordState {
 		return s, nil
 	}
@@ -32,22 +33,36 @@ func (n *Node) replay(e journalEntry) error {
 		return err
 	}
 	parent := n.states[b.Parent]
-	if parent == nil || n.states[b.ID] != nil {
-		return nil // on an abandoned fork, or already known
+	if parent == nil || parent.roll != nil && e.roll == nil {
+		return nil // on an abandoned fork, or recorded before it was executed
+	}
+	if known := n.states[b.ID]; known != nil {
+		known.roll = cmp.Or(known.roll, e.roll)
+		return nil
 	}
 	if !b.Content.IsZero() {
 		n.contents.add(e.content)
 	}
 	s, err := n.stateAfter(parent, b)
 	if err == nil {
+		s.roll = e.roll
 		n.states[b.ID] = s
 		n.opts.Repo.Hold(s.tree)
 	}
 	return err
 }
 
-// stateAfter returns the state after a block. If the block's content is not cached, the error wraps
-// errNoContent.
+// stateToExecute returns stateAfter with a roll that has counted the block's header.
+func (n *Node) stateToExecute(parent *blockState, b *consensus.Block) (*blockState, error) {
+	s, err := n.stateAfter(parent, b)
+	if err == nil {
+		s.roll, err = n.countBlock(parent, &b.Header)
+	}
+	return s, err
+}
+
+// stateAfter returns the state after a block, without its roll. If the block's content is not cached, the
+// error wraps errNoContent.
 func (n *Node) stateAfter(parent *blockState, b *consensus.Block) (*blockState, error) {
 	s := &blockState{
 		id: b.ID, height: b.Height, raw: b.Raw, parent: parent,

@@ -49,6 +49,8 @@ func (n *Node) handleOutputs(all []consensus.Output) {
 			n.handleFinalised(out)
 		case consensus.ConvictionEvent:
 			n.storeEvidence(out.Evidence)
+			n.elections.pool.AddEvidence(out.Evidence)
+			n.reportNewWork()
 		case consensus.CertificateEvent:
 			n.handleCertified(out)
 		case consensus.Renew:
@@ -69,26 +71,38 @@ func (n *Node) handleOutputs(all []consensus.Output) {
 	}
 }
 
-// newEntry returns the journal entry for a record, which includes the content of the record's block.
+// newEntry returns the journal entry for a record, with the content and the roll of the record's block.
 func (n *Node) newEntry(r consensus.Record) journalEntry {
 	e := journalEntry{Record: r}
-	if data, err := r.Block(); err == nil && data != nil {
-		if b, err := consensus.DecodeBlock(consensus.DecodeHeader, data); err == nil && !b.Content.IsZero() {
-			e.content = n.contentOf(b)
-		}
+	data, err := r.Block()
+	if err != nil || data == nil {
+		return e
+	}
+	b, err := consensus.DecodeBlock(consensus.DecodeHeader, data)
+	if err != nil {
+		return e
+	}
+
+	if s := n.findState(b.ID); s != nil {
+		e.content = s.content
+		e.roll = s.roll
+	} else {
+		e.content = n.contents.known[b.Content]
 	}
 	return e
 }
 
-// contentOf returns the content of a valid block.
-func (n *Node) contentOf(b *consensus.Block) []byte {
-	if m := n.states[b.ID]; m != nil {
-		return m.content
+// findState returns the state after a valid block, and nil if the block is neither live nor recently final.
+func (n *Node) findState(id object.Hash) *blockState {
+	if s := n.states[id]; s != nil {
+		return s
 	}
-	if i := slices.IndexFunc(n.recentFinal, func(m *blockState) bool { return m.id == b.ID }); i >= 0 {
-		return n.recentFinal[i].content
+	for _, s := range slices.Backward(n.recentFinal) {
+		if s.id == id {
+			return s
+		}
 	}
-	return n.contents.known[b.Content]
+	return nil
 }
 
 // tick gives the engine the time, unless the pacemaker has paused its clock.
@@ -96,6 +110,7 @@ func (n *Node) tick() {
 	now := n.opts.Clock()
 	n.startTransitionIfClosed()
 	n.voteForOpening(now)
+	n.announcePresence(now)
 	n.sweep(now)
 	if n.pacemaker.isPaused(now) {
 		n.announceBusy(now)
@@ -227,12 +242,12 @@ func (n *Node) compactJournal() {
 		return // the journal begins with this state already
 	}
 
-	base := &journalBase{tree: n.recentFinal[i].tree, history: n.recentFinal[i].history, opening: n.base.opening}
+	base := n.baseAt(n.recentFinal[i])
 	entries := make([]journalEntry, len(records))
 	for i, r := range records {
 		entries[i] = n.newEntry(r)
 	}
-	if err := n.journal.replace(base, entries); err != nil {
+	if err := n.journal.replace(&base, entries); err != nil {
 		n.failure = fmt.Errorf("%s: %w", journalFile, err)
 	}
 }

@@ -10,9 +10,9 @@ import (
 	"aergo/consensus/directorytree"
 	"aergo/consensus/epoch"
 	"aergo/consensus/lightclient"
+	"aergo/consensus/term"
 	"aergo/internal/hint"
 	"aergo/net/peer"
-	"aergo/ops/governance"
 	"aergo/repo/key"
 	"aergo/repo/object"
 )
@@ -83,27 +83,6 @@ func (s *blockState) checkDueAmendment() error {
 		"install a newer version of aergo, and start aergo daemon again")
 }
 
-// electorateChange returns how the candidates and stakes differ between two trees. It also returns the
-// charter of after: the Directory and the due amendment that govern the next block.
-func (n *Node) electorateChange(ctx context.Context, before, after *directorytree.Tree) (consensus.Change, *governance.Charter, error) {
-	old, err := n.opts.Repo.CharterOf(ctx, before)
-	if err != nil {
-		return consensus.Change{}, nil, err
-	}
-	now, err := n.opts.Repo.CharterOf(ctx, after)
-	if err != nil || before.Service == after.Service && slices.Equal(old.Denied, now.Denied) {
-		return consensus.Change{}, now, err
-	}
-	if old.Directory.Network().Amended != now.Directory.Network().Amended {
-		return consensus.Change{}, now, nil // the next epoch's engine holds its own election
-	}
-
-	convicted := n.rules.Load().convicted
-	return consensus.Change{
-		Before: epoch.ExcludeCandidates(old.Electorate(), convicted), After: epoch.ExcludeCandidates(now.Electorate(), convicted),
-	}, now, nil
-}
-
 // loadCharters loads the charters of the block states that were restored from the journal.
 func (n *Node) loadCharters(ctx context.Context) error {
 	for _, m := range n.states {
@@ -122,6 +101,7 @@ type epochTransition struct {
 	*epoch.Tally
 	last    *blockState
 	content *directorytree.Content // content of the opening
+	roll    *term.Roll             // after the opening; nil if the chain has no terms
 	began   time.Time
 	voted   time.Time // when this node last sent its vote or tried to open the epoch
 	saving  bool      // the certified opening is being saved
@@ -147,23 +127,53 @@ func (n *Node) startTransitionIfClosed() {
 		return
 	}
 
-	// Blocks after the closing block hold no convictions, so every node computes the same list regardless of
-	// its head.
-	terms := epoch.Terms{Directory: c.Directory.ID, Convicted: slices.Clone(n.rules.Load().convicted), Denied: c.Denied}
-	for _, candidate := range n.engine.View().Candidates {
-		if candidate.Jailed {
-			terms.Convicted = append(terms.Convicted, candidate.Key)
-		}
+	next := &epochTransition{last: last, began: n.opts.Clock()}
+	if last.roll != nil {
+		next.roll = last.roll.Reopen(termSchedule(c.Directory.Network()), last.id, last.height)
 	}
-	content := &directorytree.Content{Tree: last.tree.Hash(), History: last.history.Root()}
-	opening, err := epoch.NewOpening(h, last.id, object.Sum(content.Encode()), c.Directory, terms)
+	next.content = &directorytree.Content{Tree: last.tree.Hash(), Engine: commitOpening(next.roll), History: last.history.Root()}
+	opening, err := epoch.NewOpening(h, last.id, object.Sum(next.content.Encode()), c.Directory, n.openingTerms(last.roll))
 	if err != nil {
 		n.failure = err
 		return
 	}
 
-	n.transition = &epochTransition{Tally: epoch.NewTally(opening), last: last, content: content, began: n.opts.Clock()}
-	n.voteForOpening(n.transition.began)
+	next.Tally = epoch.NewTally(opening)
+	n.transition = next
+	n.voteForOpening(next.began)
+}
+
+// commitOpening returns the field Engine of an opening's content. An opening has no engine state.
+func commitOpening(roll *term.Roll) object.Hash {
+	if roll == nil {
+		return object.Hash{}
+	}
+	return term.Commit(nil, roll)
+}
+
+// openingTerms returns the terms of the next epoch. roll is the roll after the closing block, and may be nil.
+func (n *Node) openingTerms(roll *term.Roll) epoch.Terms {
+	c := n.final.charter
+	terms := epoch.Terms{Directory: c.Directory.ID}
+	if roll != nil {
+		terms.Seated = roll.Seated
+		return terms
+	}
+
+	// A new governor that needs terms unseats delegates only by an election, which shows who is present.
+	if !c.NeedsTerms() {
+		terms.Denied = c.Denied
+	}
+
+	// Blocks after the closing block hold no convictions, so every node computes the same list regardless of
+	// its head.
+	terms.Convicted = slices.Clone(n.rules.Load().convicted)
+	for _, candidate := range n.engine.View().Candidates {
+		if candidate.Jailed {
+			terms.Convicted = append(terms.Convicted, candidate.Key)
+		}
+	}
+	return terms
 }
 
 // voteForOpening sends this node's vote for the opening, the first block of the next epoch. It repeats the
@@ -236,7 +246,8 @@ func (n *Node) openIfCertified() {
 		Last:    lightclient.CertifiedHeader{Raw: c.Raw, Certificate: certificate, Keys: keys},
 		Content: c.content, History: c.last.history, Tree: c.last.tree,
 	}
-	s := &snapshot{finality: f, journalBase: journalBase{tree: c.last.tree, history: c.last.history.Append(c.ID), opening: c.OpeningBlock}}
+	base := journalBase{tree: c.last.tree, history: c.last.history.Append(c.ID), opening: c.OpeningBlock, roll: c.roll}
+	s := &snapshot{finality: f, journalBase: base}
 	var blocks []object.Hash
 	for _, m := range n.recentFinal {
 		if m.height > n.proofs.savedHeight && m.height <= c.last.height {

@@ -11,6 +11,7 @@ import (
 
 	"aergo/consensus"
 	"aergo/consensus/directorytree"
+	"aergo/consensus/term"
 	"aergo/contract/evm/ipc"
 	"aergo/internal/backoff"
 	"aergo/internal/hint"
@@ -64,8 +65,8 @@ const (
 
 // executionResult is the result of executing a valid block.
 type executionResult struct {
-	state      *blockState      // state after the block
-	electorate consensus.Change // change of the electorate by the block
+	state  *blockState  // state after the block; its roll has only counted the header
+	effect *blockEffect // nil for an idle block
 }
 
 // execute handles an Execute output by validating the block's content. Objects are fetched in a separate
@@ -84,7 +85,7 @@ func (n *Node) execute(b *consensus.Block) {
 		return
 	}
 	if b.Content.IsZero() {
-		m, err := n.stateAfter(parent, b)
+		m, err := n.stateToExecute(parent, b)
 		n.finishExecution(b, parent, executionResult{state: m}, err)
 		return
 	}
@@ -238,7 +239,7 @@ func (n *Node) executeFromPeer(
 			if attemptCtx.Err() != nil {
 				return attemptCtx.Err() // another node was faster
 			}
-			sandbox, err := n.sandboxAt(ctx, parent.tree)
+			sandbox, err := n.sandboxForTurn(ctx, parent, next.roll)
 			if err != nil {
 				return err
 			}
@@ -246,7 +247,7 @@ func (n *Node) executeFromPeer(
 			if err := process(sandbox, ctx, next.tree, b.Producer, source); err != nil {
 				return err
 			}
-			v.electorate, next.charter, err = n.electorateChange(ctx, parent.tree, next.tree)
+			v.effect, err = n.effectOf(ctx, parent.tree, next.tree, next.roll)
 			return err
 		})
 	})
@@ -256,6 +257,7 @@ func (n *Node) executeFromPeer(
 		}
 		return executionResult{}, err // the worker may still write to v
 	}
+	next.charter = v.effect.charter
 	return v, nil
 }
 
@@ -297,7 +299,7 @@ func (n *Node) prefetch(
 func (n *Node) fetchState(ctx context.Context, b *consensus.Block, parent *blockState, from peer.ID) (*blockState, error) {
 	var state *blockState
 	var err error
-	compute := func() { state, err = n.stateAfter(parent, b) }
+	compute := func() { state, err = n.stateToExecute(parent, b) }
 	if askErr := n.awaitInLoop(ctx, compute); askErr != nil {
 		return nil, askErr
 	}
@@ -325,11 +327,12 @@ func (n *Node) fetchState(ctx context.Context, b *consensus.Block, parent *block
 	return state, err
 }
 
-// checkBody checks that a block's operations match its change of the Directory, and that its content commits
-// to the engine's state after the parent. state is nil if the engine no longer has the parent.
+// checkBody checks that a block's operations match its change of the Directory or its election, and that its
+// content commits to the engine's state and the roll after the parent. state is nil if the engine no longer
+// has the parent.
 func (n *Node) checkBody(b *consensus.Block, parent *blockState, v executionResult, state []byte) error {
-	if want := n.engine.Body(parent.id, b.Body, v.electorate); !bytes.Equal(want, b.Body) {
-		return fmt.Errorf("block %s: %w: its changes to candidates and votes do not match the Directory", b.ID.Short(), consensus.ErrInvalid)
+	if want := n.engine.Body(parent.id, b.EngineBody(), v.effect.change(v.state.roll)); !bytes.Equal(want, b.EngineBody()) {
+		return fmt.Errorf("block %s: %w: its changes to candidates, votes or seats are not the due ones", b.ID.Short(), consensus.ErrInvalid)
 	}
 	if b.Content.IsZero() {
 		return nil
@@ -338,7 +341,7 @@ func (n *Node) checkBody(b *consensus.Block, parent *blockState, v executionResu
 	if err != nil {
 		return err
 	}
-	if state != nil && object.Sum(state) != c.Engine {
+	if state != nil && term.Commit(state, parent.roll) != c.Engine {
 		return fmt.Errorf("block %s: %w: its consensus state does not match this node's", b.ID.Short(), consensus.ErrInvalid)
 	}
 	return nil

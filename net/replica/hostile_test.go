@@ -82,7 +82,7 @@ func (l *liar) bend(m *member, message []byte) []byte {
 			}
 		}
 	}
-	return consensusMessage(consensus.Announce{Blocks: blocks}, contents)
+	return wrapInEpoch(heard.epoch, consensusMessage(consensus.Announce{Blocks: blocks}, contents))
 }
 
 func (l *liar) make(m *member, b *consensus.Block) {
@@ -92,7 +92,7 @@ func (l *liar) make(m *member, b *consensus.Block) {
 	}
 	content, err := directorytree.DecodeContent(at.content)
 	must.Do(m.w.t, err)
-	ops, err := dpos.DecodeOperations(b.Body)
+	ops, err := dpos.DecodeOperations(b.EngineBody())
 	must.Do(m.w.t, err)
 	x := &contentReply{content: content, body: ops, parent: at.parent, by: b.Producer}
 	l.lie(x)

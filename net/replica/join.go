@@ -121,7 +121,7 @@ func (n *Node) checkEpoch(ctx context.Context, s *startingPoint) error {
 }
 
 func (n *Node) slotNow() uint64 {
-	return n.genesis.SlotAt(uint64(n.opts.Clock().UnixMilli()))
+	return n.genesis.SlotAt(n.nowMillis())
 }
 
 func (n *Node) fetchSnapshot(ctx context.Context, id peer.ID) (*snapshot, error) {

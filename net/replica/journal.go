@@ -13,6 +13,7 @@ import (
 	"aergo/consensus"
 	"aergo/consensus/directorytree"
 	"aergo/consensus/epoch"
+	"aergo/consensus/term"
 	"aergo/internal/problem"
 	"aergo/repo/durable"
 	"aergo/repo/object"
@@ -39,6 +40,7 @@ type journalBase struct {
 	tree    *directorytree.Tree
 	history directorytree.History // history including that block
 	opening *epoch.OpeningBlock   // block that opened the epoch, and is its genesis; nil in the first epoch
+	roll    *term.Roll            // nil if the chain has no terms
 }
 
 // epoch returns the height of the block that opened the journal's epoch, or 0 in the first epoch. An epoch is
@@ -50,10 +52,11 @@ func (base *journalBase) epoch() uint64 {
 	return base.opening.Height
 }
 
-// journalEntry is an engine record together with the content of its block.
+// journalEntry is an engine record together with the content of its block, and the roll after it.
 type journalEntry struct {
 	consensus.Record
 	content []byte
+	roll    *term.Roll
 }
 
 // journal is the append-only file that holds the records of a node's engine. It is a sequence of frames, of
@@ -62,8 +65,8 @@ type journalEntry struct {
 // could contradict it. A journal is not safe for concurrent use.
 //
 // A frame is the length and the CRC-32C of its payload, 4 bytes each, big-endian, and the payload.
-// That is [1, tree, history] for the base, with the opening as a fourth element after the first epoch, and
-// [1, [[kind, data, content], ...]] for entries.
+// That is [1, tree, history, opening, roll] for the base, and [1, [[kind, data, content, roll], ...]] for
+// entries. An opening or roll that is absent is empty, and is left out at the end of its array.
 type journal struct {
 	fs        billy.Filesystem
 	file      billy.File
@@ -83,8 +86,14 @@ func appendFrame(b, payload []byte) []byte {
 
 func (base *journalBase) encode() []byte {
 	parts := [][]byte{base.tree.Encode(), base.history.Encode()}
+	var opening []byte
 	if base.opening != nil {
-		parts = append(parts, base.opening.Encode())
+		opening = base.opening.Encode()
+	}
+	if base.roll != nil {
+		parts = append(parts, opening, base.roll.Encode())
+	} else if opening != nil {
+		parts = append(parts, opening)
 	}
 
 	b := object.AppendUint(object.AppendArray(nil, 1+len(parts)), wireVersion)
@@ -96,52 +105,71 @@ func (base *journalBase) encode() []byte {
 
 func readBase(payload []byte) (*journalBase, error) {
 	r := object.NewReader(payload)
-	items := r.Array(4)
+	items := r.Array(5)
 	r.Version(wireVersion)
 	tree, history := r.Bytes(directorytree.MaxTreeBytes), r.Bytes(4096)
+	base := &journalBase{}
 	var opening []byte
-	if items == 4 {
+	if items >= 4 {
 		opening = r.Bytes(consensus.MaxBlockBytes)
-	} else if items != 3 {
+	}
+	if items == 5 {
+		base.roll = readRoll(r)
+	}
+	if items < 3 || items == 4 && len(opening) == 0 {
 		r.Fail("base of %d elements", items)
 	}
 	if err := r.End(); err != nil {
 		return nil, err
 	}
-	base := &journalBase{}
 	var err error
 	base.tree, err = directorytree.DecodeTree(tree)
 	if err != nil {
 		return nil, err
 	}
 	base.history, err = directorytree.DecodeHistory(history)
-	if err == nil && items == 4 {
+	if err == nil && len(opening) > 0 {
 		base.opening, err = epoch.DecodeOpening(opening)
 	}
 	return base, err
+}
+
+// readRoll reads a roll that must not be empty.
+func readRoll(r *object.Reader) *term.Roll {
+	roll, err := term.DecodeRoll(r.Bytes(term.MaxRollBytes))
+	if roll == nil {
+		r.Fail("no roll: %v", err)
+	}
+	return roll
 }
 
 // encodeEntries encodes entries into as many frames as they need.
 func encodeEntries(entries []journalEntry) [][]byte {
 	var frames [][]byte
 	for len(entries) > 0 {
-		n, size := 0, 0
-		for n < len(entries) && size < fullFrameBytes {
-			size += len(entries[n].Data) + len(entries[n].content) + 16
-			n++
+		var encoded []byte
+		n := 0
+		for ; n < len(entries) && len(encoded) < fullFrameBytes; n++ {
+			encoded = entries[n].append(encoded)
 		}
-		b := object.AppendArray(make([]byte, 0, size+16), 2)
-		b = object.AppendUint(b, wireVersion)
-		b = object.AppendArray(b, n)
-		for i := range entries[:n] {
-			b = object.AppendArray(b, 3)
-			b = object.AppendUint(b, uint64(entries[i].Kind))
-			b = object.AppendBytes(b, entries[i].Data)
-			b = object.AppendBytes(b, entries[i].content)
-		}
+		b := object.AppendUint(object.AppendArray(make([]byte, 0, len(encoded)+16), 2), wireVersion)
+		b = append(object.AppendArray(b, n), encoded...)
 		frames, entries = append(frames, appendFrame(nil, b)), entries[n:]
 	}
 	return frames
+}
+
+func (e *journalEntry) append(b []byte) []byte {
+	parts := [][]byte{e.Data, e.content}
+	if e.roll != nil {
+		parts = append(parts, e.roll.Encode())
+	}
+
+	b = object.AppendUint(object.AppendArray(b, 1+len(parts)), uint64(e.Kind))
+	for _, part := range parts {
+		b = object.AppendBytes(b, part)
+	}
+	return b
 }
 
 // readEntries reads the payload of a frame. The error wraps object.ErrMalformed.
@@ -151,10 +179,15 @@ func readEntries(payload []byte) ([]journalEntry, error) {
 	r.Version(wireVersion)
 	var entries []journalEntry
 	for range r.Array(fullFrameBytes) {
-		r.ArrayOf(3)
+		items := r.Array(4)
 		e := journalEntry{
 			Record:  consensus.Record{Kind: consensus.RecordKind(r.UintMax(255)), Data: r.Bytes(maxFrameBytes)},
 			content: r.Bytes(directorytree.MaxContentBytes),
+		}
+		if items == 4 {
+			e.roll = readRoll(r)
+		} else if items != 3 {
+			r.Fail("entry of %d elements", items)
 		}
 		if r.Err() != nil {
 			break

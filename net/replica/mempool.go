@@ -74,6 +74,8 @@ func (n *Node) Receive(from peer.ID, message []byte) gossip.Verdict {
 	switch {
 	case m.consensus != nil, m.vote != nil, m.epoch > 0:
 		n.runInLoop(func() { n.receiveInEpoch(from, m) })
+	case m.presence != nil:
+		n.runInLoop(func() { n.receivePresence(*m.presence) })
 	case m.busy > 0:
 		n.runInLoop(func() { n.handleBusy(from, m.busy) })
 	default:

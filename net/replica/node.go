@@ -15,6 +15,7 @@ import (
 	"aergo/consensus"
 	"aergo/consensus/directorytree"
 	"aergo/consensus/lightclient"
+	"aergo/consensus/term"
 	"aergo/internal/problem"
 	"aergo/net/peer"
 	"aergo/net/statemachine"
@@ -102,6 +103,7 @@ type Node struct {
 	changes         mempool
 	calls           callQueue
 	work            workWatch
+	elections       electionWatch
 	refUpdateQueued bool      // updateRefsTask is queued
 	savingFinality  bool      // saveFinalityTask is queued
 	renewedAt       time.Time // time of the last attempt to register a hash chain
@@ -147,6 +149,7 @@ type blockState struct {
 	parentSnapshot *snapshot // snapshot after the parent; nil if the block is idle
 
 	charter *governance.Charter // governs the next block; nil for blocks that were already final at startup
+	roll    *term.Roll          // terms and seats after the block; nil if the chain has no terms
 }
 
 var (
@@ -353,6 +356,9 @@ func (n *Node) resume(ctx context.Context, base *journalBase, entries []journalE
 	engine, err := rules.NewEngine(n.opts.Signer, records)
 	if err != nil {
 		return fmt.Errorf("%s: %w", journalFile, err)
+	}
+	if n.engine == nil || rules.height != n.rules.Load().height {
+		n.elections = newElectionWatch(rules.Protocol)
 	}
 	n.engine = engine
 	n.genesis = rules.Genesis()

@@ -21,6 +21,7 @@ type proofStore struct {
 	savedHeight uint64                        // height of the last saved finality
 	unsaved     bool
 	nextSave    time.Time // earliest time for the next save
+	isMending   bool      // fetchChanges is running
 	restored    *snapshot // snapshot of an earlier run; nil once there is a newer snapshot
 }
 
@@ -51,14 +52,8 @@ func (p *proofStore) add(m *blockState, c lightclient.CertifiedHeader, contents 
 	if err != nil {
 		return
 	}
-	if h.Delegates != h.NextDelegates { // certificates may be completed out of order
-		i, known := slices.BinarySearchFunc(p.changes, m.height, func(c lightclient.CertifiedHeader, height uint64) int {
-			return cmp.Compare(c.Certificate.Height, height)
-		})
-		if !known {
-			p.changes = slices.Insert(p.changes, i, c)
-			p.unsaved = p.unsaved || p.last != nil && p.last.height > p.savedHeight // the proof of last may have lacked this change
-		}
+	if h.Delegates != h.NextDelegates {
+		p.addChange(c)
 	}
 	if m.idle || m.parentSnapshot == nil || p.last != nil && p.last.height >= m.height {
 		return
@@ -70,6 +65,17 @@ func (p *proofStore) add(m *blockState, c lightclient.CertifiedHeader, contents 
 	p.content = contents.known[h.Content]
 	p.unsaved = m.height >= p.savedHeight
 	p.restored = nil
+}
+
+// addChange adds the certificate of a change of delegates. Such certificates may come in any order.
+func (p *proofStore) addChange(c lightclient.CertifiedHeader) {
+	i, known := slices.BinarySearchFunc(p.changes, c.Certificate.Height, func(c lightclient.CertifiedHeader, height uint64) int {
+		return cmp.Compare(c.Certificate.Height, height)
+	})
+	if !known {
+		p.changes = slices.Insert(p.changes, i, c)
+		p.unsaved = p.unsaved || p.last != nil && p.last.height > p.savedHeight // the proof of last may have lacked this change
+	}
 }
 
 // finality returns the proof of the last certified tree, and nil if there is none yet.

@@ -12,6 +12,8 @@ import (
 	"aergo/consensus"
 	"aergo/consensus/directorytree"
 	"aergo/consensus/lightclient"
+	"aergo/consensus/term"
+	"aergo/internal/backoff"
 	"aergo/internal/hint"
 	"aergo/net/peer"
 	"aergo/net/statemachine"
@@ -19,9 +21,9 @@ import (
 	"aergo/repo/object"
 )
 
-// snapshot is the data that a node needs to join a network: the engine's state, the tree and the history
-// after some block. The next block commits to the hashes of all three, and finality proves that this next
-// block is final.
+// snapshot is the data that a node needs to join a network: the engine's state, the roll, the tree and the
+// history after some block. The next block commits to the hashes of them all, and finality proves that this
+// next block is final.
 //
 // There are two special cases. Before the first certificate, a snapshot holds only the first tree. At the
 // opening of an epoch it has no engine state, and finality proves the opening itself.
@@ -71,7 +73,7 @@ func (s *snapshot) isOpening() bool {
 // check verifies a snapshot, trusting only the founding delegates in g.
 func (s *snapshot) check(g consensus.Genesis) error {
 	if s.finality == nil {
-		if s.tree.Service != g.ID || s.history.Size() != 0 || len(s.state) > 0 || s.opening != nil {
+		if s.tree.Service != g.ID || s.history.Size() != 0 || len(s.state) > 0 || s.opening != nil || s.roll != nil {
 			return fmt.Errorf("snapshot: %w: it has no proof that it is final", consensus.ErrInvalid)
 		}
 		return nil
@@ -87,8 +89,8 @@ func (s *snapshot) check(g consensus.Genesis) error {
 	}
 	c := s.finality.Content
 	if s.isOpening() {
-		if len(s.state) > 0 || s.history.Root() != final.Log.Root || s.tree.Hash() != c.Tree {
-			return fmt.Errorf("snapshot: %w: opening block %s does not match its tree or history", consensus.ErrInvalid, final.ID.Short())
+		if len(s.state) > 0 || s.history.Root() != final.Log.Root || s.tree.Hash() != c.Tree || commitOpening(s.roll) != c.Engine {
+			return fmt.Errorf("snapshot: %w: opening block %s does not match its tree, history or roll", consensus.ErrInvalid, final.ID.Short())
 		}
 		return nil
 	}
@@ -101,7 +103,7 @@ func (s *snapshot) check(g consensus.Genesis) error {
 	if err != nil {
 		return err
 	}
-	if id != h.Parent || object.Sum(s.state) != c.Engine || s.history.Root() != c.History || after.Hash() != c.Tree {
+	if id != h.Parent || term.Commit(s.state, s.roll) != c.Engine || s.history.Root() != c.History || after.Hash() != c.Tree {
 		return fmt.Errorf("snapshot: %w: block %s does not match its state, tree or history", consensus.ErrInvalid, final.ID.Short())
 	}
 	return nil
@@ -147,7 +149,12 @@ func (n *Node) snapshotAt(m *blockState, state []byte) *snapshot {
 	if state == nil {
 		return nil
 	}
-	return &snapshot{state: state, journalBase: journalBase{tree: m.tree, history: m.history, opening: n.base.opening}}
+	return &snapshot{state: state, journalBase: n.baseAt(m)}
+}
+
+// baseAt returns the base of a journal that begins after a block of the current epoch.
+func (n *Node) baseAt(m *blockState) journalBase {
+	return journalBase{tree: m.tree, history: m.history, opening: n.base.opening, roll: m.roll}
 }
 
 // handleCertified stores the certificate of a final block, and schedules saveFinalityTask.
@@ -158,6 +165,11 @@ func (n *Node) handleCertified(out consensus.CertificateEvent) {
 	}
 	m := n.recentFinal[i]
 	n.proofs.add(m, lightclient.CertifiedHeader{Raw: m.raw, Certificate: out.Certificate, Keys: out.Delegates}, n.contents)
+	n.scheduleSave()
+}
+
+// scheduleSave schedules saveFinalityTask if there is something to save.
+func (n *Node) scheduleSave() {
 	if n.proofs.unsaved && !n.savingFinality {
 		n.savingFinality = true
 		time.AfterFunc(time.Until(n.proofs.nextSave), func() { n.worker.enqueue(n.saveFinalityTask) })
@@ -182,12 +194,56 @@ func (n *Node) saveFinalityTask(ctx context.Context) func() {
 	}
 
 	began := time.Now()
-	if err := n.saveFinality(ctx, s, blocks); err != nil && ctx.Err() == nil {
+	err := n.saveFinality(ctx, s, blocks)
+	if errors.Is(err, errUnproven) {
+		return func() { n.mendProof(s.finality.Height()) }
+	}
+	if err != nil && ctx.Err() == nil {
 		n.log.Error("cannot save the certificate of a final block", "error", err)
 		return nil
 	}
 	next := time.Now().Add(min(savePauseFactor*time.Since(began), n.slotDuration()))
 	return func() { n.proofs.savedHeight, n.proofs.nextSave = max(n.proofs.savedHeight, s.finality.Height()), next }
+}
+
+var errUnproven = errors.New("the certificate of a change of delegates is missing")
+
+// maxMendPause is the longest pause between two requests for missing certificates.
+const maxMendPause = time.Minute
+
+// mendProof takes the changes of delegates below a height from a peer's snapshot. Delegates repeat their
+// attestations only briefly, so a node that was down during a handover cannot collect its certificate, and
+// could never prove a later block.
+func (n *Node) mendProof(height uint64) {
+	if n.proofs.isMending {
+		return
+	}
+	n.proofs.isMending = true
+	n.inBackground(func(ctx context.Context) func() {
+		changes := n.fetchChanges(ctx, height)
+		return func() {
+			n.proofs.isMending = false
+			for _, c := range changes {
+				n.proofs.addChange(c)
+			}
+			n.proofs.unsaved = n.proofs.last != nil && n.proofs.last.height > n.proofs.savedHeight
+			n.scheduleSave()
+		}
+	})
+}
+
+// fetchChanges returns the changes of delegates in the first verified snapshot that reaches a height. It
+// asks all peers again and again, until ctx ends.
+func (n *Node) fetchChanges(ctx context.Context, height uint64) []lightclient.CertifiedHeader {
+	for attempt := 0; backoff.Sleep(ctx, backoff.Delay(n.slotDuration(), maxMendPause, attempt)) == nil; attempt++ {
+		for _, id := range n.opts.Others() {
+			if s, err := n.fetchSnapshot(ctx, id); err == nil && s.finality != nil && s.finality.Height() >= height {
+				return s.finality.Changed()
+			}
+		}
+		n.log.Warn("cannot prove the newest final block", "error", errUnproven)
+	}
+	return nil
 }
 
 // snapshotFile is the file beside the journal with the snapshot for nodes that join.
@@ -201,7 +257,7 @@ func (n *Node) saveFinality(ctx context.Context, s *snapshot, blocks []object.Ha
 		n.trust = lightclient.Trust{Lineage: founded.Lineage, Delegates: founded.Delegates}
 	}
 	if _, err := s.finality.Verify(n.trust); err != nil {
-		return err // the certificate of a change of delegates may still be missing
+		return fmt.Errorf("%w: %w", errUnproven, err)
 	}
 	if err := n.opts.Repo.SetFinality(ctx, s.finality, blocks); err != nil {
 		return err

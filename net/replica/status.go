@@ -31,6 +31,17 @@ type Status struct {
 	FinalElsewhere uint64            // highest height that at least one honest delegate reports as final
 	Notices        []string          // from the charter after the last final block; must not be modified
 	Producers      []string          // from the same charter; must not be modified
+	Election       *Election         // nil while the engine holds the elections
+}
+
+// Election describes the current term of a chain whose elections package term holds, as of the head.
+type Election struct {
+	Term     uint64
+	End      uint64       // last slot or height of the term
+	BySlot   bool         // End is a slot
+	Seats    int          // number of seats to fill
+	IsRanked bool         // Ranking is the governor's, and not by the Directory's votes
+	Ranking  []key.Public // best first, with the backups
 }
 
 // Status returns the status of the node. The error is ErrStopped or that of ctx.
@@ -77,7 +88,25 @@ func (n *Node) status() Status {
 		s.Notices = c.Notices
 		s.Producers = c.Producers
 	}
+	if n.head != nil && n.head.roll != nil && n.head.charter != nil {
+		s.addElection(n.head)
+	}
 	return s
+}
+
+// addElection replaces the engine's view of terms and candidates, which it no longer keeps up to date.
+func (s *Status) addElection(head *blockState) {
+	roll := head.roll
+	e := &Election{BySlot: roll.BySlot, IsRanked: len(roll.Ranking) > 0}
+	e.Term, e.End = roll.TermAt(s.Now, head.height+1)
+	e.Ranking, e.Seats = roll.Standing(head.charter.Election)
+	s.Election = e
+	s.Term = e.Term
+
+	s.Candidates = head.charter.Directory.Electorate().Ranking()
+	for i, c := range s.Candidates {
+		s.Candidates[i].Jailed = roll.IsConvicted(c.Key)
+	}
 }
 
 // finalElsewhere returns the greatest height that so many delegates report as final that an honest delegate

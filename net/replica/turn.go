@@ -1,7 +1,6 @@
 package replica
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -9,20 +8,27 @@ import (
 
 	"aergo/consensus"
 	"aergo/consensus/directorytree"
+	"aergo/consensus/term"
 	"aergo/net/statemachine"
-	"aergo/ops/governance"
 	"aergo/repo"
 	"aergo/repo/key"
 	"aergo/repo/object"
 )
 
-// turnResult is the outcome of this delegate's turn to build a block.
-type turnResult struct {
-	tree       *directorytree.Tree
-	electorate consensus.Change // change of the electorate by the block
-	calls      []*call
+// turn is this delegate's turn to build a block.
+type turn struct {
+	consensus.Produce
+	parent *blockState
+	roll   *term.Roll // has counted the header; nil if the chain has no terms
+	// isElectionDue is set if the block needs content even if the tree stays as it is.
+	isElectionDue bool
+}
 
-	charter *governance.Charter // charter of tree; nil if it is the parent's
+// turnResult is the outcome of a turn. The zero value leads to an idle block.
+type turnResult struct {
+	tree   *directorytree.Tree
+	effect *blockEffect // nil if the block is idle
+	calls  []*call
 }
 
 // produce answers a Produce with a block of the waiting work, with an idle block, or with no block.
@@ -31,13 +37,15 @@ func (n *Node) produce(p consensus.Produce) {
 	if parent == nil || p.Header.Slot <= n.silentUntil && !n.genesis.Prompt {
 		return
 	}
-	if n.transition != nil {
+	roll, err := n.countBlock(parent, &p.Header)
+	if err != nil || n.transition != nil {
 		n.decline()
 		return
 	}
+	t := &turn{Produce: p, parent: parent, roll: roll}
 	if n.isClosed(parent) || parent.checkDueAmendment() != nil {
-		p.Body = nil
-		n.buildBlock(p, parent, &turnResult{tree: parent.tree}) // an idle block
+		t.Body = nil
+		n.buildBlock(t, turnResult{})
 		return
 	}
 
@@ -51,10 +59,11 @@ func (n *Node) produce(p consensus.Produce) {
 		n.queueRefUpdate()
 	}
 	if !n.hasWork() {
-		n.buildBlock(p, parent, &turnResult{tree: parent.tree})
+		n.buildBlock(t, turnResult{})
 		return
 	}
 
+	t.isElectionDue = n.hasElectionWork(parent, p.Header.TimeMillis)
 	deadline := time.UnixMilli(int64(n.genesis.StartOf(p.Header.Slot + 1)))
 	if n.genesis.Prompt {
 		deadline = n.opts.Clock().Add(pauseLimit)
@@ -63,15 +72,14 @@ func (n *Node) produce(p consensus.Produce) {
 	n.pacemaker.turnBegan = n.opts.Clock()
 	n.work.foundNothing = true
 	n.worker.enqueue(func(ctx context.Context) func() {
-		result, err := n.runTurn(ctx, parent, deadline)
+		result, err := n.runTurn(ctx, t, deadline)
 		if err != nil {
 			n.log.Error("cannot produce a block", "slot", p.Header.Slot, "error", err)
-			result = &turnResult{tree: parent.tree}
 		}
 		return func() {
 			n.pacemaker.turnBegan = time.Time{}
-			n.work.foundNothing = n.work.foundNothing && result.tree == parent.tree
-			n.buildBlock(p, parent, result)
+			n.work.foundNothing = n.work.foundNothing && result.effect == nil
+			n.buildBlock(t, result)
 			n.reportWork()
 		}
 	})
@@ -86,17 +94,17 @@ func (n *Node) newestWork(on *blockState) *blockState {
 	return on
 }
 
-// runTurn executes the waiting calls, submissions and Directory changes on top of parent. It stops taking
+// runTurn executes the waiting calls, submissions and Directory changes on top of the parent. It stops taking
 // calls and submissions after a fraction of the slot, because every other node has to execute them too. If
 // the deadline has already passed, it does nothing.
-func (n *Node) runTurn(ctx context.Context, parent *blockState, deadline time.Time) (*turnResult, error) {
-	result := &turnResult{tree: parent.tree}
+func (n *Node) runTurn(ctx context.Context, t *turn, deadline time.Time) (result turnResult, err error) {
+	parent := t.parent
 	if !n.opts.Clock().Before(deadline) {
 		return result, nil // the worker was busy, and the slot is over
 	}
-	sandbox, err := n.sandboxAt(ctx, parent.tree)
+	sandbox, err := n.sandboxForTurn(ctx, parent, t.roll)
 	if err != nil {
-		return nil, err
+		return result, err
 	}
 	if erasing, err := sandbox.IsErasing(ctx); err != nil || erasing {
 		return result, err // only idle blocks may follow until the erasure is final
@@ -114,13 +122,13 @@ func (n *Node) runTurn(ctx context.Context, parent *blockState, deadline time.Ti
 	if err == nil {
 		_, err = n.openSubmissions(ctx)
 	}
-	if err == nil {
-		result.electorate, result.charter, err = n.electorateChange(ctx, parent.tree, result.tree)
+	if err == nil && (result.tree != parent.tree || t.isElectionDue) {
+		result.effect, err = n.effectOf(ctx, parent.tree, result.tree, t.roll)
 	}
 	if err != nil {
 		n.calls.requeue(result.calls)
 		n.sandbox = nil // its state is unknown after an error
-		return nil, err
+		return turnResult{}, err
 	}
 	return result, nil
 }
@@ -175,45 +183,49 @@ func (n *Node) moveSandbox(ctx context.Context, tree *directorytree.Tree) (err e
 }
 
 // buildBlock builds a block from the result of a turn, and passes it to the engine.
-func (n *Node) buildBlock(p consensus.Produce, parent *blockState, result *turnResult) {
-	idle := result.tree == parent.tree
-	if idle && p.Rests && len(p.Body) == 0 {
+func (n *Node) buildBlock(t *turn, result turnResult) {
+	parent, idle := t.parent, result.effect == nil
+	if idle && t.Rests && len(t.Body) == 0 {
 		n.answerUnchanged(result.calls, parent)
 		n.decline()
 		return
 	}
 
-	h := p.Header
 	state, known := n.engine.State(parent.id)
 	if !known {
 		n.calls.requeue(result.calls) // the parent's fork has been abandoned in the meantime
 		n.decline()
 		return
 	}
-	body := n.engine.Body(parent.id, p.Body, result.electorate)
-	h.Operations = consensus.HashBody(body)
-	var data []byte
+
+	h := t.Header
+	s := &blockState{height: h.Height, parent: parent, tree: parent.tree, idle: idle, charter: parent.charter, roll: t.roll}
+	var rider []byte
 	if !idle {
 		c := directorytree.Content{
-			Tree: result.tree.Hash(), Engine: object.Sum(state), History: parent.history.Root(),
+			Tree: result.tree.Hash(), Engine: term.Commit(state, parent.roll), History: parent.history.Root(),
 			Change: directorytree.Diff(parent.tree, result.tree),
 		}
-		data = c.Encode()
-		n.contents.add(data)
-		h.Content = object.Sum(data)
+		s.tree = result.tree
+		s.charter = result.effect.charter
+		s.content = c.Encode()
+		s.parentSnapshot = n.snapshotAt(parent, state)
+		n.contents.add(s.content)
+		h.Content = object.Sum(s.content)
 	}
+	if !idle && t.roll != nil {
+		s.roll, rider = n.elections.pool.Propose(t.roll, &h, result.effect.outcome)
+	}
+	body := consensus.JoinBody(rider, n.engine.Body(parent.id, t.Body, result.effect.change(s.roll)))
+	h.Operations = consensus.HashBody(body)
 
 	raw := h.Encode()
 	id := object.Sum(raw)
-	n.states[id] = &blockState{
-		id: id, height: h.Height, raw: raw, parent: parent,
-		tree: result.tree, history: parent.history.Append(id), idle: idle, content: data,
-	}
-	n.states[id].charter = cmp.Or(result.charter, parent.charter)
+	s.id, s.raw, s.history = id, raw, parent.history.Append(id)
+	n.states[id] = s
 	if idle {
 		n.answerUnchanged(result.calls, parent)
 	} else {
-		n.states[id].parentSnapshot = n.snapshotAt(parent, state)
 		n.calls.markInBlock(result.calls, id)
 	}
 
@@ -240,6 +252,9 @@ func (n *Node) finishExecution(b *consensus.Block, parent *blockState, v executi
 	var state []byte // only blocks with content commit to the engine's state
 	if !b.Content.IsZero() {
 		state, _ = n.engine.State(parent.id)
+	}
+	if invalid == nil {
+		invalid = n.applyRider(b, v.state, v.effect)
 	}
 	if invalid == nil {
 		invalid = n.checkBody(b, parent, v, state)

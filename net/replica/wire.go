@@ -6,6 +6,7 @@ import (
 	"aergo/consensus"
 	"aergo/consensus/directorytree"
 	"aergo/consensus/epoch"
+	"aergo/consensus/term"
 	"aergo/repo"
 	"aergo/repo/object"
 	"aergo/repo/ref"
@@ -20,6 +21,7 @@ const (
 	msgBusy        = 3 // the sender is still building its block
 	msgEpoch       = 4 // envelope with the sender's epoch, around an engine message, a vote or nothing
 	msgOpening     = 5 // vote for the opening of the next epoch
+	msgPresence    = 6 // a candidate's node is running
 )
 
 // Types of requests.
@@ -43,6 +45,7 @@ type peerMessage struct {
 	submissions []repo.Submission
 	busy        uint64 // slot of the block that the sender is making; 0 for none
 	vote        *epoch.Vote
+	presence    *term.Presence
 	epoch       uint64 // height of the opening of the sender's epoch
 }
 
@@ -65,6 +68,13 @@ func voteMessage(v *epoch.Vote) []byte {
 	b = object.AppendUint(b, wireVersion)
 	b = object.AppendUint(b, msgOpening)
 	return object.AppendBytes(b, v.Encode())
+}
+
+// presenceMessage encodes the presence of a candidate.
+func presenceMessage(p term.Presence) []byte {
+	b := object.AppendArray(nil, 3)
+	b = object.AppendUint(b, wireVersion)
+	return p.Append(object.AppendUint(b, msgPresence))
 }
 
 // busyMessage encodes the notice that this node is still building its block for a slot.
@@ -129,7 +139,7 @@ func readInEpoch(read consensus.HeaderDecoder, data []byte, height uint64) (*pee
 	items := r.Array(4)
 	r.Version(wireVersion)
 	m := &peerMessage{epoch: height}
-	switch about := r.UintMax(msgOpening); {
+	switch about := r.UintMax(msgPresence); {
 	case r.Err() != nil:
 	case about == msgConsensus && items == 4:
 		inner := r.Bytes(consensus.MaxMessageBytes)
@@ -160,6 +170,9 @@ func readInEpoch(read consensus.HeaderDecoder, data []byte, height uint64) (*pee
 		}
 	case about == msgSubmissions && items == 3:
 		m.submissions = readSubmissions(r)
+	case about == msgPresence && items == 3:
+		presence := term.ReadPresence(r)
+		m.presence = &presence
 	case about == msgBusy && items == 3:
 		m.busy = r.Uint()
 		if m.busy == 0 {

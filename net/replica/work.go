@@ -31,10 +31,10 @@ const sweepsPerSlot = 4
 // blocks drop their own submissions, so only those are left that came after their block, or can enter none.
 const fullSweepSlots = 16
 
-// hasWork reports whether any call, submission or amendment may need a block.
+// hasWork reports whether any call, submission, amendment or election may need a block.
 func (n *Node) hasWork() bool {
 	return n.calls.hasWaiting() || n.changes.hasChanges() || n.opts.Repo.HasRelayed() ||
-		n.hasOpenSubmissions.Load() || n.head.hasDueAmendment()
+		n.hasOpenSubmissions.Load() || n.head.hasDueAmendment() || n.hasElectionWork(n.head, n.nowMillis())
 }
 
 // notifyWork makes the loop report new work to the engine. It must not be called from the loop.
@@ -44,9 +44,14 @@ func (n *Node) notifyWork() {
 	}
 	n.runInLoop(func() {
 		n.work.arrived.Store(false)
-		n.work.foundNothing = false
-		n.reportWork()
+		n.reportNewWork()
 	})
+}
+
+// reportNewWork is notifyWork for callers in the loop.
+func (n *Node) reportNewWork() {
+	n.work.foundNothing = false
+	n.reportWork()
 }
 
 // reportWork sends the engine a Work input, except during this node's turn to build a block, which may
@@ -56,7 +61,7 @@ func (n *Node) reportWork() {
 	if n.engine == nil || !n.genesis.Prompt || n.work.foundNothing || !n.pacemaker.turnBegan.IsZero() {
 		return
 	}
-	n.step(consensus.Work{NowMillis: uint64(n.opts.Clock().UnixMilli()), Waits: n.hasWork(), Own: n.calls.hasWaiting()})
+	n.step(consensus.Work{NowMillis: n.nowMillis(), Waits: n.hasWork(), Own: n.calls.hasWaiting()})
 }
 
 // sweep queues a sweepTask if it is due. With an engine that is not Prompt, delegates need no sweeps, because
@@ -94,8 +99,7 @@ func (n *Node) sweepTask(ctx context.Context, isFullDue bool) func() {
 		if isFull {
 			n.work.fullSweepAt = n.work.sweptAt
 		}
-		n.work.foundNothing = false
-		n.reportWork()
+		n.reportNewWork()
 	}
 }
 

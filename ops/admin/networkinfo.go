@@ -195,5 +195,6 @@ func charterNotices(ctx context.Context, r *plumbing.Repository, d *directory.Di
 	if err != nil {
 		return nil, err
 	}
-	return c.Notices, nil
+	_, ignored, err := c.AskElection(ctx)
+	return slices.Concat(c.Notices, ignored), err
 }

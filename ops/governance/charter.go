@@ -21,6 +21,7 @@ import (
 	"aergo/consensus"
 	"aergo/consensus/directory"
 	"aergo/consensus/epoch"
+	"aergo/consensus/term"
 	"aergo/ops/plumbing"
 	"aergo/repo/key"
 	"aergo/repo/object"
@@ -46,6 +47,9 @@ type Charter struct {
 	// Producers names the delegates that may make the next block of the default branch; nil if all with a
 	// seat may.
 	Producers []string
+	// Election has the candidates and the Directory's votes, without the governor's ranking: see AskElection.
+	// It is nil if the network has never had a governor or an amendment.
+	Election *term.Election
 
 	governor *governor             // nil for none
 	seated   []*directory.Identity // who are elected, or will be at the next election; only with a governor
@@ -99,6 +103,7 @@ func readCharter(ctx context.Context, r *plumbing.Repository, service, head obje
 			return nil, err
 		}
 	}
+	c.Election = c.newElection(top.TimeMillis)
 	if err := c.readInputs(ctx, r.NewLedger(r.Store, d), top); err != nil {
 		return nil, err
 	}
@@ -110,11 +115,15 @@ func (c *Charter) recordNoAnswer(err error) error {
 	if !errors.Is(err, ErrNoAnswer) {
 		return err
 	}
-	notice := fmt.Sprintf("the governing contract %s failed, so the network continues without it: %v", c.Directory.Network().Governor, err)
+	notice := c.describeNoAnswer(err)
 	if !slices.Contains(c.Notices, notice) {
 		c.Notices = append(c.Notices, notice)
 	}
 	return nil
+}
+
+func (c *Charter) describeNoAnswer(err error) string {
+	return fmt.Sprintf("the governing contract %s failed, so the network continues without it: %v", c.Directory.Network().Governor, err)
 }
 
 // askGovernor finds out who can be elected. It asks the other questions for their notices.
@@ -244,6 +253,9 @@ func (c *Charter) producers(ctx context.Context, height uint64) ([]*directory.Id
 		return nil, noAnswerError{
 			fmt.Sprintf("with the engine %s only the leader makes blocks, so %s is used and %s is ignored", n.Engine, maySit, mayProduce),
 		}
+	}
+	if c.NeedsTerms() && c.governor.hasFunction(mayProduce) {
+		return nil, noAnswerError{fmt.Sprintf("every delegate must be able to end a term, so %s is ignored", mayProduce)}
 	}
 	return c.governor.filterAllowed(ctx, mayProduce, c.seated, encodeUint(height))
 }

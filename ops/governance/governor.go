@@ -28,7 +28,7 @@ const (
 )
 
 func governorFunctions() []string {
-	return []string{maySit, mayProduce, priority, mayChange, mayReceive}
+	return []string{maySit, mayProduce, priority, mayChange, mayReceive, askDelegates, askSeats}
 }
 
 // QuestionSteps bounds the work of one answer. It is part of the rules, since a function that takes more
@@ -73,8 +73,9 @@ type governor struct {
 // governs.
 func governorAt(ctx context.Context, r *plumbing.Repository, d *directory.Directory, head branch.Block, name string) (*governor, error) {
 	g, err := contractAt(ctx, r, d, head, name)
-	if err == nil && !slices.ContainsFunc(governorFunctions(), g.hasFunction) {
-		return nil, noAnswerError{"it has none of the functions " + strings.Join(governorFunctions(), ", ")}
+	functions := slices.Concat(governorFunctions(), termHooks())
+	if err == nil && !slices.ContainsFunc(functions, g.hasFunction) {
+		return nil, noAnswerError{"it has none of the functions " + strings.Join(functions, ", ")}
 	}
 	return g, err
 }
@@ -103,7 +104,12 @@ func (g *governor) hasFunction(function string) bool { return g.contract.Functio
 
 // call returns the encoded answer of a function to nobody's call. What the function writes is dropped.
 func (g *governor) call(ctx context.Context, function string, args ...[]byte) ([]byte, error) {
-	call := &table.Call{Contract: g.name, Function: function, Args: args, Steps: QuestionSteps}
+	return g.callWithin(ctx, QuestionSteps, function, args...)
+}
+
+// callWithin is call with another budget of steps.
+func (g *governor) callWithin(ctx context.Context, steps uint64, function string, args ...[]byte) ([]byte, error) {
+	call := &table.Call{Contract: g.name, Function: function, Args: args, Steps: steps}
 	out, err := edit.TryCall(ctx, g.repo, g.state, call, &directory.Key{})
 	if errors.Is(err, edit.ErrRefused) {
 		return nil, noAnswerError{fmt.Sprintf("%s: %v", function, err)}

@@ -1,0 +1,79 @@
+//go:build long
+
+package replica
+
+import (
+	"testing"
+
+	"aergo/consensus/directory"
+	"aergo/contract/templates"
+	"aergo/internal/test/must"
+	"aergo/repo"
+	"aergo/table/value"
+)
+
+// newStaking starts a network that the templates govern. It has four seats, of which the first is a tier of
+// its own, and the founders' stakes descend from d0 to d3.
+func newStaking(t *testing.T, engine string) *world {
+	t.Helper()
+	w := newElecting(t, engine)
+	first := w.member("d0")
+	must.Do(t, first.commit(func(r *repo.Repo) error {
+		for _, name := range []string{"treasury", "stake", "governor"} {
+			source, _ := templates.Source(name, name)
+			if _, err := r.SetContract(t.Context(), name, []byte(source)); err != nil {
+				return err
+			}
+		}
+		return nil
+	}))
+
+	for setting, value := range map[string]int{"seats": 4, "tiers": 2, "absence_slots": 1, "block_reward": 100_000} {
+		first.call("d0", "treasury.configure", setting, value)
+	}
+	for _, name := range []string{"d0", "d4"} {
+		first.call("d0", "treasury.mint", name, 100_000_000)
+	}
+	for i, name := range w.names[:4] {
+		first.call("d0", "stake.seat", name, 5000-1000*i)
+	}
+	w.amend("governor=governor", "term_rounds=2")
+	return w
+}
+
+// TestLongStakes follows a newcomer to a seat and a reward, and then punishes double signing and absence.
+func TestLongStakes(t *testing.T) {
+	for _, engine := range []string{directory.DPoS, directory.Instant} {
+		t.Run(engine, func(t *testing.T) {
+			inOwnTime(t, func(t *testing.T) {
+				w := newStaking(t, engine)
+				first := w.member("d0")
+				first.call("d4", "stake.nominate", 1000, 10)
+				first.call("d0", "stake.back", "d4", 9000, 100)
+				first.writeUntilSeated("d0 d1 d2 d4")
+				first.writeUntil("a reward for the backers", func() bool { return first.has("stake_rewards", "d4", "backers", "!0") })
+
+				first.signTwice("d1")
+				must.Become(t, "the backup sits", func() bool { return first.delegates() == "d0 d2 d3 d4" })
+				must.Become(t, "longer locks", func() bool { return first.has("stake_candidates", "d1", "penalty", "1000") })
+
+				if !first.has("stake_ranks", "d4", "tier", "1") {
+					t.Fatalf("the newcomer is not in the first tier: %v", first.table("stake_ranks"))
+				}
+				w.member("d4").stop()
+				first.writeUntil("a lower tier", func() bool { return first.has("stake_ranks", "d4", "tier", "2") })
+
+				for _, contract := range [][2]string{{"treasury", "check_supply"}, {"stake", "check_funds"}} {
+					req := repo.CallRequest{DryRun: true}
+					req.Contract, req.Function = contract[0], contract[1]
+					out, err := first.repo.Call(t.Context(), req)
+					if holds, _ := value.AsBool(out.Result); err != nil || !holds {
+						t.Errorf("%s does not hold: %v", contract, err)
+					}
+				}
+				w.settled()
+				first.proves()
+			})
+		})
+	}
+}

@@ -1,0 +1,195 @@
+package replica
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"aergo/consensus"
+	"aergo/consensus/directory"
+	"aergo/consensus/directorytree"
+	"aergo/consensus/epoch"
+	"aergo/consensus/term"
+	"aergo/net/statemachine"
+	"aergo/ops/governance"
+	"aergo/repo/key"
+)
+
+// Once a governor needs terms, the node and not the engine holds the elections, by package term. Each block
+// state then has a roll. The roll is treated like the engine's own state: the next block with content commits
+// to it, and the journal and snapshots carry it. A chain keeps its roll for good, even without the governor,
+// so that terms only grow and the seats never fall back to delegates who have left.
+
+// errAbandoned is returned for a block on which the engine can no longer build.
+var errAbandoned = errors.New("its fork has been abandoned")
+
+// countsTerms reports whether the children of a block have a roll.
+func (s *blockState) countsTerms() bool {
+	return s.roll != nil || s.charter != nil && s.charter.NeedsTerms()
+}
+
+// countBlock returns the roll after the header of a child of parent, and nil if the chain has no terms.
+func (n *Node) countBlock(parent *blockState, h *consensus.Header) (*term.Roll, error) {
+	if !parent.countsTerms() {
+		return nil, nil
+	}
+	turn, ok := n.engine.Turn(h)
+	if !ok {
+		return nil, fmt.Errorf("block at height %d: %w", h.Height, errAbandoned)
+	}
+
+	roll := parent.roll
+	if roll == nil {
+		roll = term.Begin(termSchedule(parent.charter.Directory.Network()), h, n.rules.Load().convicted)
+	}
+	return roll.Count(h, turn), nil
+}
+
+// termSchedule returns the length of a network's terms. Only dpos has a block for each slot.
+func termSchedule(n *directory.Network) term.Schedule {
+	return term.Schedule{Length: n.TermRounds * uint64(n.Seats+1), BySlot: n.EngineName() == directory.DPoS}
+}
+
+// blockEffect is the effect of a block with content on the governing of the network.
+type blockEffect struct {
+	charter    *governance.Charter // governs the next block
+	electorate consensus.Change    // without Seated
+	outcome    term.Outcome        // zero if the block has no roll
+}
+
+// effectOf returns the effect of a valid block that leads from one tree to another. roll has counted the
+// block's header, and may be nil.
+func (n *Node) effectOf(ctx context.Context, before, after *directorytree.Tree, roll *term.Roll) (*blockEffect, error) {
+	old, err := n.opts.Repo.CharterOf(ctx, before)
+	if err != nil {
+		return nil, err
+	}
+	now, err := n.opts.Repo.CharterOf(ctx, after)
+	if err != nil {
+		return nil, err
+	}
+
+	e := &blockEffect{charter: now}
+	isClosing := old.Directory.Network().Amended != now.Directory.Network().Amended
+	switch {
+	case isClosing: // the next epoch's engine holds its own election
+	case roll != nil:
+		e.electorate.After = now.Directory.Electorate()
+	case now.NeedsTerms(): // the next block begins a roll
+	case before.Service != after.Service || !slices.Equal(old.Denied, now.Denied):
+		convicted := n.rules.Load().convicted
+		e.electorate.Before = epoch.ExcludeCandidates(old.Electorate(), convicted)
+		e.electorate.After = epoch.ExcludeCandidates(now.Electorate(), convicted)
+	}
+	if roll == nil {
+		return e, nil
+	}
+
+	// The state machine lets the default branch move only together with the calls that are due.
+	from, _ := before.Branch(before.Default)
+	to, _ := after.Branch(before.Default)
+	e.outcome = term.Outcome{Election: now.Election, Closing: isClosing, Called: from.Head != to.Head || len(old.TermCalls(roll.Due())) == 0}
+	if roll.NeedsRanking(e.outcome) {
+		e.outcome.Election, _, err = now.AskElection(ctx)
+	}
+	return e, err
+}
+
+// change returns the change that the engine is told of. roll is the roll after the block, and may be nil.
+// So may e, for an idle block.
+func (e *blockEffect) change(roll *term.Roll) consensus.Change {
+	if e == nil {
+		return consensus.Change{}
+	}
+
+	c := e.electorate
+	if roll != nil && !e.outcome.Closing {
+		c.Seated = roll.Seated
+	}
+	return c
+}
+
+// sandboxForTurn returns the sandbox after a block, with the governor's calls that are due in the next block.
+// roll has counted the header of that next block, and may be nil.
+func (n *Node) sandboxForTurn(ctx context.Context, parent *blockState, roll *term.Roll) (*statemachine.Sandbox, error) {
+	sandbox, err := n.sandboxAt(ctx, parent.tree)
+	if err != nil || roll == nil {
+		return sandbox, err
+	}
+	c, err := n.opts.Repo.CharterOf(ctx, parent.tree)
+	if err != nil {
+		return nil, err
+	}
+	sandbox.SetDue(c.TermCalls(roll.Due()))
+	return sandbox, nil
+}
+
+// applyRider verifies the rider of a block, and completes the roll of s, the state after that block. effect
+// is nil for an idle block.
+func (n *Node) applyRider(b *consensus.Block, s *blockState, effect *blockEffect) error {
+	rider, _ := consensus.SplitBody(b.Body)
+	if s.roll == nil || effect == nil {
+		if len(rider) > 0 {
+			return fmt.Errorf("block %s: %w: it holds no election, but has a rider", b.ID.Short(), consensus.ErrInvalid)
+		}
+		return nil
+	}
+
+	claims, err := term.ReadRider(rider, &b.Header, n.rules.Load().Protocol, n.elections.verifier)
+	if err == nil {
+		s.roll = s.roll.Apply(effect.outcome, claims)
+	}
+	return err
+}
+
+// electionWatch collects the presences and the evidence of the current epoch. Only the loop accesses it.
+type electionWatch struct {
+	pool        *term.Pool
+	verifier    consensus.Verifier
+	announcedAt time.Time // when this node last signed a presence
+}
+
+func newElectionWatch(p consensus.Protocol) electionWatch {
+	verifier := key.NewCache(4 * consensus.MaxDelegates)
+	return electionWatch{pool: term.NewPool(p, verifier), verifier: verifier}
+}
+
+// hasElectionWork reports whether a block is needed after s to convict a delegate or to change the seats.
+func (n *Node) hasElectionWork(s *blockState, atMillis uint64) bool {
+	return s != nil && s.roll != nil && s.charter != nil && !n.isClosed(s) && n.elections.pool.HasWork(s.roll, s.charter.Election, atMillis)
+}
+
+// maxPresentLag is the number of final blocks that a candidate's node may lack and still count as present.
+const maxPresentLag = 64
+
+// announcePresence tells the other nodes, every term.PresenceSlots, that this candidate could take a seat.
+func (n *Node) announcePresence(now time.Time) {
+	if n.opts.Signer == nil || n.head == nil || n.head.charter == nil || !n.head.countsTerms() {
+		return
+	}
+	if now.Sub(n.elections.announcedAt).Abs() < term.PresenceSlots*n.slotDuration() {
+		return
+	}
+	n.elections.announcedAt = now
+	if !n.head.charter.Election.IsCandidate(n.delegateKey()) || n.finalElsewhere(n.engine.View().Seats) > n.head.height+maxPresentLag {
+		return
+	}
+
+	presence := term.SignPresence(n.opts.Signer, n.genesis.Lineage, uint64(now.UnixMilli()))
+	n.broadcast(presenceMessage(presence))
+	n.receivePresence(presence)
+}
+
+// receivePresence adds a presence to the pool.
+func (n *Node) receivePresence(p term.Presence) {
+	if n.head == nil || n.head.charter == nil || !n.head.countsTerms() {
+		return
+	}
+	if n.elections.pool.AddPresence(p, n.head.charter.Election, n.nowMillis()) {
+		n.reportNewWork()
+	}
+}
+
+func (n *Node) nowMillis() uint64 { return uint64(n.opts.Clock().UnixMilli()) }

@@ -1,0 +1,397 @@
+package replica
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"aergo/consensus"
+	"aergo/consensus/directory"
+	"aergo/consensus/dpos"
+	"aergo/consensus/term"
+	"aergo/internal/test/must"
+	"aergo/internal/test/random"
+	"aergo/internal/test/repotest"
+	"aergo/repo"
+	"aergo/repo/key"
+	"aergo/repo/object"
+	rowkey "aergo/repo/state/key"
+	"aergo/table"
+	"aergo/table/value"
+)
+
+// recorder is a governor that ranks the candidates as it is told, and stores its calls.
+const recorder = `
+CREATE TABLE ranks (id INTEGER PRIMARY KEY, names LIST) CLOSED;
+CREATE TABLE reports (term INTEGER, name TEXT, made INTEGER, missed INTEGER, convicted BOOLEAN, originated INTEGER,
+  PRIMARY KEY (term, name)) CLOSED;
+CREATE TABLE convicts (name TEXT PRIMARY KEY) CLOSED;
+
+CREATE FUNCTION choose(chosen LIST) AS
+  DELETE FROM ranks WHERE id = 1;
+  INSERT INTO ranks (id, names) VALUES (1, chosen);
+END;
+
+CREATE FUNCTION delegates() RETURNS LIST AS
+  RETURN coalesce((SELECT names FROM ranks WHERE id = 1), []);
+END;
+
+CREATE FUNCTION end_term(ended INTEGER, report LIST, seed BYTES) AS
+  FOR line IN report LOOP
+    INSERT INTO reports (term, name, made, missed, convicted, originated) VALUES (ended, line[1], line[2], line[3], line[4], line[5]);
+  END LOOP;
+END;
+
+CREATE FUNCTION convict(who TEXT) AS
+  INSERT INTO convicts (name) VALUES (who);
+END;
+`
+
+// newElecting starts a network of five candidates, of whom d4 has no votes.
+func newElecting(t *testing.T, engine string) *world {
+	t.Helper()
+	w := newWorldBy(t, engine, 5,
+		directory.Change{Grant: &directory.Grant{Subject: directory.Anyone, Pattern: "*", May: directory.Write}},
+		directory.Change{Vote: &directory.Vote{Name: "d4", For: "d4"}})
+	for _, name := range w.names {
+		w.member(name).condense = 16 << 10
+		w.member(name).start()
+	}
+	must.Become(t, "the founder has a seat", w.member("d0").node.Seated)
+	return w
+}
+
+// newRecorded returns newElecting under the governor recorder, with four seats and terms of one round.
+func newRecorded(t *testing.T, engine string) *world {
+	t.Helper()
+	w := newElecting(t, engine)
+	w.setGovernor(recorder)
+	w.amend("governor=council", "seats=4", "term_rounds=1")
+	return w
+}
+
+// call submits a call to the member's node, and waits until it is final.
+func (m *member) call(author, function string, args ...any) {
+	t := m.w.t
+	t.Helper()
+	line, err := json.Marshal(map[string]any{"call": function, "args": append([]any{}, args...)})
+	must.Do(t, err)
+	m.submitFinal(author, string(line))
+}
+
+func (m *member) submitFinal(author, line string) {
+	t := m.w.t
+	t.Helper()
+	out, err := m.repo.SubmitLines(t.Context(), strings.NewReader(line), repo.SubmitRequest{As: author, Branch: "master"})
+	must.Do(t, err)
+	must.Become(t, line+" is final", func() bool {
+		status, err := m.repo.Submission(t.Context(), "master", out.Batch, repo.UntilNow)
+		must.Do(t, err)
+		return status.State == repo.SubmissionFinal
+	})
+}
+
+// maxWrites is more than a rotation of four leaders of the engine instant.
+const maxWrites = 300
+
+// writeUntil has the member's node take one row after another, since terms end only in blocks with content.
+func (m *member) writeUntil(what string, holds func() bool) {
+	m.w.t.Helper()
+	for i := 0; !holds(); i++ {
+		if i == maxWrites {
+			m.w.t.Fatalf("not within %d writes: %s", maxWrites, what)
+		}
+		m.submitFinal("d0", repotest.PutLine(fmt.Sprint("row ", m.rows()), 1))
+	}
+}
+
+func (m *member) status() Status {
+	s, err := m.node.Status(m.w.t.Context())
+	must.Do(m.w.t, err)
+	return s
+}
+
+// delegates returns the names of the delegates at the member's head, such as "d0 d1". It is empty during a
+// handover.
+func (m *member) delegates() string {
+	s := m.status()
+	var names []string
+	for _, name := range m.w.names {
+		if s.Next == nil && s.HasSeat(repotest.Key(name).Public()) {
+			names = append(names, name)
+		}
+	}
+	return strings.Join(names, " ")
+}
+
+func (m *member) writeUntilSeated(names string) {
+	m.w.t.Helper()
+	m.writeUntil(names+" sit", func() bool { return m.delegates() == names })
+}
+
+// table returns the rows of a final table. The last part of the key is under "key", and values are JSON.
+func (m *member) table(name string) []map[string]string {
+	var all []map[string]string
+	must.Do(m.w.t, m.repo.Rows(m.w.t.Context(), name, "master", func(r repo.Row) error {
+		parts, err := rowkey.Decode(r.Tuple)
+		must.Do(m.w.t, err)
+		row := map[string]string{}
+		row["key"], _ = parts[len(parts)-1].Text()
+		for _, f := range table.FieldList(r.Data) {
+			row[f.Name] = string(value.AppendJSON(nil, f.Enc))
+		}
+		all = append(all, row)
+		return nil
+	}))
+	return all
+}
+
+// has reports whether a final table has a row whose key ends with a name, and in which a column has a value.
+// A value that begins with ! stands for any other.
+func (m *member) has(in, name, column, want string) bool {
+	unwanted, isNegated := strings.CutPrefix(want, "!")
+	return slices.ContainsFunc(m.table(in), func(row map[string]string) bool {
+		return row["key"] == name && row[column] != "" && (row[column] == unwanted) != isNegated
+	})
+}
+
+// settled waits until all running nodes have the same final master.
+func (w *world) settled() {
+	w.t.Helper()
+	must.Become(w.t, "all nodes agree", func() bool {
+		heads := map[object.Hash]bool{}
+		for _, name := range w.names {
+			if m := w.member(name); m.node != nil {
+				b, err := m.repo.Resolve(w.t.Context(), "master")
+				must.Do(w.t, err)
+				heads[b.ID] = true
+			}
+		}
+		return len(heads) == 1
+	})
+}
+
+// signTwice sends a member's node two contradicting statements of a delegate.
+func (m *member) signTwice(delegate string) {
+	rules, signer := m.node.rules.Load(), repotest.Key(delegate)
+	g := rules.Genesis()
+	sign := func(content byte) consensus.SealedHeader {
+		h := consensus.Header{Lineage: g.Lineage, Parent: g.ID, Height: 1, Slot: 1, Content: object.Hash{content}, Producer: signer.Public()}
+		domain := key.DomainBlock
+		h.Extra = (&dpos.Extra{}).Encode()
+		if g.Prompt {
+			const prevote = 4
+			domain, h.Extra = consensus.DomainNote, []byte{prevote}
+		}
+		return consensus.SealedHeader{Raw: h.Encode(), Seal: signer.Sign(domain, g.Lineage, object.Sum(h.Encode()))}
+	}
+	accuse := consensus.Accuse{Evidence: consensus.Evidence{A: sign(1), B: sign(2)}}
+	m.node.Receive(m.w.member(delegate).id, wrapInEpoch(rules.height, consensusMessage(accuse, nil)))
+}
+
+// TestGovernorElects has a governor seat a candidate without votes, with each engine. The roll survives
+// crashes, a snapshot and the next epoch.
+func TestGovernorElects(t *testing.T) {
+	for _, engine := range directory.Engines() {
+		t.Run(engine, func(t *testing.T) {
+			inOwnTime(t, func(t *testing.T) {
+				w, rng := newRecorded(t, engine), random.New(t)
+				first, newcomer, want := w.member("d0"), w.member("d4"), "d0 d1 d2 d4"
+				if engine == directory.Solo {
+					want = "d4"
+				}
+				first.call("d0", "council.choose", []string{"d4", "d0", "d1", "d2", "d3"})
+				first.writeUntilSeated(want)
+
+				for _, name := range []string{"d1", "d4"} {
+					w.member(name).kill(rng)
+					w.member(name).start()
+				}
+				must.Become(t, "the newcomer is back", newcomer.node.Seated)
+				must.Do(t, newcomer.chair("choose", `["d4","d0","d1","d2"]`))
+				newcomer.writeUntil("a report names the newcomer", func() bool { return newcomer.has("reports", "d4", "made", "!0") })
+				if f := newcomer.proves(); len(f.Changes) == 0 {
+					t.Error("a light client sees no change of delegates")
+				}
+
+				w.amend("term_rounds=2")
+				late := w.join("late")
+				w.names = append(w.names, "late")
+				reports := len(first.table("reports"))
+				first.writeUntil("a late node follows the next report", func() bool { return len(late.table("reports")) > reports })
+				if got := late.delegates(); got != want {
+					t.Errorf("in the next epoch %s sit, want %s", got, want)
+				}
+				w.settled()
+			})
+		})
+	}
+}
+
+// TestAbsentNodeProvesAHandover starts a node long after a handover that it has missed.
+func TestAbsentNodeProvesAHandover(t *testing.T) {
+	inOwnTime(t, func(t *testing.T) {
+		w := newRecorded(t, directory.DPoS)
+		first, absent := w.member("d0"), w.member("d3")
+		absent.stop()
+		first.call("d0", "council.choose", []string{"d4", "d0", "d1", "d2"})
+		first.writeUntilSeated("d0 d1 d2 d4")
+		later := first.status().HeadHeight + 16
+		first.writeUntil("the attestations are forgotten", func() bool { return first.status().Status.FinalHeight > later })
+
+		absent.start()
+		first.call("d0", "council.choose", []string{})
+		w.settled()
+		absent.proves()
+	})
+}
+
+// TestDoubleSigningCostsTheSeat convicts a delegate of a resting network. The first backup takes over without
+// any write.
+func TestDoubleSigningCostsTheSeat(t *testing.T) {
+	for _, engine := range []string{directory.DPoS, directory.Instant} {
+		t.Run(engine, func(t *testing.T) {
+			inOwnTime(t, func(t *testing.T) {
+				w := newRecorded(t, engine)
+				first := w.member("d0")
+				first.call("d0", "council.choose", w.names)
+				first.writeUntil("the ranking counts", func() bool { return first.status().Election.IsRanked })
+
+				first.signTwice("d1")
+				must.Become(t, "the backup sits", func() bool { return first.delegates() == "d0 d2 d3 d4" })
+				must.Become(t, "the governor is told", func() bool { return len(first.table("convicts")) == 1 })
+				first.writeUntil("the report repeats it", func() bool { return first.has("reports", "d1", "convicted", "true") })
+
+				// Once all nodes have seen that their submissions are final, the end of a term makes no block.
+				<-time.After(30 * slot)
+				before := first.status().FinalWork
+				<-time.After(30 * slot)
+				if after := first.status().FinalWork; after != before {
+					t.Errorf("a resting network has gone from block %d to %d", before, after)
+				}
+				w.settled()
+			})
+		})
+	}
+}
+
+// TestNoGovernorStalls goes through governors that would stop the network if it obeyed them, and votes the
+// last one out.
+func TestNoGovernorStalls(t *testing.T) {
+	const spin = "FOR i IN 1..1000000000 LOOP LET x = i; END LOOP;"
+	governors := []string{
+		`CREATE FUNCTION delegates() RETURNS LIST AS RETURN ['d4', 'nobody', 'd4']; END;
+		 CREATE FUNCTION seats() RETURNS INTEGER AS RETURN 1; END;`,
+		`CREATE FUNCTION delegates() RETURNS LIST AS RETURN [1, NULL]; END;
+		 CREATE FUNCTION seats() RETURNS INTEGER AS RETURN -1; END;
+		 CREATE FUNCTION end_term(only TEXT) AS DELETE FROM ranks WHERE id = 1; END;`,
+		`CREATE FUNCTION delegates() RETURNS LIST AS ` + spin + ` RETURN []; END;
+		 CREATE FUNCTION end_term(n INTEGER, report LIST, seed BYTES) AS REQUIRE n < 0 ELSE 'never'; END;
+		 CREATE FUNCTION may_sit(who TEXT) RETURNS BOOLEAN AS RETURN who = 'd0'; END;
+		 CREATE FUNCTION may_produce(who TEXT, height INTEGER) RETURNS BOOLEAN AS RETURN FALSE; END;
+		 CREATE FUNCTION may_change(setting TEXT, wanted TEXT) RETURNS BOOLEAN AS RETURN FALSE; END;`,
+	}
+
+	for _, engine := range []string{directory.DPoS, directory.Instant} {
+		t.Run(engine, func(t *testing.T) {
+			inOwnTime(t, func(t *testing.T) {
+				w := newRecorded(t, engine)
+				first := w.member("d0")
+				w.member("d4").stop()
+				for i, source := range governors {
+					w.setGovernor("CREATE TABLE ranks (id INTEGER PRIMARY KEY, names LIST) CLOSED;\n" + source)
+					last := first.status().Election.Term + 2
+					first.writeUntil("two terms end", func() bool { return first.status().Election.Term >= last })
+					if info, err := first.repo.Network(t.Context()); err != nil || (len(info.Notices) == 0) != (i == 0) {
+						t.Errorf("governor %d has the notices %q: %v", i, info.Notices, err)
+					}
+				}
+
+				w.amend("governor=")
+				first.writeUntilSeated("d0 d1 d2 d3")
+				w.settled()
+			})
+		})
+	}
+}
+
+// TestFalseRollIsRefused has a delegate appoint itself, and then overstate its blocks in a report.
+func TestFalseRollIsRefused(t *testing.T) {
+	inOwnTime(t, func(t *testing.T) {
+		w := newRecorded(t, directory.DPoS)
+		first, bad := w.member("d0"), w.member("d3")
+		first.writeUntil("a report", func() bool { return len(first.table("reports")) > 0 })
+
+		bad.lies.setLie(func(x *contentReply) { x.body = []dpos.Operation{{Kind: dpos.OpSeat, Key: x.by}} }, nil)
+		done := make(chan error, 1)
+		go func() { done <- bad.chair("choose", "[]") }()
+		must.Become(t, "a false appointment", func() bool { return bad.lies.lies() > 0 })
+		first.submitFinal("d0", repotest.PutLine("after the appointment", 1))
+		bad.lies.setLie(nil, nil)
+		must.Do(t, <-done)
+		if got := first.delegates(); got != "d0 d1 d2 d3" {
+			t.Fatalf("%s sit", got)
+		}
+
+		must.Become(t, "the network rests", func() bool { return bad.status().Rests })
+		must.Do(t, bad.node.awaitInLoop(t.Context(), func() {
+			roll := *bad.node.head.roll
+			roll.Ended = term.Report{Term: roll.Term, Records: []term.Record{{Key: bad.key.Public(), Originated: 1000}}}
+			bad.node.head.roll = &roll
+		}))
+		height := bad.status().HeadHeight
+		go func() { done <- bad.chair("choose", `["d3"]`) }()
+		must.Become(t, "a false report", func() bool { return bad.status().HeadHeight > height })
+		first.submitFinal("d0", repotest.PutLine("after the report", 1))
+		if first.has("reports", "d3", "originated", "1000") || first.has("ranks", "", "names", `["d3"]`) {
+			t.Errorf("the others have accepted the report: %v", first.table("reports"))
+		}
+		bad.stop()
+		<-done
+	})
+}
+
+func TestOnlyAnElectionHasARider(t *testing.T) {
+	b := &consensus.Block{Body: consensus.JoinBody([]byte("rider"), nil)}
+	for name, err := range map[string]error{
+		"an idle block":         new(Node).applyRider(b, &blockState{roll: &term.Roll{}}, nil),
+		"a chain without terms": new(Node).applyRider(b, &blockState{}, &blockEffect{}),
+	} {
+		if !errors.Is(err, consensus.ErrInvalid) {
+			t.Errorf("%s: %v", name, err)
+		}
+	}
+}
+
+// TestSnapshotCommitsToTheRoll offers a joining node snapshots with another roll: of the genesis, of an
+// opening, and of an ordinary block.
+func TestSnapshotCommitsToTheRoll(t *testing.T) {
+	inOwnTime(t, func(t *testing.T) {
+		w := newRecorded(t, directory.Instant)
+		first := w.member("d0")
+		fetch := func(isOpening bool) (s *snapshot) {
+			must.Become(t, "a snapshot with a roll", func() bool {
+				var err error
+				s, err = w.member("d1").node.fetchSnapshot(t.Context(), first.id)
+				must.Do(t, err)
+				return s.roll != nil && s.isOpening() == isOpening
+			})
+			return s
+		}
+
+		first.writeUntil("a report", func() bool { return len(first.table("reports")) > 0 })
+		ordinary := fetch(false)
+		w.amend("term_rounds=2")
+		genesis := &snapshot{journalBase: journalBase{tree: w.first, roll: ordinary.roll}}
+		for i, s := range []*snapshot{ordinary, fetch(true), genesis} {
+			s.roll.Term++
+			if err := s.check(w.protocol.Genesis()); !errors.Is(err, consensus.ErrInvalid) {
+				t.Errorf("snapshot %d: %v", i, err)
+			}
+		}
+	})
+}

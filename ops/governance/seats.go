@@ -1,0 +1,150 @@
+package governance
+
+import (
+	"context"
+	"errors"
+	"maps"
+	"slices"
+
+	"aergo/consensus/directory"
+	"aergo/consensus/term"
+	"aergo/table/value"
+)
+
+// The functions by which a governor chooses the delegates, and learns how they behave.
+const (
+	askDelegates = "delegates" // () RETURNS LIST
+	askSeats     = "seats"     // () RETURNS INTEGER
+	hookEndTerm  = "end_term"  // (term INTEGER, report LIST, seed BYTES)
+	hookConvict  = "convict"   // (name TEXT)
+)
+
+func termHooks() []string { return []string{hookEndTerm, hookConvict} }
+
+// The budgets of these functions. They are part of the rules.
+const (
+	rankingSteps = 100_000
+	endTermSteps = 5_000_000
+	convictSteps = 500_000
+)
+
+// NeedsTerms reports whether the governor has a function for which the network must count terms. From then on
+// package term holds the network's elections.
+func (c *Charter) NeedsTerms() bool {
+	return c.HasHook(askDelegates) || c.HasHook(hookEndTerm) || c.HasHook(hookConvict)
+}
+
+// newElection returns the candidates that may sit at a time, and the Directory's votes for them.
+func (c *Charter) newElection(atMillis uint64) *term.Election {
+	d := c.Directory
+	e := &term.Election{Candidates: d.Electable(atMillis), MaxSeats: d.Network().Seats}
+	if d.Network().Engine == directory.Solo {
+		e.MaxSeats = 1
+	}
+	for _, who := range d.Ranking() {
+		if slices.Contains(c.Denied, who.Key) {
+			delete(e.Candidates, who.Name)
+		} else {
+			e.Votes = append(e.Votes, who.Name)
+		}
+	}
+	return e
+}
+
+// AskElection returns c.Election with the governor's ranking and number of seats. It runs the governor, so
+// callers ask only when a term begins. notices explain the answers that are ignored.
+func (c *Charter) AskElection(ctx context.Context) (e *term.Election, notices []string, err error) {
+	if !c.HasHook(askDelegates) {
+		return c.Election, nil, nil
+	}
+
+	answered := *c.Election
+	names, rankingErr := c.governor.delegates(ctx)
+	answered.Ranking = answered.Rank(names)
+	if len(names) > 0 && len(answered.Ranking) == 0 {
+		rankingErr = noAnswerError{askDelegates + " names no candidate of the Directory"}
+	}
+	seats, seatsErr := c.governor.seats(ctx)
+	answered.Seats = int(min(seats, int64(answered.MaxSeats)))
+
+	for _, err := range []error{rankingErr, seatsErr} {
+		if errors.Is(err, ErrNoAnswer) {
+			notices = append(notices, c.describeNoAnswer(err))
+		} else if err != nil {
+			return nil, nil, err
+		}
+	}
+	return &answered, notices, nil
+}
+
+// delegates returns the governor's list of names, best first.
+func (g *governor) delegates(ctx context.Context) ([]string, error) {
+	answer, err := g.callWithin(ctx, rankingSteps, askDelegates)
+	if err != nil {
+		return nil, err
+	}
+
+	errNotNames := noAnswerError{askDelegates + " did not return a list of names"}
+	if value.KindOf(answer) != value.KindList {
+		return nil, errNotNames
+	}
+	var names []string
+	for element := range value.Elements(answer) {
+		name, ok := value.AsText(element)
+		if !ok {
+			return nil, errNotNames
+		}
+		names = append(names, string(name))
+	}
+	return names, nil
+}
+
+// seats returns the governor's number of seats, and 0 if it has no such function.
+func (g *governor) seats(ctx context.Context) (int64, error) {
+	if !g.hasFunction(askSeats) {
+		return 0, nil
+	}
+	answer, err := g.call(ctx, askSeats)
+	if err != nil {
+		return 0, err
+	}
+	if n, scale, ok := value.AsSmall(answer); ok && scale == 0 && n > 0 {
+		return n, nil
+	}
+	return 0, noAnswerError{askSeats + " did not return a positive integer"}
+}
+
+// TermCalls returns the system calls that tell the governor of convictions and of the end of a term. It
+// leaves out the calls of functions that the governor lacks.
+func (c *Charter) TermCalls(due term.Calls) []SystemCall {
+	var calls []SystemCall
+	for _, k := range due.Convict {
+		if who, known := c.Directory.Record(k); known && c.HasHook(hookConvict) {
+			calls = append(calls, SystemCall{Function: hookConvict, Args: [][]byte{encodeText(who.Identity)}, Steps: convictSteps})
+		}
+	}
+	if r := due.EndTerm; r != nil && c.HasHook(hookEndTerm) {
+		args := [][]byte{encodeUint(r.Term), c.encodeReport(r.Records), value.AppendBytes(nil, r.Seed[:])}
+		calls = append(calls, SystemCall{Function: hookEndTerm, Args: args, Steps: endTermSteps})
+	}
+	return calls
+}
+
+// encodeReport returns the list of [name, made, missed, convicted, originated], by name. A delegate that has
+// replaced its key during the term has one line for both keys.
+func (c *Charter) encodeReport(records []term.Record) []byte {
+	byName := map[string]term.Record{}
+	for _, r := range records {
+		if who, known := c.Directory.Record(r.Key); known {
+			byName[who.Identity] = byName[who.Identity].Plus(r)
+		}
+	}
+
+	var lines [][]byte
+	for _, name := range slices.Sorted(maps.Keys(byName)) {
+		r := byName[name]
+		lines = append(lines, value.AppendList(nil,
+			encodeText(name), encodeUint(r.Made), encodeUint(r.Missed), value.AppendBool(nil, r.Convicted), encodeUint(r.Originated)))
+	}
+	return value.AppendList(nil, lines...)
+}
