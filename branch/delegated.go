@@ -77,9 +77,10 @@ func (l *Ledger) SealDirectory(
 }
 
 // CheckDirectory returns the error with which SealDirectory would refuse batch on head, or nil. The batch
-// must be in w, which also receives temporary state nodes.
+// must be in w, which also receives temporary state nodes. A batch that only has to wait for the ledger's
+// interval passes.
 func (l *Ledger) CheckDirectory(ctx context.Context, w store.Writer, head Block, batch Batch, now uint64) error {
-	return l.newDirectoryBuilder(ctx, w, head).addBatch(ctx, batch, now)
+	return l.newDirectoryBuilder(ctx, w, head).addBatch(ctx, batch, max(now, l.Directory.NextBlockAt()))
 }
 
 func (l *Ledger) newDirectoryBuilder(ctx context.Context, w store.Writer, head Block) *directoryBuilder {

@@ -134,6 +134,9 @@ func nextDelegate(
 	if err := d.CheckAmendments(edition, atMillis, &view); err != nil {
 		return object.Identity{}, FaultDirectoryRule.Of(err)
 	}
+	if err := d.CheckSettings(atMillis, &view); err != nil {
+		return object.Identity{}, FaultDirectoryRule.Of(err)
+	}
 	if view.Network() != nil {
 		return producer, nil
 	}

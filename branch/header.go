@@ -100,6 +100,9 @@ func (l *Ledger) checkProducer(ctx context.Context, p *preparedBlock) error {
 	if p.cited, err = l.DirectoryAt(ctx, p.Directory); err != nil {
 		return err
 	}
+	if err := p.cited.CheckHeaderFields(p.Header); err != nil {
+		return fmt.Errorf("%w: %w", FaultExtensionForm, err)
+	}
 	if !l.Directory.Native(p.cited, p.Header) {
 		return fmt.Errorf("%w: producer %x may not make blocks here", FaultProducer, p.Producer.Key[:4])
 	}

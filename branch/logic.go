@@ -165,6 +165,9 @@ func CheckExtensions(b Block) error {
 	if editions.Of(edition).CellMerge {
 		known = append(known, object.ExtensionHorizon, object.ExtensionOpaque)
 	}
+	if editions.Of(edition).FoundingFiles {
+		known = append(known, object.ExtensionFields)
+	}
 	if id, found := object.UnknownCritical(b.Extensions, known...); found {
 		return fmt.Errorf("%w: critical extension %d is unknown to this version", FaultExtension, id)
 	}

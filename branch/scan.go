@@ -101,6 +101,7 @@ func (s *txContext) Block() execution.Block {
 	b := s.block
 	if s.directory != nil {
 		b.Lineage = s.directory.Lineage
+		b.Governor = s.directory.Governor()
 	}
 	return b
 }

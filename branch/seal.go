@@ -126,6 +126,9 @@ func (l *Ledger) Seal(ctx context.Context, w store.Writer, d Draft, producer Sig
 	if err := x.addSummaries(ctx, Chain{Objects: w}, h, d.Orders, edition); err != nil {
 		return Block{}, err
 	}
+	if !d.Branch.IsZero() {
+		h.Extensions = l.Directory.AppendHeaderFields(h.Extensions)
+	}
 
 	verdicts, err := x.WriteVerdicts(ctx, base)
 	if err != nil {
@@ -193,6 +196,17 @@ func PutGenesis(w store.Writer, owner Signer, nonce [directory.NonceSize]byte, n
 		return Block{}, err
 	}
 	return putBlock(w, directory.Genesis(owner.Identity, nonce, now, upstream, empty), owner)
+}
+
+// PutGenesisWith is PutGenesis for a new ledger that is founded from a file.
+func PutGenesisWith(w store.Writer, owner Signer, nonce [directory.NonceSize]byte, now uint64, s *directory.GenesisSettings) (Block, error) {
+	empty, err := putEmpty(w)
+	if err != nil {
+		return Block{}, err
+	}
+	h := directory.Genesis(owner.Identity, nonce, now, nil, empty)
+	h.Extensions = []object.Extension{s.Extension()}
+	return putBlock(w, h, owner)
 }
 
 // putEmpty writes the state, body, tree and receipts of an empty block.

@@ -9,6 +9,7 @@ import (
 	"aergo/consensus"
 	"aergo/consensus/directory"
 	"aergo/ops/admin"
+	"aergo/ops/founding"
 	"aergo/repo/object"
 )
 
@@ -53,7 +54,7 @@ func (r *Repo) Directory(ctx context.Context) (DirectoryInfo, error) {
 
 // ChangeDirectory makes a block of the Directory with changes.
 func (r *Repo) ChangeDirectory(ctx context.Context, req DirectoryChange) (DirectoryChangeResult, error) {
-	return admin.ChangeDirectory(ctx, r.in, req)
+	return founding.ChangeDirectory(ctx, r.in, req)
 }
 
 // MayRead returns nil if the holder of a key may read the repository.
@@ -97,7 +98,7 @@ func NewTicket(lineage object.Hash, name string, signer consensus.Signer, addres
 
 // FoundNetwork hands a repository over to a network of delegates, with the owner as one of them.
 func (r *Repo) FoundNetwork(ctx context.Context, req FoundRequest) (DirectoryChangeResult, error) {
-	return admin.FoundNetwork(ctx, r.in, req)
+	return founding.FoundNetwork(ctx, r.in, req)
 }
 
 // SignDirectory signs a change on top of the newest known Directory, for the producer of its next block.

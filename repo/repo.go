@@ -11,6 +11,7 @@ import (
 	"aergo/ops/blobstore"
 	"aergo/ops/contracts"
 	"aergo/ops/finality"
+	"aergo/ops/founding"
 	"aergo/ops/mempool"
 	"aergo/ops/plumbing"
 	"aergo/ops/proposal"
@@ -162,6 +163,11 @@ func OpenDamaged(fs billy.Filesystem, opts Options) (*Repo, error) {
 // master with an empty root block.
 func Init(ctx context.Context, fs billy.Filesystem, opts Options) (*Repo, error) {
 	return wrap(plumbing.Init(ctx, fs, opts.plumbingOptions()))
+}
+
+// InitFrom is Init for a ledger that is founded from a file.
+func InitFrom(ctx context.Context, fs billy.Filesystem, opts Options, req founding.LedgerRequest) (*Repo, error) {
+	return wrap(founding.Init(ctx, fs, opts.plumbingOptions(), req))
 }
 
 // Clone copies another repository into an empty folder, and gives the copy a Directory of its own.

@@ -72,6 +72,10 @@ func TestLongNetworkChanges(t *testing.T) {
 	runTour(t, "docs/operating/governance.md", 25)
 }
 
+func TestLongFoundingExamples(t *testing.T) {
+	runTour(t, "docs/operating/founding.md", 7)
+}
+
 func TestLongSplittingExamples(t *testing.T) {
 	runTour(t, "docs/operating/splitting.md", 25)
 }

@@ -202,8 +202,8 @@ func (d *Directory) checkAmendments(edition, timeMillis uint64, after *View) err
 		return nil
 	case !editions.Of(edition).Amendments && (len(after.amendments) > 0 || !n.isOfFirstEditions()):
 		return fmt.Errorf("a block of edition %d has an amendment, or the engine %s", edition, n.EngineName())
-	case d.network == nil && (len(after.amendments) > 0 || n.Governor != ""):
-		return fmt.Errorf("a new network cannot have amendments or a governor")
+	case d.network == nil && (len(after.amendments) > 0 || n.Governor != "" && !editions.Of(edition).FoundingFiles):
+		return fmt.Errorf("a new network cannot have amendments, or a governor before edition 3")
 	case len(after.amendments) < len(d.amendments):
 		return fmt.Errorf("an amendment was removed")
 	}

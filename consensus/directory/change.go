@@ -38,6 +38,9 @@ type Change struct {
 	Detach  *KeyOf      // revokes one of several keys
 	Kept    bool        // with Add, Rotate and Attach: a host keeps the new key
 
+	Volume       *VolumeListing `json:",omitempty"`
+	FoundingFile string         `json:",omitempty"` // only in the first block after the genesis
+
 	// Found makes a network. The changes below it need one.
 
 	Found     *NetworkSpec
@@ -117,6 +120,10 @@ func (a *specBuilder) specs(c Change) ([]table.Spec, error) {
 		return a.protect(*c.Protect)
 	case c.Limit != nil:
 		return a.setLimit(*c.Limit)
+	case c.Volume != nil:
+		return a.listVolume(*c.Volume)
+	case c.FoundingFile != "":
+		return []table.Spec{foundingFileSpec(c.FoundingFile)}, nil
 	case c.Found != nil:
 		return a.foundNetwork(*c.Found)
 	case c.Allot != nil:

@@ -35,6 +35,9 @@ type Directory struct {
 	MadeBy   uint64          // edition of the block
 	View
 
+	TimeMillis uint64           // time of the block
+	Settings   *GenesisSettings // of the lineage; nil unless it was founded from a file
+
 	followed *Directory // later block of Upstream that this chain has absorbed last; nil for none
 	once     sync.Once
 	known    *roster // made when it is first needed

@@ -33,11 +33,6 @@ func (a *specBuilder) foundNetwork(f NetworkSpec) ([]table.Spec, error) {
 			"run aergo network status to see it, or aergo network change to change its settings")
 	case rule != "":
 		return nil, fmt.Errorf("network: %w: %s", ErrBadChange, rule)
-	case f.Governor != "":
-		return nil, hintedError{
-			fmt.Errorf("network: %w: a new network cannot have a governor", ErrBadChange),
-			"create the network first, then run aergo network change --governor " + f.Governor,
-		}
 	case f.Anchor.IsZero() || f.Stake == 0 || f.Stake > f.Tokens || f.Tokens > maxTokens:
 		return nil, hint.With(fmt.Errorf("network: %w: its founder needs an anchor, tokens and a stake", ErrBadChange),
 			"the founder's ticket or tokens are incomplete; "+

@@ -94,10 +94,6 @@ func TestChangeRefusals(t *testing.T) {
 func TestChangesThatTheStateRulesOut(t *testing.T) {
 	yes := Change{Ballot: &Ballot{"hal", 1, true}}
 	noCandidate := func(d *Directory) { delete(d.candidates, "hal") }
-	founding := NetworkSpec{
-		Network: Network{SlotMillis: 1000, Seats: 1, TermRounds: 1, WindowRounds: 1, CertifyEvery: 1, Governor: "council"},
-		Anchor:  object.Hash{1}, Tokens: 1,
-	}
 
 	for _, c := range []struct {
 		name    string
@@ -111,7 +107,6 @@ func TestChangesThatTheStateRulesOut(t *testing.T) {
 		{"resign as no candidate", noCandidate, Change{Candidate: &Candidate{Name: "hal", Resigned: true}}, ErrBadChange,
 			"not a candidate"},
 		{"stand without an anchor", noCandidate, Change{Candidate: &Candidate{Name: "hal"}}, ErrBadChange, "needs an anchor"},
-		{"found with a governor", func(d *Directory) { d.network = nil }, Change{Found: &founding}, ErrBadChange, "cannot have a governor"},
 		{
 			"the founder's key before it has a row", func(d *Directory) { delete(d.keys, d.Founder.Key) },
 			Change{Add: &Identity{Name: "ivy", Key: keyOf(1)}}, ErrKeyTaken, "it belongs to the owner",
@@ -151,8 +146,8 @@ func TestANetworkIsFoundedWithoutAmendments(t *testing.T) {
 		return town().CheckAmendments(editions.Edition2, 0, &after.View)
 	}
 	must.Do(t, check(func(v *View) { v.amendments = nil }))
-	wantRefusal(t, "amendment", check(func(*View) {}), ErrInvalid, "cannot have amendments or a governor")
-	wantRefusal(t, "governor", check(func(v *View) { v.amendments, v.network.Governor = nil, "council" }), ErrInvalid, "cannot have amendments or a governor")
+	wantRefusal(t, "amendment", check(func(*View) {}), ErrInvalid, "cannot have amendments")
+	wantRefusal(t, "governor", check(func(v *View) { v.amendments, v.network.Governor = nil, "council" }), ErrInvalid, "a governor before edition 3")
 }
 
 func TestRowsThatContradictEachOther(t *testing.T) {

@@ -37,6 +37,10 @@ func (d *Directory) Allows(edition uint64, c Change) error {
 			"grant read without branches; to hide data, use another repository, or aergo file put FILE --readers NAMES")
 	}
 
+	if !editions.Of(edition).FoundingFiles && (c.Volume != nil || c.FoundingFile != "" || c.Found != nil && c.Found.Governor != "") {
+		return fmt.Errorf("listed volumes, founding files, and a governor for a new network: %w", ErrEdition)
+	}
+
 	if editions.Of(edition).PermanentNames {
 		if c.Add == nil || c.Add.Key == (Key{}) {
 			return nil
@@ -121,6 +125,10 @@ func (d *Directory) CheckEdition(edition uint64, after *View) error {
 
 	if !editions.Of(edition).ProtectedBranches && len(after.protections) > 0 {
 		return fmt.Errorf("%w: edition %d does not support protected branches", ErrInvalid, edition)
+	}
+
+	if !editions.Of(edition).FoundingFiles && (len(after.volumes) > 0 || after.foundingFile != "") {
+		return fmt.Errorf("%w: edition %d does not support volumes and founding files", ErrInvalid, edition)
 	}
 
 	held := map[string]bool{}

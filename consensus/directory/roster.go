@@ -79,6 +79,7 @@ func (d *Directory) IsSameToContracts(other *Directory) bool {
 		maps.EqualFunc(d.identities, other.identities, sameRoles) &&
 		slices.Equal(d.grants, other.grants) && d.limits == other.limits &&
 		slices.EqualFunc(d.protections, other.protections, (*Protection).Equal) && // for those who review in a clone
+		d.Governor() == other.Governor() && slices.Equal(d.volumes, other.volumes) && // for those who read files
 		(d.Upstream == nil || d.Source().ID == other.Source().ID)
 }
 

@@ -114,6 +114,10 @@ func (v *View) row(name string, comps []rowkey.Component, r row) error {
 		return v.protectionRow(comps, r)
 	case tableNames:
 		return v.nameRow(comps, r)
+	case tableFounding:
+		return v.foundingRow(comps, r)
+	case tableVolumes:
+		return v.volumeRow(comps, r)
 	case TableAmendments, TableBallots, tableEnactments:
 		return v.amendmentRows.add(name, comps, r)
 	}

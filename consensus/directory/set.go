@@ -68,12 +68,13 @@ func (s *Set) load(ctx context.Context, objects store.Reader, id object.Hash, fo
 	if err != nil {
 		return nil, err
 	}
-	d := &Directory{ID: id, Height: h.Height, MadeBy: editionOfHeader(h)}
+	d := &Directory{ID: id, Height: h.Height, MadeBy: editionOfHeader(h), TimeMillis: h.TimeMillis}
 	base, absorbed, err := s.findBase(ctx, objects, id, h, forks)
 	if err != nil {
 		return nil, err
 	}
 	d.Genesis, d.Lineage, d.Founder, d.Upstream = base.Genesis, base.Lineage, base.Founder, base.Upstream
+	d.Settings = base.Settings
 	if d.followed = base.followed; !absorbed.IsZero() {
 		if d.followed, err = s.loadUpstream(ctx, objects, d, absorbed, forks); err != nil {
 			return nil, err
@@ -179,7 +180,8 @@ func (s *Set) loadGenesis(ctx context.Context, objects store.Reader, id object.H
 		return nil, err
 	}
 	if h.Directory.IsZero() {
-		return d, nil
+		d.Settings, err = readGenesisSettings(h)
+		return d, err
 	}
 	if forks == 0 {
 		return nil, fmt.Errorf("%w: more than %d forks", ErrInvalid, maxForks)
@@ -190,6 +192,7 @@ func (s *Set) loadGenesis(ctx context.Context, objects store.Reader, id object.H
 	if d.Upstream.Lineage != d.Lineage {
 		return nil, fmt.Errorf("%w: it forks the Directory of an unrelated repository", ErrInvalid)
 	}
+	d.Settings = d.Upstream.Settings
 	return d, nil
 }
 

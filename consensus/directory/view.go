@@ -119,7 +119,9 @@ type View struct {
 	votes      map[string]*Vote
 	names      []Name
 
-	protections []*Protection
+	protections  []*Protection
+	volumes      []string
+	foundingFile string
 
 	governor      string // name of the governing contract in the settings; empty for none
 	amendments    []Amendment

@@ -75,10 +75,10 @@ func closedField() string { return table.RuleField(string(rule.Closed)) }
 
 func isSchema(k []byte) bool { return len(k) > 0 && key.Kind(k[0]) == key.KindSchema }
 
-// checkClosed says why the author of some effects may not have them, nil if they may.
-func (rt *Runtime) checkClosed(view execution.View, effects []execution.Effect) (*object.Exclusion, error) {
-	for i := range effects {
-		e := &effects[i]
+// checkClosed says why the author of a transaction may not have its effects, nil if they may.
+func (rt *Runtime) checkClosed(view execution.View, out *execution.Outcome) (*object.Exclusion, error) {
+	for i := range out.Effects {
+		e := &out.Effects[i]
 		if !isSchema(e.Key) && !bytes.HasPrefix(e.Key, rt.contractRows) {
 			continue
 		}
@@ -92,6 +92,9 @@ func (rt *Runtime) checkClosed(view execution.View, effects []execution.Effect) 
 		case kind == key.KindRow && wrong == nil && name == ContractTable:
 			if why, err = rt.checkClosedContract(view, e.Key, tuple); err == nil && why == "" {
 				why, err = rt.checkContractRow(view, e)
+			}
+			if err == nil && why == "" {
+				why, err = rt.checkAllowed(view, tuple, e, out)
 			}
 		}
 		if err != nil {

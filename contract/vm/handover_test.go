@@ -82,7 +82,7 @@ func TestNoAdministratorTakesAHandoverBack(t *testing.T) {
 		{Name: handoverField(), Value: value.AppendList(nil)},
 		{Name: table.KeyField, Kind: execution.FieldUnset},
 	} {
-		why, err := w.rt.checkClosed(w, []execution.Effect{{Key: schema, Fields: []execution.FieldEffect{f}}})
+		why, err := w.rt.checkClosed(w, &execution.Outcome{Effects: []execution.Effect{{Key: schema, Fields: []execution.FieldEffect{f}}}})
 		if err != nil || why == nil || !strings.Contains(string(why.Found), "keeps its key and the rule") {
 			t.Errorf("%s: %+v, %v", f.Name, why, err)
 		}

@@ -77,7 +77,7 @@ func (rt *Runtime) Run(tx *object.Transaction, dict any, view execution.View, m 
 	if err := rt.Runtime.Run(tx, dict, view, m, out); err != nil || len(out.Effects) == 0 {
 		return err
 	}
-	if why, err := rt.checkClosed(view, out.Effects); err != nil || why != nil {
+	if why, err := rt.checkClosed(view, out); err != nil || why != nil {
 		if why != nil {
 			out.Exclude(*why)
 		}

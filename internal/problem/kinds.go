@@ -90,6 +90,7 @@ func usageKinds() []Kind {
 		{ID: "peer.bad-address", Exit: ExitUsage, Code: "bad-address", Hint: "write aergo://HOST:PORT/REPOSITORY or aergo://PEER@HOST:PORT/REPOSITORY"},
 		{ID: "peer.bad-id", Exit: ExitUsage, Code: "bad-address", Hint: "copy the whole peer ID that aergo daemon prints when it starts"},
 		{ID: "peer.not-loopback", Exit: ExitUsage, Code: "not-loopback", Hint: "to accept connections from other machines, run aergo daemon --public"},
+		{ID: "founding.invalid", Exit: ExitUsage, Code: "usage", Hint: "aergo init --settings hub --print prints a founding file to start from"},
 		{ID: "directory.bad-change", Exit: ExitUsage, Code: "bad-change", Hint: "aergo directory show lists identities and permissions; aergo directory --help lists the possible changes"},
 		{ID: "repo.erase-reason", Exit: ExitUsage, Code: "usage", Hint: "give a reason, as in aergo erase TABLE KEY FIELD --reason 'a password was pasted'"},
 		{ID: "repo.bad-ticket", Exit: ExitUsage, Code: "bad-ticket", Hint: "copy the whole output of aergo network ticket"},
@@ -142,6 +143,8 @@ func usageKinds() []Kind {
 func answerKinds() []Kind {
 	return []Kind{
 		{ID: "directory.key-taken", Exit: ExitNo, Code: "exists", Hint: "each identity needs its own key; aergo directory key prints yours"},
+		{ID: "founding.pending", Exit: ExitNo, Code: "pending", Hint: "commit or discard the changes first, with aergo commit or aergo restore"},
+		{ID: "directory.too-soon", Exit: ExitBusy, Code: "too-early", Hint: "run the command again later; aergo directory shows the interval"},
 		{ID: "branch.steps", Exit: ExitNo, Code: "too-many-steps", Hint: "aergo directory shows the limit, and aergo directory limit sets it"},
 		{ID: "directory.edition", Exit: ExitNo, Code: "needs-upgrade", Hint: "the owner, or every delegate, must run aergo upgrade in this repository"},
 		{ID: "directory.unknown-setting", Exit: ExitIntegrity, Code: "format",

@@ -42,6 +42,10 @@ type DirectoryInfo struct {
 	Amendments  []directory.Amendment  `json:",omitempty"` // by number
 	Protections []directory.Protection `json:",omitempty"` // by branch
 
+	Volumes      []string                   `json:",omitempty"` // listed here, or else by the source of a clone
+	Settings     *directory.GenesisSettings `json:",omitempty"`
+	FoundingFile string                     `json:",omitempty"`
+
 	// Former are the changes that copy the access rights of the repository that this one was cloned from.
 	// There are some only if both have the same owner, and this Directory knows nobody else yet.
 	Former []directory.Change
@@ -94,6 +98,9 @@ func Directory(ctx context.Context, r *plumbing.Repository) (DirectoryInfo, erro
 	out.Former = formerGrants(d)
 	out.Network, out.Tokens, out.Candidates, out.Votes, out.Names = d.Network(), d.Allotments(), d.Candidates(), d.Votes(), d.Names()
 	out.Amendments = d.Amendments()
+	out.Volumes = d.VolumeLister().Volumes()
+	out.Settings = d.Settings
+	out.FoundingFile = d.FoundingFile()
 	return out, nil
 }
 

@@ -79,18 +79,13 @@ type FoundRequest struct {
 	Message           string
 }
 
-// FoundNetwork hands a repository over to a network of delegates, with the owner as one of them. From then on
-// only blocks of the delegates' daemons change its branches.
-func FoundNetwork(ctx context.Context, r *plumbing.Repository, req FoundRequest) (DirectoryChangeResult, error) {
-	d, err := CurrentDirectory(ctx, r)
-	if err != nil {
-		return DirectoryChangeResult{}, err
-	}
+// OwnerOf returns the identity of a repository's owner, for FoundRequest.Change.
+func OwnerOf(d *directory.Directory) directory.Identity {
 	owner := directory.Identity{Name: d.Owner.Name, Key: d.Owner.Key}
 	if known := d.Identity(owner.Name); known != nil {
 		owner.Roles = known.Roles
 	}
-	return ChangeDirectory(ctx, r, req.Change(owner))
+	return owner
 }
 
 // Change returns the change of the Directory that founds the network. owner is the present identity of the

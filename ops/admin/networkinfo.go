@@ -184,7 +184,7 @@ func Network(ctx context.Context, r *plumbing.Repository) (NetworkInfo, error) {
 
 // charterNotices returns those of the charter after the last final block.
 func charterNotices(ctx context.Context, r *plumbing.Repository, d *directory.Directory) ([]string, error) {
-	if len(d.Amendments()) == 0 {
+	if !d.MayBeGoverned() {
 		return nil, nil
 	}
 	governed, err := r.CurrentBranch(ctx)

@@ -101,18 +101,24 @@ func (v *volume) create(ctx context.Context, owner *fileIdentity) error {
 		}
 		return durable.Replace(crypt.Stored(v.fs), volumeFile, append(text, append(line, '\n')...), 0o644)
 	}
-	if backend.IsStore(v.location) {
-		if err := backend.CheckAddress(ctx, v.location); err != nil {
-			return err
-		}
-	} else if info, err := os.Stat(v.location); err != nil && !errors.Is(err, fs.ErrNotExist) {
+	if err := CheckLocation(ctx, v.location); err != nil {
 		return err
-	} else if err != nil || !info.IsDir() {
-		// It is not made here: the disk that belongs there may be absent.
-		return hint.With(fmt.Errorf("%w: %s is not a folder", ErrVolume, v.location),
-			"mount the volume's disk, or create the folder: mkdir DIR")
 	}
 	return durable.Replace(crypt.Stored(v.fs), volumeFile, text, 0o644)
+}
+
+// CheckLocation fails unless a location is an existing folder, or an object store that works.
+func CheckLocation(ctx context.Context, location string) error {
+	if backend.IsStore(location) {
+		return backend.CheckAddress(ctx, location)
+	}
+	info, err := os.Stat(location)
+	if errors.Is(err, fs.ErrNotExist) || err == nil && !info.IsDir() {
+		// It is not made here: the disk that belongs there may be absent.
+		return hint.With(fmt.Errorf("%w: %s is not a folder", ErrVolume, location),
+			"mount the volume's disk, or create the folder: mkdir DIR")
+	}
+	return err
 }
 
 // Remove stops keeping a copy of the contents at a location. The files there are left for somebody to delete.

@@ -164,6 +164,10 @@ func openNamed(r *plumbing.Repository, location, end string) (*volume, error) {
 // cachesFolder holds what was read from volumes in object stores.
 const cachesFolder = "volumes"
 
+// folderName returns the name of a repository's folder at a location, which several repositories may share.
+// genesis is the first block of its Directory.
+func folderName(genesis object.Hash) string { return "aergo-" + genesis.String()[:16] }
+
 func folderOf(r *plumbing.Repository, location, end string) (billy.Filesystem, error) {
 	if location == OwnLocation {
 		return r.FS.Chroot(plumbing.ContentsFolder)
@@ -172,7 +176,7 @@ func folderOf(r *plumbing.Repository, location, end string) (billy.Filesystem, e
 	if caches != "" {
 		caches = filepath.Join(caches, cachesFolder)
 	}
-	name := "aergo-" + r.Config().Directory.String()[:16] // several repositories may share a location
+	name := folderName(r.Config().Directory)
 	if end != "" {
 		name += "-" + end
 	}

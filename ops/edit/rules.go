@@ -195,6 +195,8 @@ func (e refusedError) Hint() string {
 	switch {
 	case e.at.Line == 0 && strings.Contains(text, vm.OnlyAdministrators):
 		return "ask an administrator; aergo directory lists them"
+	case e.Reason == object.ReasonRule && strings.Contains(text, vm.NotAllowed):
+		return "ask an administrator to have the governor allow that hash; aergo directory lists them"
 	case e.Reason == object.ReasonContract && e.at.Line > 0 && !e.Is(ErrSteps):
 		return commandHint("aergo contract show", e.at.Contract, fmt.Sprintf("shows the source; line %d refused the call", e.at.Line))
 	case e.Reason == object.ReasonRule:

@@ -85,7 +85,7 @@ func readCharter(ctx context.Context, r *plumbing.Repository, service, head obje
 		return nil, directory.ErrNoNetwork
 	}
 	c := &Charter{Directory: d}
-	if len(d.Amendments()) == 0 { // so that there is no governor either
+	if !d.MayBeGoverned() {
 		return c, nil
 	}
 

@@ -152,17 +152,22 @@ func CheckVotes(ctx context.Context, l *branch.Ledger, head branch.Block, after 
 		if i < len(before) && len(after[i].Yes) <= len(before[i].Yes) {
 			continue
 		}
-		inputs, err := findInputs(ctx, l, head, proposedGovernor(&after[i]), &after[i])
-		if err != nil {
+		if err := CheckClosed(ctx, l, head, proposedGovernor(&after[i])); err != nil {
 			return err
-		}
-		for _, in := range inputs {
-			if in.IsOpen {
-				return hint.With(fmt.Errorf("%w: %s: %w", plumbing.ErrNotPermitted, in.describeOpen(), ErrOpenGovernor), HintOpenGovernor)
-			}
 		}
 	}
 	return nil
+}
+
+// CheckClosed fails with ErrOpenGovernor if a governor has an open input at the head of the default branch.
+func CheckClosed(ctx context.Context, l *branch.Ledger, head branch.Block, governor string) error {
+	inputs, err := findInputs(ctx, l, head, governor, nil)
+	for _, in := range inputs {
+		if in.IsOpen {
+			return hint.With(fmt.Errorf("%w: %s: %w", plumbing.ErrNotPermitted, in.describeOpen(), ErrOpenGovernor), HintOpenGovernor)
+		}
+	}
+	return err
 }
 
 // CheckBatch fails with ErrGovernorInput if a writer's batch has changed an open input in a rehearsal. before

@@ -11,7 +11,7 @@ import (
 // findCharter returns the charter that guards the next block of the tip's branch. It returns nil unless that
 // is the default branch of a network in which a governor can have been proposed.
 func (t tip) findCharter(ctx context.Context, r *plumbing.Repository) (*governance.Charter, error) {
-	if len(t.ledger.Directory.Amendments()) == 0 {
+	if !t.ledger.Directory.MayBeGoverned() {
 		return nil, nil
 	}
 	if r.Lower != nil { // the sandbox of a turn may have the branch of a caller checked out

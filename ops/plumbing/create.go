@@ -20,6 +20,11 @@ func Init(ctx context.Context, fs billy.Filesystem, opts Options) (*Repository, 
 	return Create(ctx, fs, opts, emptyInitializer{})
 }
 
+// InitWith is Init for a ledger whose genesis has settings.
+func InitWith(ctx context.Context, fs billy.Filesystem, opts Options, settings *directory.GenesisSettings) (*Repository, error) {
+	return Create(ctx, fs, opts, emptyInitializer{settings})
+}
+
 // DefaultBranch is the first branch of a new repository.
 const DefaultBranch ref.Name = "master"
 
@@ -117,9 +122,9 @@ func (r *Repository) create(ctx context.Context, initializer Initializer) error 
 }
 
 // emptyInitializer is the Initializer that Init uses.
-type emptyInitializer struct{}
+type emptyInitializer struct{ settings *directory.GenesisSettings }
 
-func (emptyInitializer) Genesis(_ context.Context, r *Repository, w store.Writer, owner branch.Signer) (branch.Block, error) {
+func (e emptyInitializer) Genesis(_ context.Context, r *Repository, w store.Writer, owner branch.Signer) (branch.Block, error) {
 	nonce, err := r.Nonce()
 	if err != nil {
 		return branch.Block{}, err
@@ -127,6 +132,9 @@ func (emptyInitializer) Genesis(_ context.Context, r *Repository, w store.Writer
 	c := r.Config()
 	c.raiseEdition(r.initialEdition()) // a clone takes the edition of its blocks instead
 	r.SetConfig(c)
+	if e.settings != nil {
+		return branch.PutGenesisWith(w, owner, nonce, r.Now(), e.settings)
+	}
 	return branch.PutGenesis(w, owner, nonce, r.Now(), nil)
 }
 
@@ -142,12 +150,16 @@ func (emptyInitializer) Fill(ctx context.Context, r *Repository, w store.Writer,
 	if err := w.Commit(ctx); err != nil {
 		return err
 	}
-	// An interrupted Init may already have set the refs.
-	before, err := r.Refs.Branch(ctx, DefaultBranch)
+	return r.SetFirstBranch(ctx, ref.Branch{Name: DefaultBranch, ID: id, Root: root.ID, Head: root.ID, Nonce: nonce})
+}
+
+// SetFirstBranch sets a branch and checks it out, in a repository that is being created or in a new overlay.
+func (r *Repository) SetFirstBranch(ctx context.Context, b ref.Branch) error {
+	// An interrupted Create may already have set the refs.
+	before, err := r.Refs.Branch(ctx, b.Name)
 	if err = Ignore(err, ref.ErrNotFound); err != nil {
 		return err
 	}
-	b := ref.Branch{Name: DefaultBranch, ID: id, Root: root.ID, Head: root.ID, Nonce: nonce}
 	if err := r.Refs.SetBranch(ctx, before, b); err != nil {
 		return err
 	}
@@ -155,7 +167,7 @@ func (emptyInitializer) Fill(ctx context.Context, r *Repository, w store.Writer,
 	if err = Ignore(err, ref.ErrNotFound); err != nil {
 		return err
 	}
-	return r.Refs.SetHead(ctx, h, ref.Head{Branch: DefaultBranch})
+	return r.Refs.SetHead(ctx, h, ref.Head{Branch: b.Name})
 }
 
 // Abandon leaves the files for the next Init to reuse: without a configuration they are not a repository.

@@ -34,6 +34,9 @@ var ErrNetworkFiles = problem.New("remote.network-files", "the network does not 
 type FilesRequest struct {
 	Remote string           // a remote's name, or a path; empty for all remotes
 	Files  []object.FileRef // empty for all that the configuration selects
+	// Volumes reads the volumes that the Directory lists, in place of remotes. Others write that list, so
+	// nothing is sent to its places unless the user asks.
+	Volumes bool `json:",omitempty"`
 }
 
 // FilesResult counts the files of a fetch.
@@ -79,21 +82,26 @@ func (v Files) FetchFiles(ctx context.Context, req FilesRequest) (FilesResult, e
 	left := blobstore.SetOf(slices.AppendSeq(slices.Collect(maps.Keys(lacking)), maps.Keys(private))...)
 	out.Files = uint64(len(left))
 
-	remotes := []string{req.Remote}
-	if req.Remote == "" {
-		remotes = nil
-		for name := range v.repo.Config().Remotes {
-			remotes = append(remotes, string(name))
+	sources, fetch := []string{req.Remote}, v.fetchFrom
+	switch {
+	case req.Volumes:
+		if sources, fetch, err = v.listedVolumes(ctx); err != nil {
+			return out, err
 		}
-		slices.Sort(remotes)
+	case req.Remote == "":
+		sources = nil
+		for name := range v.repo.Config().Remotes {
+			sources = append(sources, string(name))
+		}
+		slices.Sort(sources)
 	}
 
 	var failed error
-	for _, name := range remotes {
+	for _, name := range sources {
 		if len(left) == 0 {
 			break
 		}
-		missing, err := v.fetchFrom(ctx, name, left)
+		missing, err := fetch(ctx, name, left)
 		if err != nil {
 			if ctx.Err() != nil {
 				return out, err
@@ -112,6 +120,25 @@ func (v Files) FetchFiles(ctx context.Context, req FilesRequest) (FilesResult, e
 		return out, blobstore.SetIncomplete(v.repo, false)
 	}
 	return out, nil
+}
+
+// fetchFunc fetches files from one source, and returns the files that it lacks.
+type fetchFunc = func(ctx context.Context, source string, files blobstore.Set) ([]object.FileRef, error)
+
+// listedVolumes returns the places that the Directory lists, and the function that fetches from them.
+func (v Files) listedVolumes(ctx context.Context) ([]string, fetchFunc, error) {
+	l, err := v.repo.Ledger(ctx)
+	if err != nil {
+		return nil, nil, err
+	}
+	lister := l.Directory.VolumeLister()
+	if len(lister.Volumes()) == 0 {
+		return nil, nil, hint.With(fmt.Errorf("%w: the Directory lists none", blobstore.ErrVolume),
+			"leave out --volumes, or ask an administrator to run aergo directory volume PLACE")
+	}
+	return lister.Volumes(), func(ctx context.Context, place string, files blobstore.Set) ([]object.FileRef, error) {
+		return blobstore.FetchListed(ctx, v.repo, place, lister.Genesis, files)
+	}, nil
 }
 
 // fetchFrom fetches files from one remote, and returns the files that it lacks.

@@ -9,6 +9,7 @@ import (
 
 	"aergo/branch"
 	"aergo/consensus/directory"
+	"aergo/consensus/directorytree"
 	"aergo/consensus/lightclient"
 	"aergo/internal/hint"
 	"aergo/ops/explain"
@@ -229,13 +230,18 @@ func vouchOwner(
 // Checkpoint returns a note about the log of final blocks, signed by the caller's identity; see
 // lightclient.SignCheckpoint. It describes the network that runs this repository, or else the first remote
 // that has a network. The result is an encoded lightclient.Request. If since is not 0, it includes a proof of
-// consistency with the earlier log of that size. The error wraps finality.ErrNoFinality if there is no
-// network.
+// consistency with the earlier log of that size.
+//
+// Without a network the result is a lightclient.RefsCheckpoint that the owner signs. It has no log, so the
+// error wraps finality.ErrNoFinality if since is not 0.
 func (v Proofs) Checkpoint(ctx context.Context, since uint64) ([]byte, error) {
 	r := v.repo
 	finalities, _, err := knownFinalities(ctx, r)
 	if err != nil {
 		return nil, err
+	}
+	if len(finalities) == 0 && since == 0 && !r.Config().Network {
+		return signRefs(ctx, r)
 	}
 	if len(finalities) == 0 {
 		return nil, fmt.Errorf("checkpoint: %w", finality.ErrNoFinality)
@@ -256,4 +262,34 @@ func (v Proofs) Checkpoint(ctx context.Context, since uint64) ([]byte, error) {
 	c, err := finality.ProveConsistency(ctx, r, since, f.Height())
 	q.Path = c.Path
 	return q.Encode(), err
+}
+
+// signRefs returns the owner's checkpoint of all branches and tags.
+func signRefs(ctx context.Context, r *plumbing.Repository) ([]byte, error) {
+	var branches []ref.Branch
+	var tags []ref.Tag
+	err := r.ReadConsistent(ctx, func() (err error) {
+		if branches, err = r.Refs.Branches(ctx); err != nil {
+			return err
+		}
+		tags, err = r.Refs.Tags(ctx)
+		return errors.Join(err, r.RefreshConfig())
+	})
+	if err != nil {
+		return nil, err
+	}
+
+	l, err := r.Ledger(ctx)
+	if err != nil {
+		return nil, err
+	}
+	owner, err := r.Delegate(ctx, l)
+	if err != nil {
+		return nil, err
+	}
+	genesis, err := l.Objects.Get(ctx, l.Directory.Lineage)
+	if err != nil {
+		return nil, err
+	}
+	return lightclient.SignRefs(directorytree.NewTree(l.Directory.ID, "", branches, tags), genesis, r.Now(), owner.Private)
 }

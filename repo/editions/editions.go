@@ -198,6 +198,9 @@ type Rules struct {
 	// WritersSeal lets every client who may write to all branches seal blocks, unless a network runs the
 	// repository. Without it, only the owner and delegates seal.
 	WritersSeal bool
+	// FoundingFiles lets a ledger be founded from a file: the Directory holds that file and lists volumes,
+	// headers have extra fields, a new network has a governor, and the governor limits the contracts.
+	FoundingFiles bool
 }
 
 // table has one row per edition. A row lists the behaviours that it inherits, then its new ones.
@@ -313,6 +316,7 @@ var table = [Latest + 1]Rules{
 		DerivedResults:   true,
 		PrivateFiles:     true,
 		CountsHolders:    true,
+		FoundingFiles:    true,
 
 		KeepsUnseenWrites: true,
 

@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 
 	"aergo/net/rpc"
+	"aergo/ops/founding"
 	"aergo/ops/plumbing"
 	"aergo/repo"
 	"aergo/repo/durable"
@@ -72,6 +73,19 @@ func Init(ctx context.Context, folder string, by User) (repo.API, error) {
 	var made *repo.Repo
 	_, err := Make(ctx, folder, by, func(path string, opts repo.Options) (err error) {
 		made, err = repo.Init(ctx, durable.Disk(path), opts)
+		return err
+	})
+	if err != nil {
+		return nil, err
+	}
+	return made, nil
+}
+
+// InitFrom is Init for a ledger that is founded from a file.
+func InitFrom(ctx context.Context, folder string, by User, file *founding.File) (repo.API, error) {
+	var made *repo.Repo
+	_, err := Make(ctx, folder, by, func(path string, opts repo.Options) (err error) {
+		made, err = repo.InitFrom(ctx, durable.Disk(path), opts, founding.LedgerRequest{File: file})
 		return err
 	})
 	if err != nil {

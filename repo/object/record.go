@@ -149,6 +149,11 @@ const (
 	ExtensionShortcuts = 6
 	// ExtensionOpaqueRows lists the rows of an opaque block, from edition 3 on. See package branch.
 	ExtensionOpaqueRows = 7
+	// ExtensionGenesisSettings has, in the first block of a ledger that was founded from a file, the hash of
+	// that file and its lasting settings. See package directory.
+	ExtensionGenesisSettings = 8
+	// ExtensionFields has the extra header fields of such a ledger, from edition 3 on.
+	ExtensionFields = 9
 )
 
 // The critical extensions of batches, which have no data. Batches may also have ExtensionStandIn.

@@ -24,6 +24,44 @@ type Directory struct {
 	Network    *Network     `json:"network"` // null if the owner runs the repository alone
 
 	Protections []Protection `json:"protections,omitempty"`
+	Volumes     []string     `json:"volumes,omitempty"`
+	Founding    *Founding    `json:"founding,omitempty"`
+}
+
+// Founding is what the genesis says of the file from which a ledger was founded, with the file's text.
+type Founding struct {
+	Hash           object.Hash        `json:"hash"`
+	Contracts      []FoundingContract `json:"contracts"`
+	Governor       string             `json:"governor"`
+	IntervalMillis uint64             `json:"directory_interval_millis"`
+	Header         []HeaderField      `json:"header"`
+	Text           string             `json:"text"`
+}
+
+// FoundingContract is a contract with which a ledger began.
+type FoundingContract struct {
+	Name string      `json:"name"`
+	Hash object.Hash `json:"hash"`
+}
+
+// HeaderField is a field that a ledger adds to the headers of its blocks.
+type HeaderField struct {
+	Name      string `json:"name"`
+	Value     string `json:"value"`
+	Mandatory bool   `json:"mandatory"`
+}
+
+// OfFounding returns nil for a ledger that was not founded from a file.
+func OfFounding(d repo.DirectoryInfo) *Founding {
+	s := d.Settings
+	if s == nil {
+		return nil
+	}
+	return &Founding{
+		Hash: s.File, Governor: s.Governor, IntervalMillis: s.IntervalMillis, Text: d.FoundingFile,
+		Contracts: mapSlice(s.Contracts, func(c directory.ContractHash) FoundingContract { return FoundingContract(c) }),
+		Header:    mapSlice(s.Fields, func(f directory.HeaderField) HeaderField { return HeaderField(f) }),
+	}
 }
 
 // Limits is how many steps calls of contracts may take.
@@ -73,6 +111,7 @@ func OfDirectory(d repo.DirectoryInfo) Directory {
 		Owner: Person{d.Owner.Name, PublicKey(d.Owner)}, Identities: []Identity{}, Network: OfNetwork(d),
 		Grants: mapSlice(d.Grants, func(g directory.Grant) Grant { return Grant{g.Subject, g.Pattern, g.May.String()} }),
 		Limits: (*Limits)(d.Limits), Protections: mapOrNil(d.Protections, OfProtection),
+		Volumes: d.Volumes, Founding: OfFounding(d),
 	}
 
 	for _, i := range d.Identities {

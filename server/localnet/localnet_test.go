@@ -28,7 +28,7 @@ func program() Program {
 
 func request(nodes int) Request {
 	settings := directory.Network{Engine: directory.Instant, SlotMillis: 100, Seats: nodes, TermRounds: 1, WindowRounds: 1, CertifyEvery: 1}
-	return Request{Nodes: nodes, Network: settings, Tokens: 100, Owner: "ada", OwnerKey: key.FromSeed([key.SeedSize]byte{1}).Public()}
+	return Request{Nodes: nodes, Network: settings, Tokens: 100, Owner: "ada", OwnerKey: key.FromSeed([key.SeedSize]byte{1})}
 }
 
 func read(t *testing.T, dir string) []*Node {

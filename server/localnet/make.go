@@ -12,6 +12,7 @@ import (
 	"aergo/consensus/directory"
 	"aergo/internal/hint"
 	"aergo/net/rpc"
+	"aergo/ops/founding"
 	"aergo/repo"
 	"aergo/repo/key"
 	"aergo/repo/local"
@@ -35,7 +36,8 @@ type Request struct {
 	Tokens   uint64 // of each delegate
 	Sample   bool   // begin with a table of 400 codes
 	Owner    string // identity that may do everything
-	OwnerKey key.Public
+	OwnerKey key.Private
+	File     *founding.File // nil for none; the owner sets its contracts and makes its calls
 }
 
 // Make makes the folders of a local network in dir, all or none, unless they are there. The error wraps
@@ -109,7 +111,17 @@ func createRepository(ctx context.Context, by Program, nodes []*Node, req Reques
 	if err := os.MkdirAll(path, 0o777); err != nil {
 		return err
 	}
-	r, err := repo.Init(ctx, rpc.Folder(path), first.options(by, path))
+	asOwner := first.options(by, path)
+	asOwner.Keys = asOwner.Keys.With(req.Owner, req.OwnerKey)
+	asOwner.Identity = req.Owner
+
+	var r *repo.Repo
+	var err error
+	if req.File != nil {
+		r, err = repo.InitFrom(ctx, rpc.Folder(path), asOwner, founding.LedgerRequest{File: req.File, Owner: first.Name})
+	} else {
+		r, err = repo.Init(ctx, rpc.Folder(path), first.options(by, path))
+	}
 	if err != nil {
 		return err
 	}
@@ -123,11 +135,13 @@ func createRepository(ctx context.Context, by Program, nodes []*Node, req Reques
 			return err
 		}
 	}
-	if _, err := r.ChangeDirectory(ctx, repo.DirectoryChange{Message: "Who tries it", Changes: []directory.Change{
-		{Add: &directory.Identity{Name: req.Owner, Kind: directory.Client, Key: req.OwnerKey}},
-		{Grant: &directory.Grant{Subject: req.Owner, Pattern: "*", May: directory.Admin}},
-	}}); err != nil {
-		return err
+	if req.File == nil { // otherwise the founding has made the owner an administrator
+		if _, err := r.ChangeDirectory(ctx, repo.DirectoryChange{Message: "Who tries it", Changes: []directory.Change{
+			{Add: &directory.Identity{Name: req.Owner, Kind: directory.Client, Key: req.OwnerKey.Public()}},
+			{Grant: &directory.Grant{Subject: req.Owner, Pattern: "*", May: directory.Admin}},
+		}}); err != nil {
+			return err
+		}
 	}
 	network := repo.FoundRequest{
 		Network: req.Network, Tokens: req.Tokens, Addresses: []string{first.Address()}, Message: "A network to try",
@@ -143,6 +157,11 @@ func createRepository(ctx context.Context, by Program, nodes []*Node, req Reques
 		}
 		network.Delegates = append(network.Delegates, t)
 	}
-	_, err = r.FoundNetwork(ctx, network)
+	founder, err := r.As(ctx, asOwner)
+	if err != nil {
+		return err
+	}
+	defer founder.Close()
+	_, err = founder.FoundNetwork(ctx, network)
 	return err
 }

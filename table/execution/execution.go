@@ -116,6 +116,7 @@ type Block struct {
 	TimeMillis uint64 // since the Unix epoch
 	Parent     object.Hash
 	Lineage    object.Hash // identifies the repository
+	Governor   string      // name of the governing contract
 }
 
 // Member is a person in the repository's Directory.

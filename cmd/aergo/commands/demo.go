@@ -147,7 +147,7 @@ func playInFolder(ctx context.Context, a *cli.App, script demoScript, typed stri
 // playNetwork starts the delegates, and plays the demo of a network.
 func playNetwork(ctx context.Context, p demoPlayer) error {
 	owner := &cli.App{UI: &ui.Streams{Quiet: true}, Env: p.environment("ann", "."), CommandName: "demo", Wait: p.Wait}
-	return network.New(owner).WithTrialNetwork(ctx, demo.NetworkFolder, func(nodes []*localnet.Node) error {
+	return network.New(owner).WithTrialNetwork(ctx, demo.NetworkFolder, nil, func(nodes []*localnet.Node) error {
 		stop := func(ctx context.Context, name string) error {
 			return localnet.Stop(ctx, slices.DeleteFunc(slices.Clone(nodes), func(n *localnet.Node) bool { return n.Name != name }))
 		}

@@ -28,6 +28,8 @@ type getOptions struct {
 	to    string
 	from  string
 	force bool
+
+	volumes bool
 }
 
 func (a Commands) get() *cobra.Command {
@@ -61,6 +63,8 @@ files of which you are no reader are skipped, unless no other file matches.`,
 	a.RevisionFlag(c, &o.req.At, cli.AtUsage)
 	c.Flags().StringVar(&o.to, "to", "", "write to `PATH`, which is a folder if it exists, ends with a slash, or gets several files")
 	c.Flags().StringVar(&o.from, "from", "", "fetch missing contents from `REMOTE`, a name, a path or an address")
+	c.Flags().BoolVar(&o.volumes, "volumes", false, "fetch missing contents from the volumes that aergo directory lists")
+	c.MarkFlagsMutuallyExclusive("from", "volumes")
 	c.Flags().BoolVar(&o.force, "force", false, "overwrite files that differ")
 	return c
 }
@@ -115,7 +119,7 @@ func (t *target) isMissing() bool { return !t.Here && !t.Withheld }
 // since only the first object of a file shows that it is private.
 func listFetched(ctx context.Context, r repo.API, o getOptions) ([]target, error) {
 	all, err := listTargets(ctx, r, o.req)
-	req := remote.FilesRequest{Remote: o.from}
+	req := remote.FilesRequest{Remote: o.from, Volumes: o.volumes}
 	for i := range all {
 		if all[i].isMissing() {
 			req.Files = append(req.Files, all[i].Ref())

@@ -6,10 +6,13 @@ import (
 	"errors"
 	"fmt"
 	"path/filepath"
+	"strings"
 
 	"github.com/spf13/cobra"
 
 	"aergo/cmd/aergo/cli"
+	"aergo/cmd/aergo/ui"
+	"aergo/ops/founding"
 	"aergo/repo"
 	"aergo/repo/local"
 	"aergo/repo/store/backend"
@@ -18,8 +21,8 @@ import (
 
 // Init returns the command aergo init.
 func (a Commands) Init() *cobra.Command {
-	var store string
-	var bare bool
+	var store, settings string
+	var bare, printOnly bool
 	c := &cobra.Command{
 		Use:   "init [DIR]",
 		Short: "Create an empty repository",
@@ -33,23 +36,50 @@ With --bare, aergo never writes working files there. Clone the repository, and
 push to it from the clones. To publish a repository that already exists, use
 aergo share instead: only clones of one repository can push to each other.
 
+With --settings, the ledger is founded from a file of TOML that names its
+contracts, tokens, governor, limits, volumes, and the settings of its network.
+The file's hash is in the first block. In place of a file, name a preset:
+
+  public       open to anyone, with stakes, fees, rewards and reputation
+  consortium   members share the costs, and blocks are final at once
+  hub          forwards messages between linked ledgers
+  sale         auctions items, and runs no other contracts
+
 With --store, the repository is kept in an object store, and DIR holds only its
 address and a cache. If the repository already exists there, DIR is connected to
 it, so that several machines can work in it. See aergo help object-stores.`,
-		Example: "  aergo init\n  aergo init ledger && cd ledger\n  aergo init --store s3://ledgers/prices prices",
-		Args:    cli.ExpectArgs(0, 1),
+		Example: "  aergo init\n  aergo init ledger && cd ledger\n  aergo init --store s3://ledgers/prices prices\n" +
+			"  aergo init --settings public --print >ours.toml\n  aergo init --settings ours.toml ledger",
+		Args: cli.ExpectArgs(0, 1),
 		RunE: func(c *cobra.Command, args []string) error {
-			return a.init(c.Context(), cmp.Or(cli.Arg(args, 0), "."), store, bare)
+			var file *founding.File
+			if c.Flags().Changed("settings") {
+				var err error
+				if file, err = a.LoadFoundingFile(settings); err != nil {
+					return err
+				}
+			}
+			switch {
+			case printOnly && file == nil:
+				return cli.Usagef("name a preset: aergo init --settings public --print", "init: --print needs --settings")
+			case printOnly:
+				return a.UI.Result(cli.FoundingFileJSON{Hash: file.Hash(), Text: file.Text}, "%s", file.Text)
+			}
+			return a.init(c.Context(), cmp.Or(cli.Arg(args, 0), "."), store, bare, file)
 		},
 	}
 	c.Flags().StringVar(&store, "store", "", "store the repository at `ADDRESS`, such as s3://BUCKET/PATH")
 	c.Flags().BoolVar(&bare, "bare", false, "create a repository to clone from and push to, without working files")
 	c.Flags().BoolVar(&a.Encrypt, "encrypt", false, "encrypt the stored data; see aergo help encryption")
+	c.Flags().StringVar(&settings, "settings", "", "found the ledger from `FILE`, or from a preset")
+	c.Flags().BoolVar(&printOnly, "print", false, "only print the file or preset that --settings names")
+	c.MarkFlagsMutuallyExclusive("settings", "store")
 	return c
 }
 
-// init makes a repository for a folder: in the folder, or in an object store if one is named.
-func (a Commands) init(ctx context.Context, dir, store string, bare bool) error {
+// init makes a repository for a folder: in the folder, or in an object store if one is named. file is
+// the founding file, or nil.
+func (a Commands) init(ctx context.Context, dir, store string, bare bool, file *founding.File) error {
 	user, done, err := a.User()
 	if err != nil {
 		return err
@@ -58,9 +88,12 @@ func (a Commands) init(ctx context.Context, dir, store string, bare bool) error 
 
 	var r repo.API
 	made := true
-	if store == "" {
+	switch {
+	case file != nil:
+		r, err = local.InitFrom(ctx, dir, user, file)
+	case store == "":
 		r, err = local.Init(ctx, dir, user)
-	} else {
+	default:
 		at, parseErr := backend.ParseAddress(store, a.Env.Getenv)
 		if parseErr != nil {
 			return parseErr
@@ -79,7 +112,7 @@ func (a Commands) init(ctx context.Context, dir, store string, bare bool) error 
 		err = a.makeBare(r, dir)
 	}
 	if err == nil {
-		err = a.printInitialised(ctx, r, dir, made, store)
+		err = a.printInitialised(ctx, r, dir, made, store, file)
 	}
 	if err == nil && bare && !a.UI.JSON {
 		a.UI.Note("it is bare; to work in it, run aergo clone %s DIR", cli.ShellWord(dir))
@@ -112,7 +145,7 @@ func (a Commands) makeBare(r repo.API, dir string) error {
 
 // printInitialised says what a folder has become. store is where the files of the repository lie, if not
 // there.
-func (a Commands) printInitialised(ctx context.Context, r repo.API, dir string, made bool, store string) error {
+func (a Commands) printInitialised(ctx context.Context, r repo.API, dir string, made bool, store string, file *founding.File) error {
 	st, err := r.Status(ctx)
 	if err != nil {
 		return err
@@ -123,6 +156,10 @@ func (a Commands) printInitialised(ctx context.Context, r repo.API, dir string, 
 	}
 	out := cli.InitialisedJSON{Path: path, Branch: string(st.Branch), Block: st.Head}
 	switch {
+	case file != nil:
+		contracts := cmp.Or(ui.Clean(strings.Join(file.ContractNames(), ", ")), "none")
+		return a.UI.Result(out, "Founded a ledger in %s, on branch %s\nFounding file: %s\nContracts: %s\n",
+			path, st.Branch, file.Hash().Short(), contracts)
 	case !made:
 		return a.UI.Result(out, "%s is now connected to the repository in %s, on branch %s\n", path, store, st.Branch)
 	case store != "":

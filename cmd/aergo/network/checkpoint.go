@@ -49,7 +49,7 @@ func (a Commands) Checkpoint() *cobra.Command {
 	var request bool
 	c := &cobra.Command{
 		Use:   "checkpoint",
-		Short: "Write a signed checkpoint of a network's history",
+		Short: "Write a signed checkpoint of the history",
 		Long: `Write a signed summary of all final blocks of the repository's network, in the
 checkpoint format of transparency logs (c2sp.org/tlog-checkpoint). Keep it to
 detect later whether the history was changed, and compare it with other people's
@@ -58,7 +58,11 @@ to check that everyone sees the same history. Witnesses can countersign it.
 With --since, the file also proves that the history extends an earlier
 checkpoint. Only nodes of the network can write that proof. A witness accepts
 such a file at add-checkpoint (c2sp.org/tlog-witness); use --request for a
-witness that has not seen a checkpoint yet.`,
+witness that has not seen a checkpoint yet.
+
+Without a network, the owner signs the heads of all branches and tags. The file
+has a line with a proof for each. Delete the lines that you do not want to show;
+the others still verify.`,
 		Example: "  aergo checkpoint -o monday.checkpoint\n  aergo checkpoint --since monday.checkpoint -o tuesday.checkpoint\n  aergo checkpoint verify tuesday.checkpoint --against monday.checkpoint",
 		Args:    cli.ExpectArgs(0, 0),
 		RunE:    func(c *cobra.Command, _ []string) error { return a.checkpoint(c.Context(), output, since, request) },
@@ -119,6 +123,9 @@ func (a Commands) checkpoint(ctx context.Context, output, since string, request 
 		if err != nil {
 			return err
 		}
+		if lightclient.IsRefsCheckpoint(data) {
+			return a.writeRefsCheckpoint(data, output, request)
+		}
 		q, err := lightclient.DecodeRequest(data)
 		if err != nil {
 			return err
@@ -146,6 +153,13 @@ func (a Commands) readCheckpoint(file string) (*lightclient.Request, *lightclien
 	data, err := a.ReadInput(file, lightclient.MaxCheckpointBytes)
 	if err != nil {
 		return nil, nil, err
+	}
+	return decodeCheckpoint(file, data)
+}
+
+func decodeCheckpoint(file string, data []byte) (*lightclient.Request, *lightclient.Checkpoint, error) {
+	if lightclient.IsRefsCheckpoint(data) {
+		return nil, nil, noLogError()
 	}
 	q, err := lightclient.DecodeRequest(data)
 	if err != nil {
@@ -199,7 +213,14 @@ split.`,
 }
 
 func (a Commands) verifyCheckpoint(file, against string, known lightclient.KnownKeys) error {
-	q, claim, err := a.readCheckpoint(file)
+	data, err := a.ReadInput(file, lightclient.MaxProofBytes)
+	if err != nil {
+		return err
+	}
+	if lightclient.IsRefsCheckpoint(data) && against == "" && len(known.Witnesses) == 0 {
+		return a.verifyRefsCheckpoint(file, data, known.Trust)
+	}
+	q, claim, err := decodeCheckpoint(file, data)
 	if err != nil {
 		return err
 	}

@@ -70,6 +70,7 @@ repository, which can be on another machine, and your key signs the change.`,
 		},
 		newDirectoryAdd(a), newDirectoryAdopt(a), newDirectoryGrant(a), newDirectoryRevoke(a), newDirectoryRotate(a), newDirectoryLimit(a),
 		newDirectoryAllot(a), newDirectoryVote(a), newDirectoryStake(a), newDirectoryCandidate(a), newDirectoryResign(a), newDirectoryName(a),
+		newDirectoryVolume(a), newDirectoryFounding(a),
 	}
 	a.addOfFlag(aboutAny...)
 	c.AddCommand(aboutAny...)
@@ -253,6 +254,7 @@ func (a Commands) printDirectory(d repo.DirectoryInfo) {
 	a.printGrants(d.Grants)
 	a.printProtections(d.Protections)
 	a.printLimits(d.Limits)
+	a.printFounding(d)
 	a.printFormer(d.Former)
 	a.printNetwork(d)
 }

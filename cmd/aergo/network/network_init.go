@@ -12,6 +12,7 @@ import (
 	"aergo/cmd/aergo/ui"
 	"aergo/consensus/directory"
 	"aergo/net/peer"
+	"aergo/ops/founding"
 	"aergo/repo"
 	"aergo/repo/object"
 	"aergo/repo/store/backend"
@@ -46,18 +47,21 @@ change.
 The other founding delegates send you the output of aergo network ticket; later
 delegates are elected. If there are others, give the address at which they can
 reach your daemon. The daemon serves the repository's parent folder, unless
---root names another.`,
+--root names another.
+
+If the ledger was created with aergo init --settings, the network gets the
+settings of that file, and its lines with $founder apply to each delegate.`,
 		Example: "  aergo network init\n  aergo network init --address ada.example:7846 --delegate ben,4f0c... --engine instant",
 		Args:    cli.ExpectArgs(0, 0),
-		RunE: func(c *cobra.Command, _ []string) (err error) {
+		RunE: func(c *cobra.Command, _ []string) error {
 			if len(req.tickets) > 0 && req.reach.isEmpty() {
 				return cli.Usagef("usage: aergo network init --address HOST:PORT",
 					"network init: --address is missing; the other delegates need it to reach your daemon")
 			}
-			if req.Network, err = options.foundingParams(a, c, foundSlot, 1+len(req.tickets)); err != nil {
-				return err
-			}
-			return a.foundNetwork(c.Context(), req)
+			return a.foundNetwork(c.Context(), req, func(base []directory.Setting) (directory.Network, error) {
+				options.base = base
+				return options.foundingParams(a, c, founding.DefaultSlot, 1+len(req.tickets))
+			})
 		},
 	}
 	f := c.Flags()
@@ -75,7 +79,8 @@ reach your daemon. The daemon serves the repository's parent folder, unless
 	return c
 }
 
-func (a Commands) foundNetwork(ctx context.Context, req foundOptions) error {
+// foundNetwork hands the repository over. params gets the settings of the ledger's founding file.
+func (a Commands) foundNetwork(ctx context.Context, req foundOptions, params func([]directory.Setting) (directory.Network, error)) error {
 	path, err := a.Find()
 	if err != nil {
 		return err
@@ -97,6 +102,16 @@ func (a Commands) foundNetwork(ctx context.Context, req foundOptions) error {
 		if err != nil {
 			return err
 		}
+		file := &founding.File{}
+		if d.Upstream.IsZero() { // the founding file is about the original's network
+			if file, err = founding.Parse(d.FoundingFile); err != nil {
+				return err
+			}
+		}
+		if req.Network, err = params(file.Network); err != nil {
+			return err
+		}
+
 		owner := directory.Identity{Name: d.Owner.Name, Key: d.Owner.Key}
 		for _, i := range d.Identities {
 			if i.Name == owner.Name {
@@ -118,6 +133,9 @@ func (a Commands) foundNetwork(ctx context.Context, req foundOptions) error {
 		}
 		if a.UI.JSON {
 			return a.UI.PrintJSON(NetworkFoundedJSON{DirectoryChangedShape(out), names, n.Trust})
+		}
+		if d, err = r.Directory(ctx); err != nil { // the founding file may have granted more
+			return err
 		}
 		a.printFounded(req, names, delegatesWithoutGrants(d, names[1:]), n.Trust)
 		return nil
@@ -194,7 +212,9 @@ func foundersOf(owner directory.Identity, others []repo.Ticket) ([]string, error
 // permission to change rows.
 func delegatesWithoutGrants(d repo.DirectoryInfo, delegates []string) []string {
 	return slices.DeleteFunc(slices.Clone(delegates), func(name string) bool {
-		return slices.ContainsFunc(d.Grants, func(g directory.Grant) bool { return g.Subject == name && g.May > directory.Read })
+		return slices.ContainsFunc(d.Grants, func(g directory.Grant) bool {
+			return (g.Subject == name || g.Subject == directory.Anyone) && g.May > directory.Read
+		})
 	})
 }
 

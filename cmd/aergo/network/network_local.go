@@ -12,6 +12,7 @@ import (
 
 	"aergo/cmd/aergo/cli"
 	"aergo/consensus/directory"
+	"aergo/ops/founding"
 	"aergo/repo"
 	"aergo/repo/local"
 	"aergo/repo/object"
@@ -31,6 +32,7 @@ type localRequest struct {
 	network directory.Network
 	data    string
 	without []string
+	file    *founding.File // nil for none
 }
 
 // LocalJSON is a local network that is running.
@@ -51,6 +53,7 @@ type LocalNodeJSON struct {
 func newNetworkLocal(a Commands) *cobra.Command {
 	req := localRequest{nodes: localNodes, data: localnet.Repository}
 	var options settingOptions
+	var file string
 	c := &cobra.Command{
 		Use:   "local DIR",
 		Short: "Run a trial network on this machine",
@@ -62,7 +65,7 @@ to resume the same network.
 --without leaves some daemons out, so that you can see what happens when
 delegates fail. To start one separately, run this in its folder:
 AERGO_HOME=$PWD/.home aergo daemon`,
-		Example: "  aergo network local try\n  aergo network local try --without d4",
+		Example: "  aergo network local try\n  aergo network local try --without d4\n  aergo network local try --settings public",
 		Args:    cli.ExpectArgs(1, 1),
 		RunE: func(c *cobra.Command, args []string) (err error) {
 			req.folder = args[0]
@@ -71,6 +74,12 @@ AERGO_HOME=$PWD/.home aergo daemon`,
 			}
 			if req.data != localnet.Repository && req.data != "none" {
 				return cli.Usagef("use --data sample or --data none", "network local: --data takes sample or none, not %q", req.data)
+			}
+			if c.Flags().Changed("settings") {
+				if req.file, err = a.LoadFoundingFile(file); err != nil {
+					return err
+				}
+				options.base = req.file.Network
 			}
 			if req.network, err = options.foundingParams(a, c, localSlot, req.nodes); err != nil {
 				return err
@@ -82,6 +91,7 @@ AERGO_HOME=$PWD/.home aergo daemon`,
 	f.IntVarP(&req.nodes, "nodes", "n", req.nodes, "run `N` daemons")
 	f.DurationVar(&options.slot, "slot", 0, "allow `TIME` for each block (default: 150ms; 300ms with instant)")
 	f.StringVar(&options.engine, "engine", directory.DPoS, engineHelp())
+	f.StringVar(&file, "settings", "", "found the ledger from `FILE` or a preset, as aergo init does")
 	f.StringVar(&req.data, "data", req.data, "start with `DATA`: sample (a table of 400 codes) or none")
 	f.StringSliceVar(&req.without, "without", nil, "do not start the node `NAME`, such as d4 (repeatable)")
 	return c
@@ -102,10 +112,17 @@ func (a Commands) runLocal(ctx context.Context, req localRequest) error {
 	})
 }
 
-// WithTrialNetwork runs fn while four delegates run an empty repository in a folder, which the user
-// administers. fn may stop some of them.
-func (a Commands) WithTrialNetwork(ctx context.Context, folder string, fn func([]*localnet.Node) error) error {
-	req := localRequest{folder: folder, nodes: localNodes, network: defaultParams(localSlot, localNodes)}
+// WithTrialNetwork runs fn while four delegates run a repository in a folder, which the user administers. It
+// is founded from a file, or empty for nil. fn may stop some of the delegates.
+func (a Commands) WithTrialNetwork(ctx context.Context, folder string, file *founding.File, fn func([]*localnet.Node) error) (err error) {
+	req := localRequest{folder: folder, nodes: localNodes, file: file}
+	var settings []directory.Setting
+	if file != nil {
+		settings = file.Network
+	}
+	if req.network, err = founding.NewNetwork(settings, localSlot, localNodes); err != nil {
+		return err
+	}
 	return a.withLocal(ctx, req, func(nodes []*localnet.Node, _ object.Hash) error { return fn(nodes) })
 }
 
@@ -126,7 +143,7 @@ func (a Commands) withLocal(ctx context.Context, req localRequest, fn func(nodes
 	}
 	err = localnet.Make(ctx, by, dir, localnet.Request{
 		Nodes: req.nodes, Network: req.network, Tokens: foundTokens,
-		Sample: req.data == localnet.Repository, Owner: owner, OwnerKey: private.Public(),
+		Sample: req.data == localnet.Repository, Owner: owner, OwnerKey: private, File: req.file,
 	})
 	if errors.Is(err, localnet.ErrNotEmpty) {
 		return cli.Usagef("name a new or empty folder", "%s is not empty, and holds no local network to restart", req.folder)

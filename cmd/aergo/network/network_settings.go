@@ -2,7 +2,6 @@ package network
 
 import (
 	"errors"
-	"fmt"
 	"maps"
 	"os"
 	"slices"
@@ -10,25 +9,16 @@ import (
 	"strings"
 	"time"
 
-	"github.com/BurntSushi/toml"
 	"github.com/spf13/cobra"
 
 	"aergo/cmd/aergo/cli"
 	"aergo/consensus/directory"
+	"aergo/ops/founding"
 	"aergo/repo/shape"
 )
 
-// What a network is founded with by default.
-const (
-	foundSlot     = 250 * time.Millisecond // several times what a message takes around the world
-	instantSlot   = 300 * time.Millisecond // that a leader of the engine instant has before the next one takes over
-	foundSeats    = 7                      // more delegates can be elected later; each seat makes rounds longer
-	foundTokens   = 1000
-	termRounds    = 10
-	windowRounds  = 1
-	certifyEvery  = 1 // so that a new clone can check the newest final block
-	toleranceMost = 100 * time.Millisecond
-)
+// foundTokens is the stake of each founder in the Directory, by default.
+const foundTokens = 1000
 
 const settingsHelp = "read settings from `FILE`, as aergo network settings prints them; other options override it"
 
@@ -41,14 +31,22 @@ type settingOptions struct {
 	engine, governor, file string
 	slot                   time.Duration
 	seats                  int
+	base                   []directory.Setting // of the founding file, which the file and the options override
 }
 
-// settings returns those of the file and of the options that were typed, by name. A slot length brings its
-// tolerance, unless the file has both.
+// settings returns those of the files and of the options that were typed, by name. A slot length brings its
+// tolerance, unless a file has both.
 func (o *settingOptions) settings(a Commands, c *cobra.Command) ([]directory.Setting, error) {
-	values, err := a.readSettings(o.file)
+	read, err := a.readSettings(o.file)
 	if err != nil {
 		return nil, err
+	}
+	values := map[string]string{}
+	for _, s := range slices.Concat(o.base, read) {
+		if s.Name == directory.SettingSlot {
+			delete(values, directory.SettingTolerance) // which comes later in a file that has both
+		}
+		values[s.Name] = s.Value
 	}
 
 	typed := c.Flags().Changed
@@ -65,26 +63,18 @@ func (o *settingOptions) settings(a Commands, c *cobra.Command) ([]directory.Set
 	if typed("governor") {
 		values[directory.SettingGovernor] = o.governor
 	}
-	if slot, err := strconv.ParseUint(values[directory.SettingSlot], 10, 31); err == nil && values[directory.SettingTolerance] == "" {
-		values[directory.SettingTolerance] = strconv.FormatUint(toleranceOf(slot), 10)
-	}
 
 	var all []directory.Setting
 	for _, name := range slices.Sorted(maps.Keys(values)) {
 		all = append(all, directory.Setting{Name: name, Value: values[name]})
 	}
-	return all, nil
+	return founding.WithTolerance(all), nil
 }
 
-func toleranceOf(slotMillis uint64) uint64 {
-	return min(slotMillis/2, uint64(toleranceMost.Milliseconds()))
-}
-
-// readSettings returns the values in a file of TOML by their names, and none for no file.
-func (a Commands) readSettings(file string) (map[string]string, error) {
-	values := map[string]string{}
+// readSettings returns the settings in a file of TOML by name, and none for no file.
+func (a Commands) readSettings(file string) ([]directory.Setting, error) {
 	if file == "" {
-		return values, nil
+		return nil, nil
 	}
 	path, err := a.Path(file)
 	if err != nil {
@@ -95,20 +85,15 @@ func (a Commands) readSettings(file string) (map[string]string, error) {
 		return nil, err
 	}
 
-	const hint = "aergo network settings prints such a file"
-	var read map[string]any
-	if err := toml.Unmarshal(text, &read); err != nil {
-		return nil, cli.Usagef(hint, "%s: %v", file, err)
+	f, err := founding.Parse(string(text))
+	if err != nil {
+		return nil, cli.Usagef("aergo network settings prints such a file", "%s: %v", file, err)
 	}
-	for name, v := range read {
-		switch v.(type) {
-		case string, int64:
-			values[name] = fmt.Sprint(v)
-		default:
-			return nil, cli.Usagef(hint, "%s: setting %q is neither a text nor a whole number", file, name)
-		}
+	if !f.HasOnlyNetworkSettings() {
+		return nil, cli.Usagef("found a new ledger from it: aergo init --settings "+cli.ShellWord(file)+" DIR",
+			"%s has more than the settings of a network", file)
 	}
-	return values, nil
+	return f.Network, nil
 }
 
 // foundingParams returns the parameters of a new network of so many delegates. slot is the usual length for
@@ -118,21 +103,8 @@ func (o *settingOptions) foundingParams(a Commands, c *cobra.Command, slot time.
 	if err != nil {
 		return directory.Network{}, err
 	}
-	if slices.Contains(settings, directory.Setting{Name: directory.SettingEngine, Value: directory.Instant}) {
-		slot = instantSlot
-	}
-
-	n, err := defaultParams(slot, delegates).With(settings...)
+	n, err := founding.NewNetwork(settings, slot, delegates)
 	return n, withKnownSettings(err)
-}
-
-// defaultParams returns the parameters of a new network for which only the slot length is chosen.
-func defaultParams(slot time.Duration, delegates int) directory.Network {
-	millis := uint64(slot.Milliseconds())
-	return directory.Network{
-		SlotMillis: millis, ToleranceMillis: toleranceOf(millis), Seats: max(foundSeats, delegates),
-		TermRounds: termRounds, WindowRounds: windowRounds, CertifyEvery: certifyEvery,
-	}
 }
 
 // withKnownSettings gives an error of Network.With its hint.
@@ -143,12 +115,7 @@ func withKnownSettings(err error) error {
 	if !errors.Is(err, directory.ErrUnknownSetting) {
 		return err
 	}
-	var names []string
-	for _, s := range (directory.Network{}).Settings() {
-		names = append(names, s.Name)
-	}
-	return cli.Usagef("the engines are "+strings.Join(directory.Engines(), ", ")+"; the settings are "+strings.Join(names, ", "),
-		"%v", err)
+	return cli.Usagef(founding.SettingsHint(), "%v", err)
 }
 
 func newNetworkSettings(a Commands) *cobra.Command {

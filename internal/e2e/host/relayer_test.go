@@ -50,7 +50,7 @@ func newNetwork(t testing.TB, nodes int, parameters directory.Network, more ...s
 			return local.UserOf(c, tell).Options(path)
 		}}
 	must.Do(t, localnet.Make(ctx, by, dir,
-		localnet.Request{Nodes: nodes, Network: parameters, Tokens: 100, Owner: "ada", OwnerKey: private.Public()}))
+		localnet.Request{Nodes: nodes, Network: parameters, Tokens: 100, Owner: "ada", OwnerKey: private}))
 	all, err := localnet.Read(dir)
 	must.Do(t, err)
 

@@ -1,0 +1,24 @@
+package cli
+
+import (
+	"aergo/ops/founding"
+	"aergo/repo/object"
+)
+
+// FoundingFileJSON is the text of a founding file.
+type FoundingFileJSON struct {
+	Hash object.Hash `json:"hash"`
+	Text string      `json:"text"`
+}
+
+// LoadFoundingFile reads the preset or the file that the option --settings names.
+func (a *App) LoadFoundingFile(typed string) (*founding.File, error) {
+	if typed == "" {
+		return nil, Usagef("name a file or a preset: aergo init --settings public", "--settings is empty")
+	}
+	folder, err := a.Path(".")
+	if err != nil {
+		return nil, err
+	}
+	return founding.Load(folder, typed, a.Env.Getenv)
+}

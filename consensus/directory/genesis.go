@@ -1,0 +1,245 @@
+package directory
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"aergo/internal/hint"
+	"aergo/internal/problem"
+	"aergo/repo/object"
+	rowkey "aergo/repo/state/key"
+	"aergo/table"
+	"aergo/table/value"
+)
+
+// A ledger can be founded from a file. Its genesis then has the hash of that file, and those of the file's
+// settings that validators need, so that no validator parses the file. The genesis is part of every proof
+// and has to stay small, so the text of the file is a row of the Directory.
+
+// Limits of a founding file and of the settings in a genesis.
+const (
+	MaxFoundingFileBytes = 32 << 10
+	MaxFoundingContracts = 32
+	MaxHeaderFields      = 16
+	MaxHeaderFieldBytes  = 128 // of the name, and of the value
+	MaxIntervalMillis    = 60 * 60 * 1000
+)
+
+const (
+	tableFounding   = "founding"
+	foundingFileKey = "file"
+	fieldText       = "text"
+)
+
+// ErrTooSoon says that a block of the Directory does not keep the ledger's interval after its parent.
+var ErrTooSoon = problem.New("directory.too-soon", "the Directory cannot change again yet")
+
+// GenesisSettings are the settings in the genesis of a ledger that was founded from a file. They never
+// change, and hold for all clones.
+type GenesisSettings struct {
+	File           object.Hash    // SHA-256 of the founding file
+	Contracts      []ContractHash // in the order of the file
+	Governor       string         // empty for none
+	IntervalMillis uint64         // least time between two blocks of the ledger's first Directory
+	Fields         []HeaderField  // of every block of a branch, by name
+}
+
+// ContractHash identifies the source of a contract.
+type ContractHash struct {
+	Name string
+	Hash object.Hash
+}
+
+// HeaderField is a field that a ledger adds to the headers of its blocks.
+type HeaderField struct {
+	Name, Value string
+	Mandatory   bool
+}
+
+// Extension returns the extension of a genesis with the settings.
+func (s *GenesisSettings) Extension() object.Extension {
+	b := object.AppendHash(object.AppendArray(nil, 5), s.File)
+	b = object.AppendArray(b, len(s.Contracts))
+	for _, c := range s.Contracts {
+		b = object.AppendHash(object.AppendText(object.AppendArray(b, 2), c.Name), c.Hash)
+	}
+	b = object.AppendUint(object.AppendText(b, s.Governor), s.IntervalMillis)
+	return object.Extension{ID: object.ExtensionGenesisSettings, Critical: true, Data: appendFields(b, s.Fields)}
+}
+
+// readGenesisSettings returns the settings in a genesis, and nil if it has none.
+func readGenesisSettings(h *object.Header) (*GenesisSettings, error) {
+	data, found := object.FindExtension(h.Extensions, object.ExtensionGenesisSettings)
+	if !found {
+		return nil, nil
+	}
+
+	r := object.NewReader(data)
+	r.ArrayOf(5)
+	s := &GenesisSettings{File: r.Hash()}
+	for range r.Array(MaxFoundingContracts) {
+		r.ArrayOf(2)
+		s.Contracts = append(s.Contracts, ContractHash{r.Text(object.MaxNameBytes), r.Hash()})
+	}
+	s.Governor = r.Text(maxSettingBytes)
+	s.IntervalMillis = r.UintMax(MaxIntervalMillis)
+	s.Fields = readFields(r)
+	if err := r.End(); err != nil {
+		return nil, fmt.Errorf("%w: the settings in its genesis: %w", ErrInvalid, err)
+	}
+	return s, nil
+}
+
+func appendFields(b []byte, fields []HeaderField) []byte {
+	b = object.AppendArray(b, len(fields))
+	for _, f := range fields {
+		mandatory := uint64(0)
+		if f.Mandatory {
+			mandatory = 1
+		}
+		b = object.AppendUint(object.AppendText(object.AppendText(object.AppendArray(b, 3), f.Name), f.Value), mandatory)
+	}
+	return b
+}
+
+func readFields(r *object.Reader) []HeaderField {
+	var fields []HeaderField
+	for i := range r.Array(MaxHeaderFields) {
+		r.ArrayOf(3)
+		f := HeaderField{r.Text(MaxHeaderFieldBytes), r.Text(MaxHeaderFieldBytes), r.UintMax(1) == 1}
+		if i > 0 && fields[i-1].Name >= f.Name {
+			r.Fail("field %q is out of order", f.Name)
+		}
+		fields = append(fields, f)
+	}
+	return fields
+}
+
+// HeaderFieldsOf returns the extra fields of a header. The error wraps object.ErrMalformed.
+func HeaderFieldsOf(h *object.Header) ([]HeaderField, error) {
+	data, found := object.FindExtension(h.Extensions, object.ExtensionFields)
+	if !found {
+		return nil, nil
+	}
+	r := object.NewReader(data)
+	fields := readFields(r)
+	return fields, r.End()
+}
+
+// AppendHeaderFields appends the extension with the ledger's extra header fields, if it has any.
+func (d *Directory) AppendHeaderFields(extensions []object.Extension) []object.Extension {
+	if d.Settings == nil || len(d.Settings.Fields) == 0 {
+		return extensions
+	}
+	return append(extensions, object.Extension{ID: object.ExtensionFields, Critical: true, Data: appendFields(nil, d.Settings.Fields)})
+}
+
+// CheckHeaderFields returns an error unless the header of a branch's block has exactly the ledger's
+// mandatory fields. Optional fields may be missing, unknown or different.
+func (d *Directory) CheckHeaderFields(h *object.Header) error {
+	fields, err := HeaderFieldsOf(h)
+	if err != nil {
+		return err
+	}
+	var known []HeaderField
+	if d.Settings != nil {
+		known = d.Settings.Fields
+	}
+
+	for _, f := range known {
+		if f.Mandatory && !slices.Contains(fields, f) {
+			return fmt.Errorf("its header lacks the mandatory field %q with the value %q", f.Name, f.Value)
+		}
+	}
+	for _, f := range fields {
+		if f.Mandatory && !slices.Contains(known, f) {
+			return fmt.Errorf("its header has the mandatory field %q, which this ledger does not know", f.Name)
+		}
+	}
+	return nil
+}
+
+// Governor returns the name of the governing contract, and "" for none. A network has it among its settings.
+// A clone has that of its source, and any other repository that of its genesis.
+func (d *Directory) Governor() string {
+	switch {
+	case d.network != nil:
+		return d.network.Governor
+	case d.Upstream != nil:
+		return d.Source().Governor()
+	case d.Settings != nil:
+		return d.Settings.Governor
+	}
+	return ""
+}
+
+// MayBeGoverned reports whether a network has a governor, or one can have been proposed.
+func (d *Directory) MayBeGoverned() bool {
+	return d.network != nil && (d.network.Governor != "" || len(d.amendments) > 0)
+}
+
+// FoundingFile returns the text of the file from which the ledger was founded, and "" for none.
+func (d *Directory) FoundingFile() string {
+	if d.Upstream != nil {
+		return d.Source().FoundingFile()
+	}
+	return d.foundingFile
+}
+
+// NextBlockAt returns the earliest time of a next block that has to keep the interval, in milliseconds since
+// the Unix epoch.
+func (d *Directory) NextBlockAt() uint64 {
+	if d.Settings == nil || d.Upstream != nil || d.Height == 0 {
+		return 0
+	}
+	return d.TimeMillis + d.Settings.IntervalMillis
+}
+
+// CheckSettings returns an error if the next block, which has a time and leads to a view, breaks the
+// settings of the genesis, or changes the founding file. The error wraps ErrTooSoon or ErrInvalid.
+//
+// Two kinds of block need not keep the interval, because no block of a branch may come before them: the one
+// that founds a network, and one that enacts an amendment.
+func (d *Directory) CheckSettings(timeMillis uint64, after *View) error {
+	if d.Settings == nil || d.Upstream != nil {
+		if after.foundingFile != "" {
+			return fmt.Errorf("%w: it has a founding file, but its genesis names none", ErrInvalid)
+		}
+		return nil
+	}
+	if object.Sum([]byte(after.foundingFile)) != d.Settings.File {
+		return fmt.Errorf("%w: it lacks the founding file that its genesis names", ErrInvalid)
+	}
+
+	foundsNetwork := d.network == nil && after.network != nil
+	if named := d.Settings.Governor; foundsNetwork && named != "" && after.network.Governor != named {
+		return hint.With(fmt.Errorf("%w: the founding file names the governor %s", ErrInvalid, named),
+			"found the network with that governor; the delegates can vote for another: aergo network change --governor NAME")
+	}
+
+	enacts := d.network != nil && after.network != nil && after.network.Amended != d.network.Amended
+	if at := d.NextBlockAt(); timeMillis < at && !foundsNetwork && !enacts {
+		wait := (time.Duration(at-timeMillis)*time.Millisecond + time.Second - 1).Truncate(time.Second)
+		return hint.With(fmt.Errorf("%w: this ledger keeps %s between its changes", ErrTooSoon,
+			time.Duration(d.Settings.IntervalMillis)*time.Millisecond), "run the command again in "+wait.String())
+	}
+	return nil
+}
+
+func (v *View) foundingRow(comps []rowkey.Component, r row) error {
+	name, err := textKey(comps, 1)
+	if err != nil {
+		return err
+	}
+	fields := r.fields()
+	v.foundingFile = string(fields.bytes(fieldText))
+	if name[0] != foundingFileKey || v.foundingFile == "" || len(v.foundingFile) > MaxFoundingFileBytes {
+		return fmt.Errorf("row %q is not a founding file of 1 to %d bytes", name[0], MaxFoundingFileBytes)
+	}
+	return fields.end()
+}
+
+func foundingFileSpec(text string) table.Spec {
+	return rowSpec(tableFounding, foundingFileKey, value.Field{Name: fieldText, Enc: value.AppendBytes(nil, []byte(text))})
+}

@@ -1,0 +1,148 @@
+package founding
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"aergo/consensus/directory"
+	"aergo/internal/hint"
+	"aergo/ops/admin"
+	"aergo/ops/contracts"
+	"aergo/ops/edit"
+	"aergo/ops/governance"
+	"aergo/ops/plumbing"
+	"aergo/table"
+)
+
+// A file has two parts. The lines that name $founder wait for the network, whose delegates they are about.
+// All other lines apply when the ledger is founded.
+
+// directoryChanges returns the changes of the Directory that name no founder.
+func (f *File) directoryChanges() []directory.Change {
+	changes := []directory.Change{{FoundingFile: f.Text}}
+	for _, l := range f.limits {
+		changes = append(changes, directory.Change{Limit: &l})
+	}
+	for _, place := range f.volumes {
+		changes = append(changes, directory.Change{Volume: &directory.VolumeListing{Place: place}})
+	}
+	for _, g := range f.grants {
+		if g.Subject != founderName {
+			changes = append(changes, directory.Change{Grant: &g})
+		}
+	}
+	return changes
+}
+
+// founderGrants returns the grants to the founding delegates.
+func (f *File) founderGrants(founders []string) []directory.Change {
+	var changes []directory.Change
+	for _, g := range f.grants {
+		if g.Subject != founderName {
+			continue
+		}
+		for _, name := range founders {
+			changes = append(changes, directory.Change{Grant: &directory.Grant{Subject: name, Pattern: g.Pattern, May: g.May}})
+		}
+	}
+	return changes
+}
+
+// install commits the contracts, and the calls that name no founder.
+func (f *File) install(ctx context.Context, r *plumbing.Repository) error {
+	for _, c := range f.contracts {
+		if _, err := contracts.Of(r).SetContractWith(ctx, c.Name, c.source, c.Message); err != nil {
+			return fmt.Errorf("setting %s: %w", c.Name, err)
+		}
+	}
+	for _, c := range f.calls {
+		if c.isForFounders() {
+			continue
+		}
+		if err := c.run(ctx, r, ""); err != nil {
+			return err
+		}
+	}
+	return commit(ctx, r, "Found the ledger from file "+f.Hash().Short())
+}
+
+// callForFounders makes the calls that name a founder, each once for every founder, and leaves them pending.
+func (f *File) callForFounders(ctx context.Context, r *plumbing.Repository, founders []string) error {
+	for _, c := range f.calls {
+		if !c.isForFounders() {
+			continue
+		}
+		for _, name := range founders {
+			if err := c.run(ctx, r, name); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+func (c call) isForFounders() bool { return slices.Contains(c.words, founderName) }
+
+func (c call) run(ctx context.Context, r *plumbing.Repository, founder string) error {
+	owner, err := callerName(ctx, r)
+	if err != nil {
+		return err
+	}
+	req := contracts.CallRequest{Call: table.Call{Contract: c.contract, Function: c.function}, Record: true}
+	for _, word := range c.words {
+		switch word {
+		case ownerName:
+			word = owner
+		case founderName:
+			word = founder
+		default:
+			word = strings.TrimPrefix(word, "$")
+		}
+		req.Words = append(req.Words, word)
+	}
+
+	if _, err := contracts.Of(r).Call(ctx, req); err != nil {
+		return fmt.Errorf("calling %s: %w", c, err)
+	}
+	return nil
+}
+
+// callerName returns the name by which contracts know the signer.
+func callerName(ctx context.Context, r *plumbing.Repository) (string, error) {
+	d, err := admin.CurrentDirectory(ctx, r)
+	if err != nil {
+		return "", err
+	}
+	signer, err := r.Signer(ctx, r.Opts.Identity)
+	if err != nil {
+		return "", err
+	}
+	return d.Bearer(signer.Identity.Key).Name, nil
+}
+
+// commit commits the pending transactions, if there are any.
+func commit(ctx context.Context, r *plumbing.Repository, message string) error {
+	_, err := edit.Commit(ctx, r, edit.CommitRequest{Message: message})
+	return plumbing.Ignore(err, plumbing.ErrNothing)
+}
+
+// checkGovernor refuses a governor that the checked-out branch lacks, or that writers could change.
+func checkGovernor(ctx context.Context, r *plumbing.Repository, name string) error {
+	if name == "" {
+		return nil
+	}
+	if _, err := contracts.Of(r).Contract(ctx, name, "HEAD"); err != nil {
+		return hint.With(fmt.Errorf("governor: %w", err), "name one of the ledger's contracts as governor")
+	}
+	l, err := r.Ledger(ctx)
+	if err != nil {
+		return err
+	}
+	head, err := r.Resolve(ctx, "HEAD")
+	if err != nil {
+		return err
+	}
+	return governance.CheckClosed(ctx, l, head, name)
+}

@@ -1,0 +1,308 @@
+// Package founding creates a ledger, and later its network, from a founding file: one file of TOML with the
+// network's settings, the contracts and their first calls, the governor, limits, grants and volumes.
+// docs/operating/founding.md specifies the file.
+//
+// A founding is all or nothing. It runs the ordinary operations on refs in memory, and writes the result as
+// one change.
+package founding
+
+import (
+	"bytes"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"unicode"
+	"unicode/utf8"
+
+	"github.com/BurntSushi/toml"
+
+	"aergo/consensus/directory"
+	"aergo/contract/languages"
+	"aergo/internal/hint"
+	"aergo/internal/problem"
+	"aergo/repo/object"
+)
+
+// ErrInvalid says that a founding file cannot be used.
+var ErrInvalid = problem.New("founding.invalid", "invalid founding file")
+
+// Placeholders for the names that a file cannot know.
+const (
+	ownerName   = "$owner"   // the person who founds the ledger
+	founderName = "$founder" // each founding delegate of the network
+)
+
+// File is a founding file.
+type File struct {
+	Text    string
+	Network []directory.Setting // by name; the governor is among them
+
+	intervalMillis uint64
+	fields         []directory.HeaderField
+	limits         []directory.Limit
+	grants         []directory.Grant
+	volumes        []string
+	contracts      []contract
+	calls          []call // those that mint the tokens come first
+}
+
+type contract struct {
+	Name, Template, File, Hash string
+	Message                    string // for the instantiate of a WebAssembly module
+
+	source []byte // set by Load
+}
+
+type call struct {
+	contract, function string
+	words              []string
+}
+
+func (c call) String() string {
+	return strings.Join(append([]string{c.contract + "." + c.function}, c.words...), " ")
+}
+
+// sections are the parts of a file besides the settings of the network, as TOML has them.
+type sections struct {
+	Interval int64 `toml:"directory_interval_millis"`
+	Volumes  []string
+	Limits   map[string]int64
+	Grants   map[string]string
+	Tokens   map[string]map[string]int64
+	Header   map[string]struct {
+		Value     string
+		Mandatory bool
+	}
+	Contract []contract
+	Call     []struct {
+		Function string
+		Args     []any
+	}
+}
+
+func sectionNames() []string {
+	return []string{"directory_interval_millis", "volumes", "limits", "grants", "tokens", "header", "contract", "call"}
+}
+
+// Parse reads the text of a founding file, but not the sources of its contracts. It does not check the
+// names and values of the network's settings. The error wraps ErrInvalid.
+func Parse(text string) (*File, error) {
+	f := &File{Text: text}
+	if err := f.parse(); err != nil {
+		return nil, fmt.Errorf("%w: %w", ErrInvalid, err)
+	}
+	return f, nil
+}
+
+func (f *File) parse() error {
+	switch {
+	case len(f.Text) > directory.MaxFoundingFileBytes:
+		return hint.With(fmt.Errorf("it has more than %d bytes", directory.MaxFoundingFileBytes), "move long texts into the files of contracts")
+	case !utf8.ValidString(f.Text) || strings.Contains(f.Text, "\x00"):
+		return hint.With(errors.New("it is not text in UTF-8"), "save the file with the encoding UTF-8")
+	}
+
+	var top map[string]any
+	if _, err := toml.Decode(f.Text, &top); err != nil {
+		return err
+	}
+	for _, name := range slices.Sorted(maps.Keys(top)) {
+		if err := f.addSetting(name, top[name]); err != nil {
+			return err
+		}
+	}
+
+	var s sections
+	meta, err := toml.Decode(f.Text, &s)
+	if err != nil {
+		return err
+	}
+	for _, key := range meta.Undecoded() {
+		if len(key) > 1 {
+			return hint.With(fmt.Errorf("unknown key %s", key), "check the spelling; keys that belong to no section go above the first one")
+		}
+	}
+	for _, read := range []func(*sections) error{f.readDirectory, f.readFields, f.readContracts, f.readCalls} {
+		if err := read(&s); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// addSetting takes a key at the top of the file as a setting of the network, unless it is a section.
+func (f *File) addSetting(name string, v any) error {
+	if slices.Contains(sectionNames(), name) {
+		return nil
+	}
+	switch v.(type) {
+	case string, int64:
+		f.Network = append(f.Network, directory.Setting{Name: name, Value: fmt.Sprint(v)})
+		return nil
+	case map[string]any, []map[string]any:
+		return hint.With(fmt.Errorf("unknown section %q", name), "the sections are limits, grants, tokens, header, contract and call")
+	}
+	return fmt.Errorf("setting %q is neither a text nor a whole number", name)
+}
+
+func (f *File) readDirectory(s *sections) error {
+	if s.Interval < 0 || s.Interval > directory.MaxIntervalMillis {
+		return fmt.Errorf("directory_interval_millis is %d, but must be 0 to %d", s.Interval, directory.MaxIntervalMillis)
+	}
+	f.intervalMillis = uint64(s.Interval)
+	f.volumes = s.Volumes
+
+	for _, name := range slices.Sorted(maps.Keys(s.Limits)) {
+		if name != directory.CallSteps && name != directory.BlockSteps || s.Limits[name] < 1 {
+			return fmt.Errorf("limits.%s: the limits are %s and %s, each above 0", name, directory.CallSteps, directory.BlockSteps)
+		}
+		f.limits = append(f.limits, directory.Limit{Name: name, Steps: uint64(s.Limits[name])})
+	}
+
+	for _, subject := range slices.Sorted(maps.Keys(s.Grants)) {
+		may, known := directory.ParsePermission(s.Grants[subject])
+		switch {
+		case !known:
+			return fmt.Errorf("grants.%s: the permissions are read, propose, write and admin, not %q", subject, s.Grants[subject])
+		case subject != directory.Anyone && subject != founderName && !strings.HasPrefix(subject, directory.RolePrefix):
+			return hint.With(fmt.Errorf(`grants.%s: a founding file grants only to anyone, "role:NAME" and %q`, subject, founderName),
+				"grant to a role, and add people afterwards: aergo directory add NAME --key KEY --role ROLE")
+		}
+		f.grants = append(f.grants, directory.Grant{Subject: subject, Pattern: "*", May: may})
+	}
+	return nil
+}
+
+func (f *File) readFields(s *sections) error {
+	if len(s.Header) > directory.MaxHeaderFields {
+		return fmt.Errorf("it has %d header fields, and the limit is %d", len(s.Header), directory.MaxHeaderFields)
+	}
+	for _, name := range slices.Sorted(maps.Keys(s.Header)) {
+		field := directory.HeaderField{Name: name, Value: s.Header[name].Value, Mandatory: s.Header[name].Mandatory}
+		for _, text := range []string{field.Name, field.Value} {
+			if text == "" || len(text) > directory.MaxHeaderFieldBytes || strings.ContainsFunc(text, unicode.IsControl) {
+				return fmt.Errorf("header field %q: it needs a name and a value of 1 to %d printable bytes", name, directory.MaxHeaderFieldBytes)
+			}
+		}
+		f.fields = append(f.fields, field)
+	}
+	return nil
+}
+
+func (f *File) readContracts(s *sections) error {
+	if len(s.Contract) > directory.MaxFoundingContracts {
+		return fmt.Errorf("it has %d contracts, and the limit is %d", len(s.Contract), directory.MaxFoundingContracts)
+	}
+	for i, c := range s.Contract {
+		_, badHash := object.ParseHash(c.Hash)
+		switch {
+		case c.Name == "" || len(c.Name) > object.MaxNameBytes:
+			return fmt.Errorf("contract %d needs a name of 1 to %d bytes", i+1, object.MaxNameBytes)
+		case slices.Contains(f.ContractNames(), c.Name):
+			return fmt.Errorf("two contracts are called %s", c.Name)
+		case (c.Template == "") == (c.File == ""):
+			return fmt.Errorf("contract %s needs either a template or a file", c.Name)
+		case c.Hash != "" && badHash != nil:
+			return fmt.Errorf("contract %s: its hash is not 64 hexadecimal digits in lower case", c.Name)
+		}
+		f.contracts = append(f.contracts, c)
+	}
+	return nil
+}
+
+func (f *File) readCalls(s *sections) error {
+	for _, token := range slices.Sorted(maps.Keys(s.Tokens)) {
+		for _, holder := range slices.Sorted(maps.Keys(s.Tokens[token])) {
+			if err := f.addCall(token+".mint", []any{holder, s.Tokens[token][holder]}); err != nil {
+				return err
+			}
+		}
+	}
+	for _, c := range s.Call {
+		if err := f.addCall(c.Function, c.Args); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (f *File) addCall(function string, args []any) error {
+	var c call
+	var ok bool
+	c.contract, c.function, ok = languages.CutName(function)
+	if !ok || c.contract == "" || c.function == "" {
+		return fmt.Errorf("call: function %q is not of the form CONTRACT.FUNCTION", function)
+	}
+	for _, arg := range args {
+		word, err := wordOf(arg)
+		if err != nil {
+			return fmt.Errorf("call of %s: %w", function, err)
+		}
+		c.words = append(c.words, word)
+	}
+	f.calls = append(f.calls, c)
+	return nil
+}
+
+// wordOf returns an argument as aergo call takes it.
+func wordOf(arg any) (string, error) {
+	if text, isText := arg.(string); isText {
+		if strings.HasPrefix(text, "$") && !strings.HasPrefix(text, "$$") && text != ownerName && text != founderName {
+			return "", fmt.Errorf("%q is neither %s nor %s; write $$ for a text that begins with $", text, ownerName, founderName)
+		}
+		return text, nil
+	}
+	if !isExact(arg) {
+		return "", hint.With(fmt.Errorf("argument %v is not a text, a whole number, a boolean, or a list of those without placeholders", arg),
+			`write a decimal number or a date in quotes, as in "1.50"`)
+	}
+
+	var out bytes.Buffer
+	encoder := json.NewEncoder(&out)
+	encoder.SetEscapeHTML(false)
+	err := encoder.Encode(arg)
+	return strings.TrimSpace(out.String()), err
+}
+
+// isExact reports whether JSON holds a value of TOML without rounding, and it has no placeholder.
+func isExact(v any) bool {
+	switch v := v.(type) {
+	case int64, bool:
+		return true
+	case string:
+		return v != ownerName && v != founderName
+	case []any:
+		return !slices.ContainsFunc(v, func(element any) bool { return !isExact(element) })
+	}
+	return false
+}
+
+// Hash returns the SHA-256 of the file.
+func (f *File) Hash() object.Hash { return object.Sum([]byte(f.Text)) }
+
+// ContractNames returns the names of the contracts, in the order of the file.
+func (f *File) ContractNames() []string {
+	var names []string
+	for _, c := range f.contracts {
+		names = append(names, c.Name)
+	}
+	return names
+}
+
+// Governor returns the name of the governing contract, and "" for none.
+func (f *File) Governor() string {
+	for _, s := range f.Network {
+		if s.Name == directory.SettingGovernor {
+			return s.Value
+		}
+	}
+	return ""
+}
+
+// HasOnlyNetworkSettings reports whether the file says no more than aergo network settings prints.
+func (f *File) HasOnlyNetworkSettings() bool {
+	return f.intervalMillis == 0 && len(f.fields)+len(f.limits)+len(f.grants)+len(f.volumes)+len(f.contracts)+len(f.calls) == 0
+}

@@ -1,0 +1,134 @@
+package founding
+
+import (
+	"embed"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"aergo/consensus/directory"
+	"aergo/contract/aergosql/include"
+	"aergo/contract/templates"
+	"aergo/contract/wasm"
+	"aergo/internal/hint"
+	"aergo/repo/object"
+	"aergo/repo/store/backend"
+)
+
+//go:embed presets/*.toml
+var presets embed.FS
+
+// Presets returns the names of the founding files that ship with aergo, sorted.
+func Presets() []string {
+	names, _ := fs.Glob(presets, "presets/*.toml") // the pattern is valid
+	for i, name := range names {
+		names[i] = strings.TrimSuffix(strings.TrimPrefix(name, "presets/"), ".toml")
+	}
+	return names
+}
+
+// Load reads the preset of a name or else the file at that path, with the sources of its contracts. A
+// relative path starts at folder, and the paths within a file start at the file's folder.
+func Load(folder, name string, getenv func(string) string) (*File, error) {
+	path := resolvePath(folder, name)
+	text, err := presets.ReadFile("presets/" + name + ".toml")
+	if err != nil {
+		text, err = readFile(path, directory.MaxFoundingFileBytes)
+	}
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil, hint.With(err, "give the path of a founding file, or a preset: "+strings.Join(Presets(), ", "))
+	}
+	if err != nil {
+		return nil, err
+	}
+
+	f, err := Parse(string(text))
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", name, err)
+	}
+	if err := f.resolve(filepath.Dir(path), getenv); err != nil {
+		return nil, fmt.Errorf("%s: %w: %w", name, ErrInvalid, err)
+	}
+	return f, nil
+}
+
+// resolve checks the network's settings, reads the sources of the contracts, and completes the places of the
+// volumes.
+func (f *File) resolve(folder string, getenv func(string) string) error {
+	if strings.TrimSpace(f.Text) == "" {
+		return errors.New("it is empty")
+	}
+	if _, err := NewNetwork(f.Network, DefaultSlot, 1); err != nil { // the file can never be corrected
+		return hint.With(errors.New(err.Error()), SettingsHint())
+	}
+
+	for i := range f.contracts {
+		c := &f.contracts[i]
+		if err := c.readSource(folder); err != nil {
+			return fmt.Errorf("contract %s: %w", c.Name, err)
+		}
+		if got := object.Sum(c.source).String(); c.Hash != "" && c.Hash != got {
+			return hint.With(fmt.Errorf("contract %s has the hash %s, not %s", c.Name, got, c.Hash),
+				"get the source that the file's author had, or change the hash if you trust this source")
+		}
+	}
+
+	for i, place := range f.volumes {
+		f.volumes[i] = resolvePath(folder, place)
+		if backend.IsStore(place) {
+			at, err := backend.ParseAddress(place, getenv)
+			if err != nil {
+				return err
+			}
+			f.volumes[i] = at.String()
+		}
+		if place == "" || slices.Contains(f.volumes[:i], f.volumes[i]) {
+			return fmt.Errorf("volume %q is empty or is listed twice", place)
+		}
+	}
+	return nil
+}
+
+func (c *contract) readSource(folder string) error {
+	if c.Template != "" {
+		source, known := templates.Source(c.Template, c.Name)
+		if !known {
+			return hint.With(fmt.Errorf("there is no template %q", c.Template), "the templates are "+strings.Join(templates.Names(), ", "))
+		}
+		c.source = []byte(source)
+		return nil
+	}
+
+	path := resolvePath(folder, c.File)
+	var err error
+	if c.source, err = readFile(path, wasm.MaxBytes); err != nil || wasm.IsModule(string(c.source)) {
+		return err
+	}
+	whole, err := include.Expand(filepath.Base(path), string(c.source), func(name string) ([]byte, error) {
+		return readFile(filepath.Join(filepath.Dir(path), filepath.FromSlash(name)), wasm.MaxBytes)
+	})
+	c.source = []byte(whole.Text)
+	return err
+}
+
+func resolvePath(folder, path string) string {
+	if filepath.IsAbs(path) {
+		return filepath.Clean(path)
+	}
+	return filepath.Join(folder, filepath.FromSlash(path))
+}
+
+// readFile reads one byte more than a limit at most, so that the caller's check of the size fails.
+func readFile(path string, limit int) ([]byte, error) {
+	in, err := os.Open(path)
+	if err != nil {
+		return nil, err
+	}
+	defer in.Close()
+	return io.ReadAll(io.LimitReader(in, int64(limit)+1))
+}

@@ -1,0 +1,159 @@
+package founding
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/go-git/go-billy/v5/memfs"
+
+	"aergo/branch"
+	"aergo/consensus/directory"
+	"aergo/internal/problem"
+	"aergo/ops/admin"
+	"aergo/ops/plumbing"
+	"aergo/repo/lock"
+	"aergo/repo/ref"
+)
+
+// ErrPending says that the founders cannot be seated on a branch with uncommitted changes.
+var ErrPending = problem.New("founding.pending", "there are uncommitted changes")
+
+// FoundNetwork hands a repository over to a network of delegates, with the owner as one of them. From then on
+// only blocks of the delegates' daemons change its branches.
+func FoundNetwork(ctx context.Context, r *plumbing.Repository, req admin.FoundRequest) (admin.DirectoryChangeResult, error) {
+	d, err := admin.CurrentDirectory(ctx, r)
+	if err != nil {
+		return admin.DirectoryChangeResult{}, err
+	}
+	change := req.Change(admin.OwnerOf(d))
+	change.As = r.Config().Owner // only the owner's key can make the anchor of the owner's candidacy
+	return ChangeDirectory(ctx, r, change)
+}
+
+// ChangeDirectory is admin.ChangeDirectory, except for a change that founds a network. That one also checks
+// the governor, and applies the founding file's lines about the founders to the checked-out branch. The
+// branch and the Directory move together, since no later commit could be made without the network.
+func ChangeDirectory(ctx context.Context, r *plumbing.Repository, req admin.DirectoryChange) (out admin.DirectoryChangeResult, err error) {
+	at := slices.IndexFunc(req.Changes, func(c directory.Change) bool { return c.Found != nil })
+	if at < 0 {
+		return admin.ChangeDirectory(ctx, r, req)
+	}
+	d, err := admin.CurrentDirectory(ctx, r)
+	if err != nil {
+		return out, err
+	}
+	req.Changes = keepRights(d, req.Changes)
+
+	file := &File{}
+	if d.Upstream == nil { // a clone has the original's founders, if any
+		if file, err = Parse(d.FoundingFile()); err != nil {
+			return out, err
+		}
+	}
+	governor := req.Changes[at].Found.Governor
+	if d.Network() != nil || file.Text == "" && governor == "" {
+		return admin.ChangeDirectory(ctx, r, req)
+	}
+
+	founders := []string{d.Owner.Name}
+	for _, c := range req.Changes {
+		if c.Candidate != nil && c.Candidate.Name != "" && !slices.Contains(founders, c.Candidate.Name) {
+			founders = append(founders, c.Candidate.Name)
+		}
+	}
+	req.Changes = slices.Concat(req.Changes, file.founderGrants(founders))
+
+	err = updateByDraft(ctx, r, func(draft *plumbing.Repository) (err error) {
+		if err := file.callForFounders(ctx, draft, founders); err != nil {
+			return err
+		}
+		if err := commit(ctx, draft, "Seat the founders "+strings.Join(founders, ", ")); err != nil {
+			return err
+		}
+		if err := checkGovernor(ctx, draft, governor); err != nil {
+			return err
+		}
+		out, err = admin.ChangeDirectory(ctx, draft, req)
+		return err
+	})
+	return out, err
+}
+
+// keepRights returns the changes that found a network, without their side effect on a delegate whom the
+// Directory knows already: the loss of roles, or of a higher permission than read.
+func keepRights(d *directory.Directory, changes []directory.Change) (kept []directory.Change) {
+	for _, c := range changes {
+		if g := c.Grant; g != nil && g.May == directory.Read && slices.ContainsFunc(d.Grants(), func(has directory.Grant) bool {
+			return has.Subject == g.Subject && has.Pattern == g.Pattern
+		}) {
+			continue
+		}
+		if c.Add != nil && len(c.Add.Roles) == 0 && d.Identity(c.Add.Name) != nil {
+			withRoles := *c.Add
+			withRoles.Roles = d.Identity(c.Add.Name).Roles
+			c.Add = &withRoles
+		}
+		kept = append(kept, c)
+	}
+	return kept
+}
+
+// updateByDraft runs found on an overlay that has only the checked-out branch. Then it gives the repository
+// the overlay's branch and Directory in one change.
+func updateByDraft(ctx context.Context, r *plumbing.Repository, found func(draft *plumbing.Repository) error) error {
+	return r.Update(ctx, "directory", func(c *plumbing.Change) error {
+		before, err := r.CurrentBranch(ctx)
+		if err != nil {
+			return err
+		}
+		draft, err := newDraft(ctx, r, before)
+		if err != nil {
+			return err
+		}
+		if err := found(draft); err != nil {
+			return err
+		}
+
+		after, err := draft.CurrentBranch(ctx)
+		if err != nil {
+			return err
+		}
+		if after != before {
+			if err := checkNothingPending(ctx, r, before); err != nil {
+				return err
+			}
+			c.SetBranch(before, after)
+		}
+		next, err := r.FreshConfig()
+		next.Head = draft.Config().Head
+		next.Network = true
+		c.Config = &next
+		return err
+	})
+}
+
+// newDraft returns an overlay of the repository with one branch. The caller holds the repository's lock.
+func newDraft(ctx context.Context, r *plumbing.Repository, b ref.Branch) (*plumbing.Repository, error) {
+	draft, err := r.Overlay(ctx, memfs.New(), func(ctx context.Context, l *branch.Ledger) ([]plumbing.DatedBlock, error) {
+		head, err := l.Block(ctx, b.Head)
+		if err != nil {
+			return nil, err
+		}
+		return []plumbing.DatedBlock{{ID: head.ID, TimeMillis: head.TimeMillis}}, nil
+	})
+	if err != nil {
+		return nil, err
+	}
+	draft.Opts.Lock = lock.NewMemory("")
+	return draft, draft.SetFirstBranch(ctx, b)
+}
+
+func checkNothingPending(ctx context.Context, r *plumbing.Repository, b ref.Branch) error {
+	contents, err := r.LoadPending(ctx, b)
+	if err == nil && plumbing.PendingIn(contents) != nil {
+		err = fmt.Errorf("cannot seat the founders: %w on %s", ErrPending, b.Name)
+	}
+	return err
+}

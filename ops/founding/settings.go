@@ -1,0 +1,66 @@
+package founding
+
+import (
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"aergo/consensus/directory"
+)
+
+// DefaultSlot is several times what a message takes around the world.
+const DefaultSlot = 250 * time.Millisecond
+
+// The other defaults of a new network.
+const (
+	instantSlot        = 300 * time.Millisecond // that a leader of the engine instant has before the next one takes over
+	defaultSeats       = 7                      // more delegates can be elected later; each seat makes rounds longer
+	termRounds         = 10
+	windowRounds       = 1
+	certifyEvery       = 1 // so that a new clone can check the newest final block
+	maxToleranceMillis = 100
+)
+
+// NewNetwork returns the parameters of a new network of so many delegates: the settings, and defaults for the
+// rest. slot is the default for most engines. The errors are those of directory.Network.With.
+func NewNetwork(settings []directory.Setting, slot time.Duration, delegates int) (directory.Network, error) {
+	if slices.Contains(settings, directory.Setting{Name: directory.SettingEngine, Value: directory.Instant}) {
+		slot = instantSlot
+	}
+	millis := uint64(slot.Milliseconds())
+	return directory.Network{
+		SlotMillis: millis, ToleranceMillis: toleranceOf(millis), Seats: max(defaultSeats, delegates),
+		TermRounds: termRounds, WindowRounds: windowRounds, CertifyEvery: certifyEvery,
+	}.With(WithTolerance(settings)...)
+}
+
+// WithTolerance adds the tolerance that suits a slot length to settings that have only the latter. The
+// settings are sorted by name, and so is the result.
+func WithTolerance(settings []directory.Setting) []directory.Setting {
+	find := func(name string) (int, bool) {
+		return slices.BinarySearchFunc(settings, name, func(s directory.Setting, name string) int { return strings.Compare(s.Name, name) })
+	}
+	slot, hasSlot := find(directory.SettingSlot)
+	at, hasTolerance := find(directory.SettingTolerance)
+	if !hasSlot || hasTolerance {
+		return settings
+	}
+	millis, err := strconv.ParseUint(settings[slot].Value, 10, 31)
+	if err != nil { // Network.With refuses it
+		return settings
+	}
+	tolerance := directory.Setting{Name: directory.SettingTolerance, Value: strconv.FormatUint(toleranceOf(millis), 10)}
+	return slices.Insert(slices.Clone(settings), at, tolerance)
+}
+
+func toleranceOf(slotMillis uint64) uint64 { return min(slotMillis/2, maxToleranceMillis) }
+
+// SettingsHint lists the engines and the settings of a network.
+func SettingsHint() string {
+	var names []string
+	for _, s := range (directory.Network{}).Settings() {
+		names = append(names, s.Name)
+	}
+	return "the engines are " + strings.Join(directory.Engines(), ", ") + "; the settings are " + strings.Join(names, ", ")
+}
