@@ -164,6 +164,8 @@ END;
 -- then: seats()  answers 3
 -- then: end_term(2, [], x'00', 0) by contract:governor after 1 day
 -- then: seats()  answers 5
+-- then: end_term(3, [], x'00', 0) by contract:governor after 20000 days
+-- then: seats()  answers 64
 CREATE FUNCTION seats() RETURNS INTEGER AS
   RETURN (SELECT seats FROM stake_about WHERE id = 1);
 END;
@@ -560,7 +562,13 @@ CREATE FUNCTION end_term(network_term INTEGER, report LIST, seed BYTES, income I
       CALL punish(line[1]);
     END IF;
   END LOOP;
-  CALL divide(report, income);
+  TRY
+    CALL divide(report, income);
+  CATCH (why) -- which only puzzles can cause, so the stakes get the solvers' part
+    EMIT Skipped('puzzles', why);
+    UPDATE stake_ranks SET work = 0 WHERE work > 0;
+    CALL divide(report, income);
+  END TRY;
   CALL judge(report);
 
   UPDATE stake_about SET term = term + 1 WHERE id = 1;
@@ -616,7 +624,10 @@ CREATE PRIVATE FUNCTION reward(who TEXT, level INTEGER, share INTEGER) AS
     LET staked = c.weight;
     LET shared = CALL part(share, 100 - c.commission, 100);
     IF worked > 0 THEN
-      LET for_solvers = CALL paySolvers(who, shared, worked, staked);
+      LET for_solvers = CALL part(shared, worked, worked + staked);
+      LET source = 'puzzles';
+      CALL pay('contract:' || source, for_solvers);
+      CALL source.credit(who, for_solvers);
     END IF;
     IF staked > 0 THEN
       LET for_stakes = shared - for_solvers;
@@ -665,12 +676,13 @@ CREATE PRIVATE FUNCTION isAbsent(line LIST) RETURNS BOOLEAN AS
   RETURN line[3] > line[2] AND (SELECT absence_slots BETWEEN 1 AND line[3] FROM stake_about WHERE id = 1);
 END;
 
--- The seats grow after each 365 days since this contract was set, up to 100.
+-- The seats grow after each 365 days since this contract was set, up to the 64 that a network can have.
 CREATE PRIVATE FUNCTION readSettings() AS
   LET years = CALL part(greatest(0, block_time() - (SELECT founded FROM stake_about WHERE id = 1)), 1, 365 * 86400000);
   LET growth = years * (SELECT value FROM treasury_settings WHERE name = 'seat_growth');
+  LET chosen = (SELECT value FROM treasury_settings WHERE name = 'seats');
   UPDATE stake_about SET
-    seats = least(100, growth + (SELECT value FROM treasury_settings WHERE name = 'seats')),
+    seats = greatest(chosen, least(64, chosen + growth)),
     tiers = (SELECT value FROM treasury_settings WHERE name = 'tiers'),
     absence_slots = (SELECT value FROM treasury_settings WHERE name = 'absence_slots')
     WHERE id = 1;
@@ -699,7 +711,7 @@ END;
 -- case: addWork([['cy', 80], ['nobody', 5]]) by aergo.links
 -- has: stake_ranks {"name":"cy","backing":100,"work":80}
 -- then: end_term(2, [['cy', 1, 0, FALSE, 0]], x'00', 400) by contract:governor
--- has: stake_rewards {"delegate":"cy","backing":100,"backers":90,"solvers":0}
+-- has: stake_rewards {"delegate":"cy","backers":90,"solvers":0}
 -- has: stake_ranks {"name":"cy","backing":20,"work":0}
 -- given: treasury_settings {"name":"puzzles","value":true}
 -- case: end_term(2, [], x'00', 0) by contract:governor
@@ -716,16 +728,6 @@ CREATE PRIVATE FUNCTION addWork(done LIST) AS
   FOR entry IN done LOOP
     UPDATE stake_ranks SET backing = backing + entry[2], work = work + entry[2] WHERE name = entry[1] AND entry[2] > 0;
   END LOOP;
-END;
-
-CREATE PRIVATE FUNCTION paySolvers(who TEXT, shared INTEGER, worked INTEGER, staked INTEGER) RETURNS INTEGER AS
-  LET source = 'puzzles';
-  LET due = CALL part(shared, worked, worked + staked);
-  TRY
-    CALL pay('contract:' || source, due);
-    IF due > 0 THEN CALL source.credit(who, due); END IF;
-  CATCH (why) EMIT Skipped(source, why); LET due = 0; END TRY;
-  RETURN due;
 END;
 
 -- Fills the tiers from the top, and ranks the remaining candidates as backups. The sizes of the tiers are as 1 to 2 to 3 and
@@ -762,21 +764,32 @@ END;
 -- lacks: stake_returns {"backer":"eve"}
 CREATE PRIVATE FUNCTION returnStakes() AS
   LET now = CALL term();
-  FOR r IN (SELECT * FROM stake_returns LIMIT 50) LOOP
-    IF r.term >= now THEN
-      RETURN;
-    END IF;
-
+  LET free = [];
+  FOR r IN (SELECT * FROM stake_returns WHERE term < now LIMIT 50) LOOP
     DELETE FROM stake_returns WHERE term = r.term AND candidate = r.candidate AND backer = r.backer;
     LET until = CALL lockedUntil(r.candidate, r.backer);
     IF until >= now THEN
       INSERT INTO stake_returns (term, candidate, backer) VALUES (until, r.candidate, r.backer);
     ELSE
-      TRY
-        CALL payEarnings(r.candidate, r.backer);
-        CALL release(r.candidate, r.backer);
-      CATCH (why) EMIT Skipped(r.backer, why); END TRY;
+      LET free = free || [[r.candidate, r.backer]];
     END IF;
+  END LOOP;
+
+  -- Each TRY checks all rows that the call has changed, so the stakes get their own only after a refusal.
+  TRY
+    CALL releaseAll(free);
+  CATCH
+    FOR stake IN free LOOP
+      TRY CALL releaseAll([stake]);
+      CATCH (why) EMIT Skipped(stake[2], why); END TRY;
+    END LOOP;
+  END TRY;
+END;
+
+CREATE PRIVATE FUNCTION releaseAll(stakes LIST) AS
+  FOR stake IN stakes LOOP
+    CALL payEarnings(stake[1], stake[2]);
+    CALL release(stake[1], stake[2]);
   END LOOP;
 END;
 

@@ -175,7 +175,8 @@ CREATE PRIVATE FUNCTION checkSetting(which TEXT, wanted ANY) RETURNS ANY AS
   END LOOP;
 
   IF which = 'bridges' THEN
-    REQUIRE length(wanted) <= 8 ELSE 'at most 8 bridges share the reward';
+    -- Each of up to 64 witnesses gets an event, and a call has at most 1,000.
+    REQUIRE length(wanted) <= 4 ELSE 'at most 4 bridges share the reward';
     LET registry = 'bridges';
     FOR bridge IN wanted LOOP
       LET panel = CALL registry.witnesses(bridge);
