@@ -11,6 +11,7 @@ CREATE TABLE {{table}}_terms (
   currency  TEXT,
   deposit   INTEGER NOT NULL CHECK (deposit >= 0),
   fee       INTEGER NOT NULL CHECK (fee >= 0),
+  rent      INTEGER NOT NULL DEFAULT 0 CHECK (rent >= 0),
   CONSTRAINT "a deposit or a fee needs a token" CHECK (currency IS NOT NULL OR deposit + fee = 0)
 ) CLOSED;
 
@@ -22,6 +23,7 @@ CREATE TABLE {{table}}_invited (name TEXT PRIMARY KEY) CLOSED;
 
 -- A ledger is applying, listed, refused, left or dropped. Its row stays, so that no vote is taken for one about another
 -- ledger of that name. Locked tokens are still its operator's. Issued ones back the tokens that circulate in the ledger.
+-- Rent is billed up to the height billed. Credited is how much of the ledger's shared fees has paid rent.
 CREATE TABLE {{table}}_members (
   name     TEXT PRIMARY KEY,
   operator TEXT NOT NULL,
@@ -30,7 +32,10 @@ CREATE TABLE {{table}}_members (
   deposit  INTEGER NOT NULL,
   fee      INTEGER NOT NULL,
   locked   INTEGER NOT NULL,
-  issued   INTEGER NOT NULL DEFAULT 0 CHECK (issued >= 0)
+  issued   INTEGER NOT NULL DEFAULT 0 CHECK (issued >= 0),
+  billed   INTEGER NOT NULL DEFAULT 0,
+  credited INTEGER NOT NULL DEFAULT 0,
+  arrears  INTEGER NOT NULL DEFAULT 0
 ) CLOSED;
 
 -- given: member ada {"may":"admin"}
@@ -87,12 +92,9 @@ END;
 -- has: {{table}}_members {"name":"eu","locked":30}
 -- case: lock('eu', 30) by ben  refuses you run no ledger eu
 CREATE FUNCTION lock(ledger TEXT, amount INTEGER) AS
-  CALL checkOperator(ledger);
-  LET token = (SELECT currency FROM {{table}}_members WHERE name = ledger);
-  REQUIRE amount > 0 AND token IS NOT NULL ELSE 'an amount is above zero, and of the token with which the ledger has applied';
-
+  CALL checkPayment(ledger, amount);
   UPDATE {{table}}_members SET locked = locked + amount WHERE name = ledger;
-  CALL collect(token, amount);
+  CALL collect((SELECT currency FROM {{table}}_members WHERE name = ledger), amount);
 END;
 
 -- Lets a receiver in the caller's ledger spend all that is locked for it. That ledger needs a contract from the template
@@ -150,7 +152,63 @@ CREATE FUNCTION receive(receiver TEXT, amount INTEGER) RETURNS BOOLEAN AS
   RETURN TRUE;
 END;
 
--- Takes the caller's ledger off the list, or withdraws its application. All comes back but the fee of a ledger that was listed.
+-- Charges a listed ledger the rent for each block that its link has followed since the last bill, and answers with its arrears.
+-- Anybody may. The fees that it has shared with this ledger's treasury pay first, and then its deposit, which goes to the
+-- treasurer. The first bill that finds a block only notes the height, so that a ledger's past costs nothing.
+-- given: vote('rent', '3') by ada
+-- case: bill('eu')  refuses eu is not listed
+-- then: vote('admit', 'eu') by ada
+-- then: meter('eu', 100) by aergo.links
+-- then: meter('eu', 104) by aergo.links
+-- emits: Billed('eu', 4, 3, 0, 12)
+-- then: owed('ada', 'coin')  answers 17
+-- then: meter('eu', 107) by aergo.links
+-- then: bill('eu')  answers 1
+-- has: {{table}}_members {"name":"eu","deposit":0,"billed":107}
+-- then: prepay('eu', 10) by ben  refuses you run no ledger eu
+-- then: prepay('eu', 10) by eve
+-- has: {{table}}_members {"name":"eu","deposit":9,"arrears":0}
+CREATE FUNCTION bill(ledger TEXT) RETURNS INTEGER AS
+  REQUIRE EXISTS (SELECT 1 FROM {{table}}_members WHERE name = ledger AND standing = 'listed') ELSE ledger || ' is not listed';
+  CALL settle(ledger);
+  RETURN (SELECT arrears FROM {{table}}_members WHERE name = ledger);
+END;
+
+-- Adds tokens of the operator to a ledger's deposit, from which it pays its rent.
+CREATE FUNCTION prepay(ledger TEXT, amount INTEGER) AS
+  CALL checkPayment(ledger, amount);
+  UPDATE {{table}}_members SET deposit = deposit + amount WHERE name = ledger;
+  CALL settle(ledger);
+  CALL collect((SELECT currency FROM {{table}}_members WHERE name = ledger), amount);
+END;
+
+CREATE PRIVATE FUNCTION settle(ledger TEXT) AS
+  CALL meter(ledger, coalesce((SELECT height FROM "aergo.links" WHERE name = ledger AND added_by = self()), 0));
+END;
+
+-- Bills a ledger up to a height. A link can be resumed at a lower height, and no height is billed twice.
+CREATE PRIVATE FUNCTION meter(ledger TEXT, height INTEGER) AS
+  LET rate = (SELECT rent FROM {{table}}_terms WHERE id = 1);
+  FOR m IN (SELECT * FROM {{table}}_members WHERE name = ledger AND standing = 'listed' AND currency IS NOT NULL) LOOP
+    LET blocks = iif(m.billed = 0, 0, greatest(0, height - m.billed));
+    LET due = m.arrears + blocks * rate;
+    LET token = m.currency;
+    LET waived = 0;
+    TRY LET shared = CALL token.contributed(ledger); LET waived = least(due, greatest(0, shared - m.credited));
+    CATCH LET waived = 0; END TRY; -- only a treasury has that function
+
+    LET paid = least(due - waived, m.deposit);
+    UPDATE {{table}}_members SET billed = greatest(billed, height), credited = credited + waived, deposit = deposit - paid,
+      arrears = due - waived - paid WHERE name = ledger;
+    CALL credit(ledger, (SELECT treasurer FROM {{table}}_terms WHERE id = 1), paid);
+    IF due > 0 THEN
+      EMIT Billed(ledger, blocks, rate, waived, paid);
+    END IF;
+  END LOOP;
+END;
+
+-- Takes the caller's ledger off the list, or withdraws its application. All comes back but the fee and the rent of a ledger that
+-- was listed.
 -- case: leave('eu') by eve
 -- then: withdraw('coin') by eve  answers 25
 -- then: vote('admit', 'eu') by ada  refuses eu is not applying
@@ -174,11 +232,13 @@ END;
 --   invite PERSON         lets that person apply once outside the scope
 --   scope PATTERN         the names that may apply, as for LIKE; a single - is nobody without an invitation
 --   token CONTRACT, deposit N, fee N, treasurer PERSON   the terms of later applications
+--   rent N                the price of each block that a listed ledger's link follows from now on
 --   seat PERSON, unseat PERSON, threshold N              who votes, and how many have to agree
 -- case: vote('admit', 'eu') by ada  answers true
 -- emits: Changed('eu', 'listed')
 -- then: owed('ada', 'coin')  answers 5
 -- then: roots()  answers [["eu","aergo",0,null]]
+-- then: vote('rent', '-1') by ada  refuses rent >= 0
 -- then: lock('eu', 30) by eve
 -- then: move('eu', 'ben', 7) by eve
 -- then: vote('treasurer', 'cy') by ada
@@ -215,7 +275,7 @@ END;
 CREATE FUNCTION vote(motion TEXT, subject TEXT) RETURNS BOOLEAN AS
   REQUIRE EXISTS (SELECT 1 FROM {{table}}_voters WHERE name = caller()) ELSE 'only voters vote';
   REQUIRE motion IN ('admit', 'refuse', 'drop', 'replace', 'invite', 'scope', 'token', 'deposit', 'fee', 'treasurer', 'seat', 'unseat',
-    'threshold') AND subject <> '' ELSE 'there is no such motion';
+    'threshold', 'rent') AND subject <> '' ELSE 'there is no such motion';
   IF motion IN ('admit', 'refuse', 'drop') THEN
     LET needed = iif(motion = 'drop', 'listed', 'applying');
     REQUIRE needed = (SELECT standing FROM {{table}}_members WHERE name = subject) ELSE subject || ' is not ' || needed;
@@ -265,6 +325,11 @@ CREATE PRIVATE FUNCTION carry(motion TEXT, subject TEXT) AS
   ELSEIF motion = 'invite' THEN
     DELETE FROM {{table}}_invited WHERE name = subject;
     INSERT INTO {{table}}_invited (name) VALUES (subject);
+  ELSEIF motion = 'rent' THEN
+    FOR m IN (SELECT name FROM {{table}}_members WHERE standing = 'listed') LOOP
+      CALL settle(m.name);
+    END LOOP;
+    UPDATE {{table}}_terms SET rent = CAST(subject AS INTEGER) WHERE id = 1;
   ELSEIF motion = 'seat' THEN
     INSERT INTO {{table}}_voters (name) VALUES (subject);
   ELSEIF motion = 'unseat' THEN
@@ -332,6 +397,7 @@ END;
 -- Pays out all that is held for a ledger. The link of one that was listed is frozen, and not removed: it goes on vouching for
 -- the blocks that it has followed, and for no later one.
 CREATE PRIVATE FUNCTION dismiss(ledger TEXT, outcome TEXT, why TEXT) AS
+  CALL settle(ledger);
   FOR m IN (SELECT * FROM {{table}}_members WHERE name = ledger) LOOP
     LET forfeit = iif(outcome = 'dropped', m.deposit, 0);
     CALL credit(ledger, (SELECT treasurer FROM {{table}}_terms WHERE id = 1), forfeit + m.issued);
@@ -353,6 +419,12 @@ CREATE PRIVATE FUNCTION credit(ledger TEXT, owner TEXT, amount INTEGER) AS
   IF amount > 0 THEN
     CALL owe(owner, (SELECT currency FROM {{table}}_members WHERE name = ledger), amount);
   END IF;
+END;
+
+CREATE PRIVATE FUNCTION checkPayment(ledger TEXT, amount INTEGER) AS
+  CALL checkOperator(ledger);
+  REQUIRE amount > 0 AND (SELECT currency FROM {{table}}_members WHERE name = ledger) IS NOT NULL
+    ELSE 'an amount is above zero, and of the token with which the ledger has applied';
 END;
 
 CREATE PRIVATE FUNCTION checkOperator(ledger TEXT) AS
