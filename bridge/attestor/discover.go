@@ -83,7 +83,7 @@ func discoverEthereum(ctx context.Context, address string, l *link.Link, t *witn
 	height, err := node.Height(ctx)
 
 	chain := ethereum.Chain{ID: id, Start: height - min(height, l.Depth)}
-	l.Kind, l.Lineage, l.Trust = ethereum.Name, chain.Lineage(), chain.Within(t)
+	l.Kind, l.Lineage, l.Trust = ethereum.Name, chain.Lineage(), t.WithChain(chain)
 	return err
 }
 
@@ -107,13 +107,13 @@ func UseGateway(ctx context.Context, c *links.Client, l *link.Link, gateway wire
 	}
 
 	chain.Gateway = gateway
-	l.Lineage, l.Trust = chain.Lineage(), chain.Within(t)
+	l.Lineage, l.Trust = chain.Lineage(), t.WithChain(chain)
 	e, err := dialEthereum(ctx, &round{client: c, link: l, lineage: info.Lineage})
 	if err != nil {
 		return err
 	}
 	chain.Start = max(e.gateway.CreatedAt, 1) - 1
-	l.Trust = chain.Within(t)
+	l.Trust = t.WithChain(chain)
 	return nil
 }
 

@@ -7,7 +7,6 @@ import (
 	"encoding/hex"
 	"fmt"
 	"slices"
-	"strings"
 
 	"aergo/bridge/links"
 	"aergo/bridge/noderpc"
@@ -29,11 +28,9 @@ const Prefix = "bitcoin:"
 // New returns the node at bitcoin:http://USER:PASSWORD@HOST:PORT, or at such an address with https. It does
 // not connect yet.
 func New(address string) (*Node, error) {
-	rest, isNode := strings.CutPrefix(address, Prefix)
-	rpc, isURL := noderpc.New(rest, "1.0", ErrNode)
-	if !isNode || !isURL {
-		return nil, hint.With(fmt.Errorf("%w needs an address like bitcoin:http://HOST:PORT", ErrNode),
-			"correct the link's address, or AERGO_LINK_NAME if it is set (NAME is the link's name in capitals)")
+	rpc, err := noderpc.New(address, Prefix, "1.0", ErrNode)
+	if err != nil {
+		return nil, err
 	}
 	return &Node{rpc}, nil
 }

@@ -38,7 +38,7 @@ func (n *Node) Discover(ctx context.Context, l *link.Link, t *witness.Trust) err
 	height = (height - min(height, l.Depth)) / block.Period * block.Period
 	start, err := n.Header(ctx, height)
 	l.Kind, l.Lineage = bitcoin.Name, genesis.Hash().Reversed()
-	l.Trust = bitcoin.Chain{Start: hex.EncodeToString(start[:]), Height: height}.Within(t)
+	l.Trust = t.WithChain(bitcoin.Chain{Start: hex.EncodeToString(start[:]), Height: height})
 	return err
 }
 

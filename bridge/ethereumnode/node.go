@@ -31,11 +31,9 @@ type Node struct{ rpc *noderpc.Client }
 // New returns the node at ethereum:http://HOST:PORT, or at such an address with https. It does not connect
 // yet.
 func New(address string) (*Node, error) {
-	rest, isNode := strings.CutPrefix(address, Prefix)
-	rpc, isURL := noderpc.New(rest, "2.0", ErrNode)
-	if !isNode || !isURL {
-		return nil, hint.With(fmt.Errorf("%w needs an address like ethereum:http://HOST:PORT", ErrNode),
-			"correct the link's address, or AERGO_LINK_NAME if it is set (NAME is the link's name in capitals)")
+	rpc, err := noderpc.New(address, Prefix, "2.0", ErrNode)
+	if err != nil {
+		return nil, err
 	}
 	return &Node{rpc}, nil
 }

@@ -11,7 +11,10 @@ import (
 	"io"
 	"net/http"
 	"net/url"
+	"strings"
 	"time"
+
+	"aergo/internal/hint"
 )
 
 const maxAnswerBytes = 64 << 20 // enough for a block with all its transactions decoded
@@ -23,11 +26,16 @@ type Client struct {
 	failure error
 }
 
-// New returns a client for a version of JSON-RPC, and reports whether the address is an http or https URL.
-// All its errors wrap failure, whose text names the kind of node. It does not connect yet.
-func New(address, version string, failure error) (*Client, bool) {
-	u, err := url.Parse(address) // whose error would repeat the password
-	return &Client{u, version, failure}, err == nil && (u.Scheme == "http" || u.Scheme == "https")
+// New returns a client for a version of JSON-RPC. The address is prefix followed by an http or https URL. All
+// errors wrap failure, whose text names the kind of node. It does not connect yet.
+func New(address, prefix, version string, failure error) (*Client, error) {
+	rest, hasPrefix := strings.CutPrefix(address, prefix)
+	u, err := url.Parse(rest) // whose error would repeat the password
+	if !hasPrefix || err != nil || u.Scheme != "http" && u.Scheme != "https" {
+		return nil, hint.With(fmt.Errorf("%w needs an address like %shttp://HOST:PORT", failure, prefix),
+			"correct the link's address, or AERGO_LINK_NAME if it is set (NAME is the link's name in capitals)")
+	}
+	return &Client{u, version, failure}, nil
 }
 
 // Refusal is the error with which a node has answered a call.

@@ -15,7 +15,7 @@ import (
 
 func TestOnlyEdition3TakesObservations(t *testing.T) {
 	chain := ethereum.Chain{ID: 1}
-	trust := chain.Within(&witness.Trust{Witnesses: contracttest.OneWitness()})
+	trust := (&witness.Trust{Witnesses: contracttest.OneWitness()}).WithChain(chain)
 	body, err := (&witness.Observation{Rows: &witness.Rows{Table: ethereum.LogsTable()}}).Encode()
 	must.Do(t, err)
 	args := []lang.Value{lang.OfText("eth"), contracttest.Value((&witness.Statement{Body: body}).Encode())}

@@ -47,7 +47,7 @@ func newFixture(t *testing.T) *fixture {
 func (f *fixture) header(height int) []byte { return f.node.Chain()[height].Header }
 
 func (f *fixture) add() error {
-	return f.Run("add", "btc", bitcoin.Name, nil, f.lineage, nil, f.chain.Within(&f.trust))
+	return f.Run("add", "btc", bitcoin.Name, nil, f.lineage, nil, f.trust.WithChain(f.chain))
 }
 
 func (f *fixture) follow() error { return f.Run("follow", "btc", f.proof.Encode()) }

@@ -10,7 +10,6 @@ package bitcoin
 
 import (
 	"encoding/hex"
-	"encoding/json"
 
 	"aergo/contract/builtin"
 	"aergo/contract/lang"
@@ -41,25 +40,8 @@ type Chain struct {
 }
 
 // ChainOf returns the trust of a link, and the chain in it.
-func ChainOf(l *link.Link) (t *witness.Trust, chain Chain, err error) {
-	if t, err = witness.TrustOf(l); err != nil {
-		return nil, chain, err
-	}
-	if json.Unmarshal(t.Kind, &chain) != nil || string(chain.encode()) != string(t.Kind) {
-		return nil, chain, lang.Refuse("link %s names no header to start from", l.Name)
-	}
-	return t, chain, nil
-}
-
-func (c Chain) encode() []byte {
-	text, _ := json.Marshal(c) // which fails for no value of these types
-	return text
-}
-
-// Within returns a trust with c in it, as a link holds it.
-func (c Chain) Within(t *witness.Trust) string {
-	t.Kind = c.encode()
-	return t.String()
+func ChainOf(l *link.Link) (*witness.Trust, Chain, error) {
+	return witness.ChainOf[Chain](l, "header to start from")
 }
 
 // CheckTrust implements link.Kind.
@@ -77,7 +59,7 @@ func (Kind) CheckTrust(c *builtin.Call, l *link.Link) error {
 	} else {
 		err = h.resume()
 	}
-	l.Trust = h.chain.Within(h.trust)
+	l.Trust = h.trust.WithChain(h.chain)
 	return err
 }
 
@@ -127,7 +109,7 @@ func (k Kind) Check(c *builtin.Call, l *link.Link, proof []byte) (*link.Facts, e
 	if err := h.add(headers); err != nil {
 		return nil, err
 	}
-	l.Trust = h.chain.Within(h.trust)
+	l.Trust = h.trust.WithChain(h.chain)
 
 	f, err := h.confirm()
 	if err != nil || f.Contradiction != "" || p.Inclusion == nil {

@@ -6,7 +6,6 @@
 package ethereum
 
 import (
-	"encoding/json"
 	"fmt"
 	"math"
 	"slices"
@@ -52,25 +51,13 @@ func (c Chain) Lineage() object.Hash {
 }
 
 // ChainOf returns the trust of a link, and the chain in it.
-func ChainOf(l *link.Link) (t *witness.Trust, chain Chain, err error) {
-	if t, err = witness.TrustOf(l); err != nil {
-		return nil, chain, err
+func ChainOf(l *link.Link) (*witness.Trust, Chain, error) {
+	const expected = "Ethereum chain"
+	t, chain, err := witness.ChainOf[Chain](l, expected)
+	if err == nil && max(chain.Start, chain.Scanned) > math.MaxInt64 {
+		return nil, chain, lang.Refuse("link %s names no %s", l.Name, expected)
 	}
-	if json.Unmarshal(t.Kind, &chain) != nil || string(chain.encode()) != string(t.Kind) || max(chain.Start, chain.Scanned) > math.MaxInt64 {
-		return nil, chain, lang.Refuse("link %s names no Ethereum chain", l.Name)
-	}
-	return t, chain, nil
-}
-
-func (c Chain) encode() []byte {
-	text, _ := json.Marshal(c) // which fails for no value of these types
-	return text
-}
-
-// Within returns a trust with c in it, as a link holds it.
-func (c Chain) Within(t *witness.Trust) string {
-	t.Kind = c.encode()
-	return t.String()
+	return t, chain, err
 }
 
 // Kind implements link.Kind. A proof is a statement whose body is a witness.Observation. A complete
@@ -96,7 +83,7 @@ func (Kind) CheckTrust(c *builtin.Call, l *link.Link) error {
 
 	t.Statements = before.Statements // Begin raises it to the height, as a database needs
 	chain.Scanned = max(chain.Start, min(chain.Scanned, l.Height))
-	l.Trust = chain.Within(t)
+	l.Trust = t.WithChain(chain)
 	return nil
 }
 
@@ -116,7 +103,7 @@ func (Kind) Check(c *builtin.Call, l *link.Link, proof []byte) (*link.Facts, err
 	if o.Rows == nil {
 		if o.IsComplete {
 			chain.Scanned = max(chain.Scanned, o.Height)
-			l.Trust = chain.Within(t)
+			l.Trust = t.WithChain(chain)
 		}
 		return &link.Facts{Block: o.Block}, nil
 	}

@@ -38,7 +38,7 @@ func newFixture(t *testing.T) *fixture {
 }
 
 func (f *fixture) add() error {
-	return f.Run("add", "eth", ethereum.Name, nil, f.lineage, nil, f.chain.Within(&f.trust), 3)
+	return f.Run("add", "eth", ethereum.Name, nil, f.lineage, nil, f.trust.WithChain(f.chain), 3)
 }
 
 func newLinked(t *testing.T) *fixture {

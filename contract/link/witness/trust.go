@@ -83,6 +83,24 @@ func (t *Trust) IsActive(k key.Public) bool {
 // String returns t as a link holds it.
 func (t *Trust) String() string { return asJSON(t) }
 
+// WithChain makes chain the trust's Kind, and returns the trust as a link holds it.
+func (t *Trust) WithChain(chain any) string {
+	t.Kind = json.RawMessage(asJSON(chain))
+	return t.String()
+}
+
+// ChainOf returns the trust of a link to another chain, and the value that WithChain has put into it. Any
+// other encoding is refused with the words that the link names no such thing as expected.
+func ChainOf[Chain any](l *link.Link, expected string) (t *Trust, chain Chain, err error) {
+	if t, err = TrustOf(l); err != nil {
+		return nil, chain, err
+	}
+	if json.Unmarshal(t.Kind, &chain) != nil || asJSON(chain) != string(t.Kind) {
+		return nil, chain, lang.Refuse("link %s names no %s", l.Name, expected)
+	}
+	return t, chain, nil
+}
+
 func asJSON(v any) string {
 	text, _ := json.Marshal(v) // which fails for no value that this package stores
 	return string(text)

@@ -467,7 +467,7 @@ func TestEthereumLinkRefusesForeignGateways(t *testing.T) {
 
 	other := ethereum.Chain{ID: 1}
 	l := &link.Link{Name: "eth", Kind: ethereum.Name, Address: ethereumnode.Prefix + x.chain.URL, Lineage: other.Lineage()}
-	l.Trust = other.Within(panel(1))
+	l.Trust = panel(1).WithChain(other)
 	must.Do(t, second(x.Client.Add(t.Context(), l)))
 	wantError(t, second(x.tryRound("ada")), "the node is on chain 31337")
 }

@@ -58,7 +58,7 @@ func New(t testing.TB, start time.Time, folder string) *Chain {
 		t.Cleanup(server.Close)
 		c.URL = server.URL
 	}
-	c.rpc, _ = noderpc.New(c.URL, "2.0", errors.New("the test's chain"))
+	c.rpc, _ = noderpc.New(c.URL, "", "2.0", errors.New("the test's chain"))
 	return c
 }
 
