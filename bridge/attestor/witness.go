@@ -1,8 +1,8 @@
 // Package attestor implements a witness of a link: it reads a database, or a node of Bitcoin or Ethereum,
 // signs what it observes, and submits the signatures.
 //
-// It is stateless between rounds, so it can be killed at any point. It signs only its own observations, and
-// writes to a database or to Ethereum only if asked to carry messages.
+// It keeps only its open votes between rounds, and can be killed at any point. It signs only its own
+// observations, and writes to a database or to Ethereum only if asked to carry messages.
 package attestor
 
 import (
@@ -11,9 +11,10 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"maps"
 	"math/big"
 	"slices"
+
+	"github.com/go-git/go-billy/v5"
 
 	"aergo/bridge/links"
 	"aergo/contract/lang"
@@ -35,10 +36,9 @@ var ErrNoWitness = problem.New("witness.none", "not a witness")
 
 // Request says what a witness is to look at, besides what others have proposed.
 type Request struct {
-	// Signed keeps the votes of earlier rounds until they are counted, and may be nil. A vote whose
-	// submission has failed may still arrive. A witness who then signed the opposite, because the source has
-	// changed, would be struck off, so they repeat the vote.
-	Signed map[object.Hash]witness.VoteKind
+	// VoteFolder is where the witness keeps its votes until they are counted, so that it never signs both yes
+	// and no. It may be nil. Only one round at a time may use it for a link.
+	VoteFolder billy.Filesystem
 
 	Link string
 	// Table is one of the other ledger, or empty. Keys are as the command line takes them; without any, all
@@ -84,6 +84,7 @@ type round struct {
 	link    *link.Link
 	trust   *witness.Trust
 	subject subject
+	votes   *voteLog
 	reports []*Report
 	note    func(format string, args ...any)
 }
@@ -110,6 +111,9 @@ func Witness(ctx context.Context, c *links.Client, req Request) (_ []*Report, er
 	if err := r.load(ctx, req.Link); errors.Is(err, ErrNoWitness) && r.link.Kind == ethereum.Name {
 		return nil, r.serveAsFormer(ctx, req, err)
 	} else if err != nil {
+		return nil, err
+	}
+	if r.votes, err = r.openVoteLog(req.VoteFolder); err != nil {
 		return nil, err
 	}
 
@@ -184,15 +188,18 @@ func (r *round) pending(ctx context.Context) (all []*witness.Ballot, err error) 
 }
 
 // vote judges the statements on which the witness has not voted yet.
-func (r *round) vote(ctx context.Context, req Request) error {
+func (r *round) vote(ctx context.Context, _ Request) error {
 	pending, err := r.pending(ctx)
 	if err != nil {
 		return err
 	}
 
-	maps.DeleteFunc(req.Signed, func(id object.Hash, _ witness.VoteKind) bool {
-		return !slices.ContainsFunc(pending, func(b *witness.Ballot) bool { return b.ID() == id })
-	})
+	isOpen := func(id object.Hash) bool {
+		return slices.ContainsFunc(pending, func(b *witness.Ballot) bool { return b.ID() == id })
+	}
+	if err := r.pruneVotes(ctx, isOpen); err != nil {
+		return err
+	}
 
 	var calls []links.Call
 	for _, b := range pending {
@@ -200,8 +207,12 @@ func (r *round) vote(ctx context.Context, req Request) error {
 		if slices.Contains(append(b.Signers(witness.Yes), b.Signers(witness.No)...), r.key.Public()) {
 			continue
 		}
-		if word, ok := req.Signed[b.ID()]; ok {
-			calls = append(calls, r.voteCall(b.Statement, word))
+		if logged, ok := r.votes.votes[b.ID()]; ok {
+			calls = append(calls, r.voteCall(b.Statement, logged.Vote))
+			continue
+		}
+		if b.Votes[0].Key == r.key.Public() && !r.waits() { // the yes that was signed with the proposal may still arrive
+			calls = append(calls, r.voteCall(b.Statement, witness.Yes))
 			continue
 		}
 
@@ -211,10 +222,8 @@ func (r *round) vote(ctx context.Context, req Request) error {
 			return err
 		}
 		if word == witness.No || word == witness.Yes && isRipe {
+			r.votes.add(b, r.link, word)
 			calls = append(calls, r.voteCall(b.Statement, word))
-			if req.Signed != nil {
-				req.Signed[b.ID()] = word
-			}
 		}
 	}
 	return r.submit(ctx, r.reports, calls)
@@ -232,7 +241,7 @@ func (r *round) propose(ctx context.Context, req Request) error {
 	}
 
 	me := []key.Public{r.key.Public()}
-	waits := (&witness.Ballot{}).EffectiveMillis(r.link) > 0
+	waits := r.waits()
 	isEnough := !waits && r.trust.Witnesses.Weight(me).Cmp(r.trust.Witnesses.Quorum()) >= 0
 	earlier, limit := len(r.reports), witness.MaxOpen
 	for _, report := range r.reports {
@@ -261,6 +270,9 @@ func (r *round) propose(ctx context.Context, req Request) error {
 	return r.submit(ctx, r.reports[earlier:], calls)
 }
 
+// waits reports whether a yes counts only some time after the proposal.
+func (r *round) waits() bool { return (&witness.Ballot{}).EffectiveMillis(r.link) > 0 }
+
 func (r *round) report(b *witness.Ballot) {
 	r.reports = append(r.reports, &Report{Ballot: b, About: r.subject.describe(b.Body), Yes: new(big.Int)})
 }
@@ -280,7 +292,11 @@ func (r *round) voteCall(s *witness.Statement, word witness.VoteKind) links.Call
 // actions are a separate batch: if they were rejected together with the votes, the signatures would be public
 // but not counted.
 func (r *round) submit(ctx context.Context, reports []*Report, calls []links.Call) error {
-	if err := r.client.Submit(ctx, "Witness "+r.link.Name, calls...); err != nil {
+	err := r.votes.save()
+	if err == nil {
+		err = r.client.Submit(ctx, "Witness "+r.link.Name, calls...)
+	}
+	if err != nil {
 		r.reports = r.reports[:len(r.reports)-len(reports)]
 		return err
 	}

@@ -8,12 +8,14 @@ import (
 	"strings"
 	"time"
 
+	"github.com/go-git/go-billy/v5"
+
 	"aergo/bridge/attestor"
 	"aergo/bridge/links"
 	"aergo/contract/link"
-	"aergo/contract/link/witness"
 	"aergo/net/transfer"
 	"aergo/repo"
+	"aergo/repo/durable"
 	"aergo/repo/object"
 	"aergo/server/daemon/setting"
 )
@@ -23,6 +25,9 @@ const (
 	usualInterval = 10 * time.Second
 	leastInterval = time.Second
 )
+
+// votesFolder is the folder of the daemon in which its witnesses keep their open votes.
+const votesFolder = "votes"
 
 // duty is one rule of the setting links_witness: what aergo link witness would be asked, again and again.
 type duty struct {
@@ -73,7 +78,7 @@ type linkWitness struct {
 	duties []*duty
 	log    *slog.Logger
 	seen   object.Hash // the head of the repository before the last round
-	signed map[object.Hash]witness.VoteKind
+	votes  billy.Filesystem
 	noted  map[string]bool
 }
 
@@ -89,7 +94,7 @@ func (s *Service) witnesses() ([]*linkWitness, error) {
 
 		name := [2]string{d.repository, d.Link}
 		if byLink[name] == nil {
-			byLink[name] = &linkWitness{signed: map[object.Hash]witness.VoteKind{}}
+			byLink[name] = &linkWitness{}
 			all = append(all, byLink[name])
 		}
 		w := byLink[name]
@@ -103,8 +108,17 @@ func (s *Service) witnesses() ([]*linkWitness, error) {
 // startWitnesses runs the witnesses in the background.
 func (s *Service) startWitnesses() error {
 	all, err := s.witnesses()
+	if err != nil || len(all) == 0 {
+		return err
+	}
+	folder, err := s.host.Folder(votesFolder)
+	if err != nil {
+		return err
+	}
+
 	for _, w := range all {
 		first := w.duties[0]
+		w.votes = durable.Disk(folder)
 		w.log = s.host.Log().With("repository", first.repository, "link", first.Link)
 		loop := s.loop(first.repository, s.overrides[first.repository])
 		loop.Chores = []links.Task{w.runRound}
@@ -120,7 +134,7 @@ func (s *Service) startWitnesses() error {
 		}
 		s.host.Go(func(ctx context.Context) { loop.Run(ctx, first.Link) })
 	}
-	return err
+	return nil
 }
 
 // useAsWitness attaches a client to the repository of a duty, with the daemon's key. It fails while there is
@@ -179,7 +193,7 @@ func (w *linkWitness) runRound(ctx context.Context, c *links.Client, l *link.Lin
 }
 
 func (w *linkWitness) run(ctx context.Context, c *links.Client, req attestor.Request) error {
-	req.Signed = w.signed
+	req.VoteFolder = w.votes
 	req.Note = w.note
 	reports, err := attestor.Witness(ctx, c, req)
 	for _, r := range reports {

@@ -169,8 +169,11 @@ func (b *Ballot) EffectiveMillis(l *link.Link) uint64 {
 	return b.OpenedMillis
 }
 
+// ExpiresMillis returns the last time at which the ballot takes votes.
+func (b *Ballot) ExpiresMillis(l *link.Link) uint64 { return b.EffectiveMillis(l) + votingMillis }
+
 // IsVoid reports whether an open ballot takes no more votes: its time is over, or the link has other
 // witnesses.
 func (b *Ballot) IsVoid(l *link.Link, t *Trust, nowMillis uint64) bool {
-	return b.SinceMillis != t.SinceMillis || asJSON(b.Witnesses) != asJSON(t.Witnesses) || nowMillis > b.EffectiveMillis(l)+votingMillis
+	return b.SinceMillis != t.SinceMillis || asJSON(b.Witnesses) != asJSON(t.Witnesses) || nowMillis > b.ExpiresMillis(l)
 }

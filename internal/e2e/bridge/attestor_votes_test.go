@@ -214,3 +214,20 @@ func TestARegistryNamesTheWitnesses(t *testing.T) {
 	next.Number++
 	wantError(t, s.say("ada", witness.Proposed, &next), "not a witness")
 }
+
+// TestAProposerNeverVotesNo has a proposal arrive without the yes that was signed with it.
+func TestAProposerNeverVotesNo(t *testing.T) {
+	t.Parallel()
+	s := newShop(t)
+	db := s.linkBank(link.Policy{}, 1, 1)
+	s.witness("ada", "bank", "accounts", "1")
+	next := *s.ballot(witness.Statements).Statement
+	s.witness("bob", "bank")
+	next.Number++
+	must.Do(t, s.say("ada", witness.Proposed, &next))
+
+	db.run("UPDATE accounts SET balance = 0")
+	want(t, s.witness("ada", "bank"), "2 open")
+	must.Do(t, s.say("bob", witness.Yes, &next))
+	want(t, s.Cells(witness.Evidence, "witness"), "")
+}

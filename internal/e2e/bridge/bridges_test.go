@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/go-git/go-billy/v5/memfs"
 	"github.com/go-git/go-billy/v5/util"
 
 	"aergo/bridge/attestor"
@@ -22,7 +23,6 @@ import (
 	"aergo/internal/test/must"
 	"aergo/internal/test/repotest"
 	"aergo/repo"
-	"aergo/repo/object"
 )
 
 // town is the ledgers shop and acme with a coin, of which ada has 100 in shop, and hubs between them.
@@ -200,14 +200,15 @@ func TestWitnessesVoteOnlyForWhatTheySee(t *testing.T) {
 	want(t, hub.Cells(message.Outbox, "id")+balances(n.acme), "")
 }
 
-// TestAWitnessRepeatsAVoteThatMayStillArrive has the row change while bob's yes is delayed.
+// TestAWitnessRepeatsAVoteThatMayStillArrive has the row change while bob's yes is delayed. Only files
+// carry over from one round to the next, as after a restart.
 func TestAWitnessRepeatsAVoteThatMayStillArrive(t *testing.T) {
 	t.Parallel()
 	s := newShop(t)
 	db := s.linkBank(link.Policy{}, 1, 1)
 	s.witness("ada", "bank", "accounts", "1")
 
-	req := attestor.Request{Link: "bank", Signed: map[object.Hash]witness.VoteKind{}}
+	req := attestor.Request{Link: "bank", VoteFolder: memfs.New()}
 	held := &heldBatches{API: s.Client.API}
 	s.Client.API = held
 	wantError(t, second(s.try("bob", req)), io.EOF.Error())
@@ -217,7 +218,16 @@ func TestAWitnessRepeatsAVoteThatMayStillArrive(t *testing.T) {
 
 	must.Do(t, second(s.SubmitLines(t.Context(), strings.NewReader(""), repo.SubmitRequest{Signed: held.signed[0], Wait: repo.UntilFinal})))
 	must.Do(t, second(s.try("bob", req)))
-	want(t, fmt.Sprint(s.Cells(witness.Certificates, "state"), s.Cells(witness.Evidence, "witness"), len(req.Signed)), "passed0")
+	want(t, fmt.Sprint(s.Cells(witness.Certificates, "state"), s.Cells(witness.Evidence, "witness")), "passed")
+
+	// A decided statement leaves the log, and a witness with a damaged log does not vote.
+	files, err := req.VoteFolder.ReadDir("")
+	must.Do(t, err)
+	kept, err := util.ReadFile(req.VoteFolder, files[0].Name())
+	must.Do(t, err)
+	want(t, string(kept), "{}")
+	must.Do(t, util.WriteFile(req.VoteFolder, files[0].Name(), []byte("{"), 0o600))
+	wantError(t, second(s.try("bob", req)), "the witness's votes in")
 }
 
 // TestTwoHubsCompete sends over the hub that the sender names, and compares both by proven quotes.

@@ -1,0 +1,95 @@
+package attestor
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+
+	"github.com/go-git/go-billy/v5"
+	"github.com/go-git/go-billy/v5/util"
+
+	"aergo/contract/link"
+	"aergo/contract/link/witness"
+	"aergo/internal/hint"
+	"aergo/repo/durable"
+	"aergo/repo/object"
+)
+
+// voteLog holds the votes that a witness has signed about one link, until their statements are decided or
+// have expired.
+//
+// A vote whose submission has failed may still arrive. A witness who then signed the opposite, because the
+// source has changed, would be struck off. So a vote is on disk before it is submitted, and later rounds
+// repeat it instead of looking at the source again.
+type voteLog struct {
+	folder    billy.Filesystem // nil if votes are not kept
+	name      string
+	votes     map[object.Hash]loggedVote // by the ID of the statement
+	isChanged bool
+}
+
+type loggedVote struct {
+	Vote          witness.VoteKind `json:"vote"`
+	ExpiresMillis uint64           `json:"expires"`
+}
+
+// openVoteLog reads the log of the round's link. It is named after the ledger's lineage, so it outlasts a
+// renamed repository.
+func (r *round) openVoteLog(folder billy.Filesystem) (*voteLog, error) {
+	log := &voteLog{folder: folder, name: fmt.Sprintf("%s-%s.json", r.lineage, r.link.Name), votes: map[object.Hash]loggedVote{}}
+	if folder == nil {
+		return log, nil
+	}
+	data, err := util.ReadFile(folder, log.name)
+	if errors.Is(err, fs.ErrNotExist) {
+		return log, nil
+	}
+	if err != nil {
+		return nil, err
+	}
+
+	if json.Unmarshal(data, &log.votes) != nil || log.votes == nil {
+		return nil, hint.With(fmt.Errorf("the witness's votes in %s: %w", folder.Join(folder.Root(), log.name), object.ErrMalformed),
+			"remove that file once the link's open statements are decided or have expired")
+	}
+	return log, nil
+}
+
+// add records a vote on a ballot. It is durable after save.
+func (l *voteLog) add(b *witness.Ballot, about *link.Link, vote witness.VoteKind) {
+	l.votes[b.ID()] = loggedVote{Vote: vote, ExpiresMillis: b.ExpiresMillis(about)}
+	l.isChanged = true
+}
+
+func (l *voteLog) save() error {
+	if l.folder == nil || !l.isChanged {
+		return nil
+	}
+	data, err := json.Marshal(l.votes)
+	if err == nil {
+		err = durable.Replace(l.folder, l.name, data, 0o600)
+	}
+	l.isChanged = err != nil
+	return err
+}
+
+// pruneVotes forgets the votes that no longer matter. A statement that only seems not to be open may be
+// hidden by a node that is behind, so its vote stays.
+func (r *round) pruneVotes(ctx context.Context, isOpen func(object.Hash) bool) error {
+	for id, logged := range r.votes.votes {
+		if isOpen(id) {
+			continue
+		}
+		certificate, err := r.client.Record(ctx, witness.Certificates, link.Text(r.link.Name), link.Hex(id))
+		if err != nil {
+			return err
+		}
+		if certificate != nil || r.client.NowMillis() > logged.ExpiresMillis {
+			delete(r.votes.votes, id)
+			r.votes.isChanged = true
+		}
+	}
+	return nil
+}
