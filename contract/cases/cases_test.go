@@ -8,6 +8,7 @@ import (
 
 	"aergo/contract/cases"
 	"aergo/contract/lang"
+	"aergo/contract/templates"
 	"aergo/internal/test/must"
 )
 
@@ -137,4 +138,19 @@ func FuzzLines(f *testing.F) {
 			t.Errorf("the error says nothing about the source: %v", err)
 		}
 	})
+}
+
+func TestAGivenTemplateReplacesAContractThatHasRun(t *testing.T) {
+	token, _ := templates.Source("token", "coin")
+	const lines = `-- given: size('a')
+		-- given: contract coin from token
+		-- given: coin.setup() by ada
+		-- case: coin.mint('ben', 1) by ada
+`
+	around := cases.Environment{Contracts: []cases.Source{{Name: "coin", Language: 2, Text: token}}}
+	result, err := cases.Run(cases.Source{Name: "safe", Language: 2, Text: lines + safe}, around)
+	must.Do(t, err)
+	if len(result.Tried) != 1 || !result.Tried[0].Holds {
+		t.Errorf("the case gives %+v", result.Tried)
+	}
 }

@@ -5,11 +5,13 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
 	"aergo/contract/lang"
 	"aergo/contract/templates"
+	"aergo/repo/state/key"
 	"aergo/table/execution"
 	"aergo/table/value"
 )
@@ -112,5 +114,22 @@ func (w *testLedger) givenContract(name, template string) error {
 		return fmt.Errorf("the name %s is already used by the contract under test", name)
 	}
 	language, _ := w.runtime.Languages().ForSource(text)
+	if err := w.emptyTables(name); err != nil {
+		return err
+	}
 	return w.install(Source{Name: name, Text: text, Language: language.Number})
+}
+
+// emptyTables deletes the rows that a contract has made, if there is one of that name. The repository's own
+// contract may have run its upgrades before a template replaces it, and the template's would then fail.
+func (w *testLedger) emptyTables(contract string) error {
+	c, err := w.runtime.Find(w, contract)
+	if err != nil || c == nil {
+		return err
+	}
+	for _, t := range c.Tables {
+		prefix := string(key.TablePrefix(t.Name))
+		maps.DeleteFunc(w.rows, func(k string, _ []byte) bool { return strings.HasPrefix(k, prefix) })
+	}
+	return nil
 }
