@@ -9,6 +9,7 @@ import (
 	"errors"
 	"fmt"
 	"math/big"
+	"strings"
 
 	"github.com/go-git/go-billy/v5/memfs"
 
@@ -87,7 +88,7 @@ func (k *checker) note(test string, result Result, format string, args ...any) {
 
 // fail records that a test has failed, and returns the error.
 func (k *checker) fail(test string, err error) error {
-	k.note(test, Failed, "%v", err)
+	k.note(test, Failed, "%s", strings.TrimPrefix(err.Error(), trialName+": "))
 	return err
 }
 

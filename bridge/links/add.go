@@ -7,7 +7,6 @@ import (
 
 	"aergo/contract/lang"
 	"aergo/contract/link"
-	"aergo/contract/link/via"
 	"aergo/repo/object"
 )
 
@@ -56,7 +55,7 @@ func (s *Ledger) discover(l *link.Link, wanted link.Trust) error {
 	case f != nil:
 		t.Delegates = f.Claim().Delegates
 	default:
-		t.Key = s.head.Producer.Key
+		t.Key = s.sealer
 	}
 	l.Kind, l.Lineage, t.Branch = link.Aergo, cmp.Or(l.Lineage, s.head.Lineage), s.branch()
 	if err := s.check(l, t); err != nil {
@@ -92,14 +91,13 @@ func (c *Client) Add(ctx context.Context, l *link.Link) (*link.Link, error) {
 			return nil, err
 		}
 	}
-	return c.start(ctx, "Link "+l.Name, AddCall(l), l)
+	return c.start(ctx, "Link "+l.Name, l, AddCall(l))
 }
 
-// start submits a call that leaves a link as given, and follows that if it can. The link may have
+// start submits calls that leave a link as given, and follows that if it can. The link may have
 // carried messages before, so the same block records the deliveries that came from dropped blocks.
-func (c *Client) start(ctx context.Context, message string, call Call, l *link.Link) (*link.Link, error) {
-	calls := []Call{call}
-	if l.Kind == link.Aergo || l.Kind == via.Name {
+func (c *Client) start(ctx context.Context, message string, l *link.Link, calls ...Call) (*link.Link, error) {
+	if HasHistory(l) {
 		proof, _, err := c.Prove(ctx, l, "")
 		if err != nil && !errors.Is(err, ErrTooEarly) && !errors.Is(err, ErrNoAddress) {
 			return nil, err

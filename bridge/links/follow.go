@@ -8,6 +8,7 @@ import (
 
 	"aergo/contract/lang"
 	"aergo/contract/link"
+	"aergo/internal/hint"
 	"aergo/repo"
 	"aergo/repo/state"
 	rowkey "aergo/repo/state/key"
@@ -23,7 +24,7 @@ func (c *Client) Follow(ctx context.Context, l *link.Link) (*link.Link, error) {
 
 	l, err := c.Link(ctx, l.Name)
 	if err == nil && l.Frozen != "" { // by what the proof has shown
-		return nil, fmt.Errorf("%s: %w: %s", l.Name, ErrFrozen, l.Frozen)
+		return nil, c.frozenError(ctx, l)
 	}
 	return l, err
 }
@@ -88,21 +89,53 @@ func (c *Client) Convict(ctx context.Context, err error) error {
 		return err
 	}
 
+	committing := *c
+	committing.Pending = false
+	if c.Pending {
+		if err := c.checkPendingQuotes(ctx, &committing, found); err != nil {
+			return err
+		}
+	}
+
 	calls := []Call{{Function: "freeze", Args: []lang.Value{link.Text(found.Link), link.Text(found.Why)}}}
 	if found.Evidence != nil && len(found.Evidence) <= link.MaxProofBytes {
 		calls = append([]Call{CallOf("follow", found.Link, found.Evidence)}, calls...)
 	}
-
-	// Evidence can be too young for the link, or of a block that only a pending call has followed.
-	committing := *c
-	committing.Pending = false
-	for _, call := range calls {
+	for _, call := range calls { // evidence can be too young for the link
 		if failed := committing.Submit(ctx, "Freeze "+found.Link, call); failed != nil && !errors.Is(failed, repo.ErrRefused) {
 			return errors.Join(err, failed)
 		}
 		if l, failed := committing.Link(ctx, found.Link); failed == nil && l.Frozen != "" {
-			return fmt.Errorf("%s: %w: %s", l.Name, ErrFrozen, l.Frozen)
+			return committing.frozenError(ctx, l)
 		}
 	}
 	return err
+}
+
+// checkPendingQuotes returns an error if uncommitted quotes have moved a contradicted link. The evidence is
+// then about a block that no commit has relied on, so the committed link is judged on its own. Following it
+// discards those quotes, or freezes it.
+func (c *Client) checkPendingQuotes(ctx context.Context, committing *Client, found *Contradiction) error {
+	moved, err := c.Link(ctx, found.Link)
+	if err != nil {
+		return err
+	}
+	committed, err := committing.Link(ctx, found.Link)
+	if err != nil || committed.Block == moved.Block {
+		return err
+	}
+	if _, err := committing.Follow(ctx, committed); err != nil {
+		return err
+	}
+
+	err = fmt.Errorf("an uncommitted quote is from a dropped block: %w", found)
+	if now, failed := c.Link(ctx, found.Link); failed != nil || now.Block == moved.Block {
+		return hint.With(err, "run aergo restore to discard the uncommitted changes")
+	}
+	return hint.With(err, "that quote is now discarded; run the command again")
+}
+
+// frozenError returns the error about a link that has just frozen, with the way to resume it.
+func (c *Client) frozenError(ctx context.Context, l *link.Link) error {
+	return hint.With(fmt.Errorf("%s: %w: %s", l.Name, ErrFrozen, l.Frozen), c.AdviseResume(ctx, l))
 }

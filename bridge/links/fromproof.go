@@ -19,7 +19,7 @@ func ledgerFromProof(p *lightclient.Proof) (s *Ledger, err error) {
 	s.proof = link.Proof{Finality: p.Finality, Inclusion: p.Inclusion, Headers: p.Headers, Trail: p.Trail}
 	s.proof.Call = p.Call
 	if p.Owner != nil {
-		s.proof.Seal = p.Owner.Seal
+		s.proof.Seal, s.sealer = p.Owner.Seal, p.Claim().Owner
 	}
 	if p.Call == nil {
 		s.proof.Contents = link.Contents{Table: p.Table, State: p.State, Selection: p.Selection}
@@ -106,6 +106,7 @@ func (s *Ledger) describe(p *lightclient.Proof) (QuoteResult, error) {
 	}
 
 	out := QuoteResult{Table: facts.Table.Name, Block: facts.Block, Neighbours: countRows(p.Neighbours())}
+	out.Splits, out.table = facts.Splits, facts.Table
 	for _, row := range facts.Rows {
 		out.Keys = append(out.Keys, row.Key)
 	}
@@ -161,7 +162,8 @@ func (c *Client) acceptsAsItIs(ctx context.Context, l *link.Link, rules editions
 	t, foreign := link.ParseTrust(l.Trust)
 	isRecent := s.head.TimeMillis >= t.SinceMillis || s.head.id == t.Start
 	isVouched := foreign == nil && isRecent && uint64(len(s.proof.Headers)) > l.Depth && s.check(l, t) == nil
-	if c.Address(l) != "" && (!isVouched || !isContinuous) {
+	needsWriters := !t.Directory.IsZero() && s.block.id != l.ID // whom no file shows
+	if c.Address(l) != "" && (!isVouched || !isContinuous || needsWriters) {
 		return false, nil
 	}
 

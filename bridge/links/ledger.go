@@ -14,6 +14,7 @@ import (
 	"aergo/internal/problem"
 	"aergo/ops/exchange"
 	"aergo/repo"
+	"aergo/repo/key"
 	"aergo/repo/object"
 	"aergo/repo/ref"
 )
@@ -28,12 +29,13 @@ type Ledger struct {
 
 	isTrial bool // as its client is
 
-	head  header       // that is vouched for
-	block header       // that proofs are about
-	proof link.Proof   // of that block alone
-	way   *provenRoute // by which others vouch for the head; nil if the link trusts the ledger itself
-	run   ownerRun     // zero if delegates vouch, or the ledger is not asked itself
-	done  func() error
+	head   header       // that is vouched for
+	sealer key.Public   // of the head, in a proof or without delegates
+	block  header       // that proofs are about
+	proof  link.Proof   // of that block alone
+	way    *provenRoute // by which others vouch for the head; nil if the link trusts the ledger itself
+	run    ownerRun     // zero if delegates vouch, or the ledger is not asked itself
+	done   func() error
 
 	client  *Client
 	trailTo *link.Link // whose block the proofs need a trail to; nil once they have it
@@ -169,6 +171,11 @@ func (s *Ledger) askOwner(ctx context.Context, l *link.Link) error {
 	if s.head, err = s.header(ctx, b.Head); err != nil {
 		return err
 	}
+
+	s.sealer = s.head.Producer.Key
+	if s.run.role == exchange.RoleClone && s.head.Branch != b.ID {
+		s.run.isMirror, s.run.branch, s.run.directory = true, s.head.Branch, s.head.Directory
+	}
 	return s.seal(ctx, s.head.id)
 }
 
@@ -200,8 +207,8 @@ func (s *Ledger) check(l *link.Link, t link.Trust) error {
 		}
 	case t.Key.IsZero():
 		return untrusted("the repository at its address is not run by delegates")
-	case t.Key != s.head.Producer.Key && s.run.branch.IsZero(): // else checkSealer decides
-		return untrusted("its commits are signed by the key %x, not by %s", s.head.Producer.Key[:4], t.Key.Short())
+	case t.Key != s.sealer && s.run.branch.IsZero(): // else checkSealer decides
+		return untrusted("its commits are signed by the key %s, not by %s", s.sealer.Short(), t.Key.Short())
 	}
 
 	if t.Branch != s.branch() {
@@ -251,7 +258,7 @@ func (s *Ledger) descend(ctx context.Context, l *link.Link, nowMillis uint64) (e
 		}
 		s.proof.Headers = append(s.proof.Headers, s.block.raw)
 	}
-	s.State = StateOf(s.Remote.Objects(), s.block.Header.State)
+	s.State = StateOf(prunableSource{s.Remote.Objects(), s, l}, s.block.Header.State)
 	return nil
 }
 

@@ -21,6 +21,10 @@ type QuoteResult struct {
 	IsComplete bool
 	// Neighbours counts the other rows that the proofs show, by their tables.
 	Neighbours map[string]int
+	// Splits says which rows of the table other ledgers have.
+	Splits []link.Split
+
+	table *lang.Table
 }
 
 // Selection is some rows of a table: those of some keys, and all in some ranges. Only a Ledger has ranges.
@@ -177,10 +181,13 @@ func (c *Client) proveSelection(ctx context.Context, source Source, rows Selecti
 		proofs = append(proofs, more...)
 	}
 
-	if isLedger {
-		q.Neighbours, err = s.neighbours(ctx, q.Table, rows)
+	if !isLedger {
+		return proofs, nil
 	}
-	return proofs, err
+	if q.Neighbours, err = s.neighbours(ctx, q.Table, rows); err != nil {
+		return nil, err
+	}
+	return proofs, s.noteSplits(ctx, q)
 }
 
 // proveRanges returns the proofs of the ranges of a selection, and adds their keys to q. If the edition has

@@ -135,16 +135,19 @@ func (c *Client) ChooseForCall(ctx context.Context, name string, reads []vm.Guar
 		for _, read := range reads {
 			table := strings.TrimPrefix(read.Table, name+".")
 			var more Selection
+			var isSplit bool
 			var err error
 			if s, ok := source.(*Ledger); ok && table != link.EventsTable {
-				more, err = c.selectForRead(ctx, name, s, table, read)
+				if isSplit, err = c.hasNewSplit(ctx, name, s, table); err == nil {
+					more, err = c.selectForRead(ctx, name, s, table, read)
+				}
 			} else if read.IsRefused {
 				more.Keys, err = keysOfRead(ctx, source, table, read)
 			}
 			if err != nil {
 				return nil, err
 			}
-			if len(more.Keys)+len(more.Ranges) > 0 {
+			if isSplit || len(more.Keys)+len(more.Ranges) > 0 {
 				chosen[table] = Selection{Keys: append(chosen[table].Keys, more.Keys...), Ranges: append(chosen[table].Ranges, more.Ranges...)}
 			}
 		}
@@ -269,13 +272,17 @@ func (r *renewer) choose(ctx context.Context, c *Client, l *link.Link, source So
 	chosen := map[string]Selection{}
 	*r = renewer{}
 	for table, quoted := range tables {
-		wanted, err := c.selectDue(ctx, l.Name, s, table, quoted, isDue)
+		var wanted Selection
+		isSplit, err := c.hasNewSplit(ctx, l.Name, s, table)
+		if err == nil {
+			wanted, err = c.selectDue(ctx, l.Name, s, table, quoted, isDue)
+		}
 		switch {
 		case errors.Is(err, repo.ErrNoTable), errors.Is(err, ErrNoKey): // the other tables go on
 			r.failure = fmt.Errorf("the quotes of %s.%s cannot be renewed: %w", l.Name, table, err)
 		case err != nil:
 			return nil, err
-		case len(wanted.Keys)+len(wanted.Ranges) > 0:
+		case isSplit, len(wanted.Keys)+len(wanted.Ranges) > 0:
 			chosen[table] = wanted
 		}
 	}

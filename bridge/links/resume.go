@@ -9,6 +9,7 @@ import (
 
 	"aergo/contract/lang"
 	"aergo/contract/link"
+	"aergo/contract/link/via"
 	"aergo/internal/hint"
 	"aergo/internal/problem"
 )
@@ -29,23 +30,40 @@ func (c *Client) Resume(ctx context.Context, l *link.Link, height uint64, wanted
 	}
 
 	call := Call{Function: "resume", Args: []lang.Value{link.Text(l.Name), link.Number(height), {}}, Steps: stepsFor(quotes)}
-	if l.Kind == link.Aergo {
-		if err := c.rediscover(ctx, l, &next, wanted); err != nil {
-			return nil, err
-		}
+	var before []Call
+	switch l.Kind {
+	case link.Aergo:
+		err = c.rediscover(ctx, l, &next, wanted)
+	case via.Name:
+		before, err = c.followFirstLinks(ctx, l), c.pinRoutes(ctx, &next)
+	}
+	if err != nil {
+		return nil, err
+	}
+	if HasHistory(l) {
 		call.Args[2] = link.Text(next.Trust)
-
-		kept, err := c.IntactHeight(ctx, l)
-		if err != nil && !errors.Is(err, ErrNoAddress) {
+		if err := c.checkIntact(ctx, l, height); err != nil {
 			return nil, err
-		}
-		if err == nil && height > kept && height <= l.Height {
-			return nil, hint.With(
-				fmt.Errorf("height %d of %s: %w; quotes up to height %d are still valid", height, l.Name, ErrDropped, kept),
-				fmt.Sprintf("its history was rewritten; give a lower height: aergo link resume %s --height %d", l.Name, kept))
 		}
 	}
-	return c.start(ctx, fmt.Sprintf("Resume link %s from height %d", l.Name, height), call, &next)
+	return c.start(ctx, fmt.Sprintf("Resume link %s from height %d", l.Name, height), &next, append(before, call)...)
+}
+
+// HasHistory reports whether a link leads to a repository, whose history it can be compared with.
+func HasHistory(l *link.Link) bool { return l.Kind == link.Aergo || l.Kind == via.Name }
+
+// checkIntact refuses a height at which a link would keep blocks that its ledger has dropped.
+func (c *Client) checkIntact(ctx context.Context, l *link.Link, height uint64) error {
+	kept, err := c.IntactHeight(ctx, l)
+	switch {
+	case errors.Is(err, ErrNoAddress):
+		return nil
+	case err != nil || height <= kept || height > l.Height:
+		return err
+	}
+	return hint.With(
+		fmt.Errorf("height %d of %s: %w; quotes up to height %d are still valid", height, l.Name, ErrDropped, kept),
+		fmt.Sprintf("its history was rewritten; give a lower height: aergo link resume %s --height %d", l.Name, kept))
 }
 
 // rediscover gives next the trust with which a link continues.
@@ -82,14 +100,19 @@ func (c *Client) rediscover(ctx context.Context, l, next *link.Link, wanted link
 	return err
 }
 
-// IntactHeight returns the greatest height up to which the repository of a link of the kind link.Aergo still
-// has all blocks that were followed or quoted.
+// IntactHeight returns the greatest height up to which the repository of a link still has all blocks that were
+// followed or quoted. The link is one for which HasHistory is true.
 func (c *Client) IntactHeight(ctx context.Context, l *link.Link) (height uint64, err error) {
 	quotes, err := c.Quotes(ctx, l.Name)
 	if err != nil {
 		return 0, err
 	}
-	s, err := dialLedger(ctx, c, l, link.Trust{})
+	var s *Ledger
+	if l.Kind == via.Name {
+		s, _, err = c.openBestRoute(ctx, l, false)
+	} else {
+		s, err = dialLedger(ctx, c, l, link.Trust{})
+	}
 	if err != nil {
 		return 0, err
 	}

@@ -62,7 +62,7 @@ func (c *Contradiction) Unwrap() error { return ErrContradicted }
 // Open opens the other ledger of a link, by its kind. The error wraps ErrFrozen if the link is frozen.
 func (c *Client) Open(ctx context.Context, l *link.Link) (Source, error) {
 	if l.Frozen != "" {
-		return nil, fmt.Errorf("%s: %w: %s", l.Name, ErrFrozen, l.Frozen)
+		return nil, hint.With(fmt.Errorf("%s: %w: %s", l.Name, ErrFrozen, l.Frozen), "ask an administrator to run aergo link resume "+l.Name)
 	}
 	open := c.Kinds[l.Kind]
 	if open == nil {

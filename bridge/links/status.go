@@ -10,7 +10,6 @@ import (
 	"aergo/contract/link"
 	"aergo/internal/hint"
 	"aergo/internal/problem"
-	"aergo/ops/exchange"
 	"aergo/repo"
 )
 
@@ -27,6 +26,7 @@ const (
 	Untrusted    Condition = "untrusted"    // another repository answers, or somebody else vouches for it
 	Unreachable  Condition = "unreachable"
 	Waiting      Condition = "waiting" // its ledger has no block yet that it may follow
+	Pruned       Condition = "pruned"  // its ledger no longer has the rows of that block
 )
 
 // Status is the condition of a link, and the reason for it.
@@ -40,13 +40,20 @@ type Status struct {
 // Status compares a link with its ledger, and changes nothing.
 func (c *Client) Status(ctx context.Context, l *link.Link) Status {
 	if l.Frozen != "" {
-		return Status{Condition: Frozen, Why: l.Frozen, Fix: "an administrator can run " + c.resumeCommand(ctx, l)}
+		return Status{Condition: Frozen, Why: l.Frozen, Fix: c.AdviseResume(ctx, l)}
 	}
 	s, err := c.Open(ctx, l)
 	if err != nil {
 		return c.explain(ctx, l, err)
 	}
 	defer func() { _ = s.Close() }() // nothing was written
+
+	ledger, isLedger := s.(*Ledger)
+	if isLedger {
+		if err := ledger.checkRows(ctx); err != nil {
+			return c.explain(ctx, l, err)
+		}
+	}
 
 	out := Status{Condition: Current, Height: s.Block().Height}
 	if held, ok := s.(interface{ Held() string }); out.Height > l.Height {
@@ -55,7 +62,7 @@ func (c *Client) Status(ctx context.Context, l *link.Link) Status {
 		out.Condition, out.Why = Waiting, held.Held()
 		out.Fix = "ask that ledger to run aergo link resume, or link the target directly with aergo link add"
 	}
-	if ledger, ok := s.(*Ledger); ok && ledger.run.role == exchange.RoleClone { // the link is from before it became one
+	if isLedger && ledger.run.isUnsafe() { // the link is from before it became one
 		out.Why, out.Fix = "the repository at its address is a clone, and its next pull may freeze the link", problem.HintOf(cloneError(l))
 	}
 	return out
@@ -72,14 +79,21 @@ func (c *Client) explain(ctx context.Context, l *link.Link, err error) Status {
 	found, isContradicted := errors.AsType[*Contradiction](err)
 	switch {
 	case isContradicted:
-		fix := fmt.Sprintf("run aergo link follow %s to freeze it with the evidence, and then %s", l.Name, c.resumeCommand(ctx, l))
+		fix := fmt.Sprintf("run aergo link follow %s to freeze it with the evidence; then %s", l.Name, c.AdviseResume(ctx, l))
+		if found.Link != l.Name {
+			fix = fmt.Sprintf("its route begins with link %s; run aergo link follow %[1]s to freeze that with the evidence", found.Link)
+		}
 		return Status{Condition: Contradicted, Why: found.Why, Fix: fix}
 	case errors.Is(err, errors.ErrUnsupported), errors.Is(err, ErrNoAddress):
 		return Status{Condition: Unasked}
-	case errors.Is(err, ErrUntrusted):
+	case errors.Is(err, ErrUntrusted), errors.Is(err, ErrClone):
 		fix := fmt.Sprintf("%s; to accept a new owner, run aergo link resume %s --key KEY --height %d", moved, l.Name, l.Height)
 		return Status{Condition: Untrusted, Why: why, Fix: advise(fix)}
-	case errors.Is(err, ErrTooEarly):
+	case errors.Is(err, ErrPruned):
+		return Status{Condition: Pruned, Why: err.Error(), Fix: problem.HintOf(err)}
+	case errors.Is(err, ErrFrozen): // the first link of its route
+		return Status{Condition: Waiting, Why: why, Fix: problem.HintOf(err)}
+	case errors.Is(err, ErrTooEarly), errors.Is(err, ErrDropped):
 		return Status{Condition: Waiting, Why: why, Fix: advise("wait, and then run aergo link follow " + l.Name)}
 	}
 
@@ -90,15 +104,20 @@ func (c *Client) explain(ctx context.Context, l *link.Link, err error) Status {
 	return Status{Condition: Unreachable, Why: why, Fix: fix}
 }
 
-// resumeCommand returns the command that resumes a link, with the height if its ledger can be asked for that.
-func (c *Client) resumeCommand(ctx context.Context, l *link.Link) string {
-	height := "HEIGHT"
-	if l.Kind == link.Aergo {
-		if kept, err := c.IntactHeight(ctx, l); err == nil {
-			height = fmt.Sprint(kept)
-		}
+// AdviseResume returns how a link is resumed, with the height if its ledger can be asked for that.
+func (c *Client) AdviseResume(ctx context.Context, l *link.Link) string {
+	command := "aergo link resume " + l.Name + " --height "
+	if !HasHistory(l) {
+		return "an administrator can run " + command + "HEIGHT"
 	}
-	return fmt.Sprintf("aergo link resume %s --height %s", l.Name, height)
+	kept, err := c.IntactHeight(ctx, l)
+	switch {
+	case errors.Is(err, ErrDropped): // the route has to be repaired first
+		return problem.HintOf(err) + ", and then run aergo link resume " + l.Name + " here"
+	case err != nil:
+		return "an administrator can run " + command + "HEIGHT"
+	}
+	return fmt.Sprint("an administrator can run ", command, kept)
 }
 
 // AdviseAccess adds a hint to an error with which the daemon at a link's address may have denied access. A

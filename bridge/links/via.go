@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"aergo/contract/lang"
@@ -13,6 +14,8 @@ import (
 	"aergo/internal/hint"
 	"aergo/internal/problem"
 	"aergo/repo"
+	"aergo/repo/object"
+	"aergo/repo/ref"
 )
 
 // Forwarded is the address of a link with routes whose proofs all come from the daemon of a route's first
@@ -28,6 +31,12 @@ type provenRoute struct {
 	proof via.Proof
 	links []*link.Link
 	entry string // address of the daemon that forwards for the whole route; empty if each ledger is asked itself
+	// frozen is the first link after the route's own that is frozen; nil if there is none.
+	frozen *link.Link
+	// isPinned says that an administrator has accepted the block of that link.
+	isPinned bool
+	// isOutdated says that the first ledger's node is behind its link, so that the route may be behind too.
+	isOutdated bool
 }
 
 // address returns where the last ledger of the route is asked, given its own address.
@@ -47,34 +56,17 @@ func (w *provenRoute) last() *link.Link { return w.links[len(w.links)-1] }
 // OpenVia is the Opener of the kind via.Name. Its Source is a *Ledger, at the newest block that one of the
 // routes vouches for.
 func OpenVia(ctx context.Context, c *Client, l *link.Link) (Source, error) {
-	routes, err := via.Routes(l.Trust)
+	rules, err := c.Rules(ctx)
+	if err != nil {
+		return nil, err
+	}
+	s, isNewest, err := c.openBestRoute(ctx, l, rules.GuardedRoutes)
 	if err != nil {
 		return nil, err
 	}
 
-	var best *provenRoute
-	var failed error
-	for _, r := range routes {
-		w, err := c.walk(ctx, r, c.Address(l) == Forwarded)
-		if err == nil {
-			err = w.checkDestination(l)
-		}
-		if failed = cmp.Or(failed, err); err == nil && (best == nil || w.last().Height > best.last().Height) {
-			best = w
-		}
-	}
-	if best == nil {
-		return nil, failed
-	}
-
-	s, err := c.openFollowed(ctx, best.address(c.Address(l)), best.last())
-	if err != nil {
-		return nil, err
-	}
-	s.way, s.client, s.trailTo = best, c, l
-
-	// A route that is behind the link is no contradiction: another one may have brought it there.
-	if err = s.descend(ctx, l, c.NowMillis()); err == nil && s.head.Height < l.Height {
+	// A route that is behind the link is no contradiction while another one may have brought it there.
+	if err = s.descend(ctx, l, c.NowMillis()); err == nil && s.head.Height < l.Height && !isNewest {
 		err = s.checkContradiction(l)
 	} else if err == nil {
 		err = s.checkOwnerHistory(ctx, l)
@@ -85,32 +77,85 @@ func OpenVia(ctx context.Context, c *Client, l *link.Link) (Source, error) {
 	return s, nil
 }
 
-// walk reads and proves the links of a route, each in the ledger that the one before leads to.
-func (c *Client) walk(ctx context.Context, r via.Route, forwarded bool) (*provenRoute, error) {
+// openBestRoute opens the ledger of a link at the newest block that one of its routes vouches for. isNewest
+// reports whether all routes have shown their current state. With checksPins, the error is a *Contradiction
+// if a route has a frozen link that it is not pinned to.
+func (c *Client) openBestRoute(ctx context.Context, l *link.Link, checksPins bool) (_ *Ledger, isNewest bool, err error) {
+	routes, err := via.Routes(l.Trust)
+	if err != nil {
+		return nil, false, err
+	}
+
+	var best *provenRoute
+	var failed error
+	isNewest = true
+	for _, r := range routes {
+		w, err := c.walk(ctx, l, r, checksPins)
+		if errors.Is(err, ErrContradicted) && w != nil {
+			return nil, false, err
+		}
+		if err == nil {
+			err = w.checkDestination(l)
+		}
+		isNewest = isNewest && err == nil && !w.isOutdated
+		if failed = cmp.Or(failed, err); err == nil && (best == nil || w.last().Height > best.last().Height) {
+			best = w
+		}
+	}
+	if best == nil {
+		return nil, false, failed
+	}
+
+	s, err := c.openLast(ctx, best, c.Address(l))
+	if err != nil {
+		return nil, false, err
+	}
+	s.way, s.client, s.trailTo = best, c, l
+	return s, isNewest, nil
+}
+
+// walk reads and proves the links of a route of l, each in the ledger that the one before leads to. It
+// returns no route if the first link cannot be opened. checksPin is as for openBestRoute.
+func (c *Client) walk(ctx context.Context, l *link.Link, r via.Route, checksPin bool) (*provenRoute, error) {
 	first, err := c.Link(ctx, r.Links[0])
 	if err != nil {
 		return nil, err
 	}
 
 	w := &provenRoute{proof: via.Proof{Route: r.String()}, links: []*link.Link{first}}
-	if forwarded {
+	if c.Address(l) == Forwarded {
 		w.entry = c.Address(first)
 		if !IsDaemon(w.entry) {
 			return nil, fmt.Errorf("link %s: %w", first.Name, ErrNotForwarded)
 		}
 	}
-
 	s, err := c.Open(ctx, first)
-	for _, name := range r.Links[1:] {
-		if err == nil && len(w.links) > 1 {
-			s, err = c.openFollowed(ctx, w.address(w.last().Address), w.last())
-		}
-		if err != nil {
-			return nil, err
-		}
-		err = errors.Join(w.addHop(ctx, s, name), s.Close())
+	if err != nil {
+		return nil, err
 	}
-	return w, err
+	w.isOutdated = s.Block().Height < first.Height
+
+	for i, name := range r.Links[1:] {
+		if i > 0 {
+			if s, err = c.openLast(ctx, w, w.last().Address); err != nil {
+				return w, err
+			}
+		}
+		if err := errors.Join(w.addHop(ctx, s, name), s.Close()); err != nil {
+			return w, err
+		}
+		if w.frozen != nil || w.last().Frozen == "" {
+			continue
+		}
+
+		w.frozen, w.isPinned = w.last(), w.last().ID == r.Pin
+		if checksPin && !w.isPinned {
+			evidence := via.Proof{Route: w.proof.Route, Hops: make([][]byte, len(r.Links))} // the contract reads no later hop
+			copy(evidence.Hops, w.proof.Hops)
+			return w, &Contradiction{Link: l.Name, Why: via.Stopped(r.Links[i], w.frozen), Evidence: evidence.Encode()}
+		}
+	}
+	return w, nil
 }
 
 // IsDaemon reports whether an address is a daemon's, and not that of a folder or an object store.
@@ -159,19 +204,95 @@ func (w *provenRoute) checkDestination(l *link.Link) error {
 	return nil
 }
 
-// openFollowed opens the repository at an address, at the block that a link of another ledger has followed.
-func (c *Client) openFollowed(ctx context.Context, address string, l *link.Link) (s *Ledger, err error) {
+// openLast opens the last ledger of a route, given its own address, at the block that the ledger before it
+// has followed. The error wraps ErrDropped if its branch no longer has that block, unless the route is pinned.
+func (c *Client) openLast(ctx context.Context, w *provenRoute, address string) (s *Ledger, err error) {
 	s = &Ledger{}
-	if s.Remote, s.done, err = c.Dial(ctx, address); err != nil {
+	if s.Remote, s.done, err = c.Dial(ctx, w.address(address)); err != nil {
 		return nil, err
+	}
+	l, follower := w.last(), w.links[len(w.links)-2].Name
+	if !w.isPinned && s.hasDropped(ctx, l) {
+		fix := "aergo link follow " + l.Name
+		if l.Frozen != "" {
+			fix = "aergo link resume " + l.Name
+		}
+		err := fmt.Errorf("%s has followed %s to height %d: %w", follower, l.Name, l.Height, ErrDropped)
+		return nil, errors.Join(hint.With(err, "ask an administrator of "+follower+" to run "+fix), s.Close())
 	}
 	if s.head, err = s.header(ctx, l.ID); err != nil {
 		return nil, errors.Join(fmt.Errorf("block %d of %s: %w", l.Height, l.Name, err), s.Close())
 	}
 
 	s.block, s.proof.Headers = s.head, [][]byte{s.head.raw}
-	s.State = StateOf(s.Remote.Objects(), s.head.State)
+	s.State = StateOf(prunableSource{s.Remote.Objects(), s, l}, s.head.State)
 	return s, nil
+}
+
+// hasDropped reports whether the ledger says that the branch of a link no longer has the link's block. That
+// proves nothing, but spares the caller a quote that would have to be dropped.
+func (s *Ledger) hasDropped(ctx context.Context, l *link.Link) bool {
+	refs, err := s.Remote.Refs(ctx)
+	at := slices.IndexFunc(refs.Branches, func(b ref.Branch) bool { return string(b.Name) == l.Branch })
+	if err != nil || at < 0 || refs.Branches[at].Head == l.ID {
+		return false
+	}
+	block, err := s.header(ctx, refs.Branches[at].Head)
+	if err == nil {
+		block, err = s.ancestor(ctx, block, l.Height)
+	}
+	if err != nil || block.Lineage != l.Lineage {
+		return false
+	}
+	t, _ := link.ParseTrust(l.Trust)
+	mayLag := block.Height < l.Height && t.Key.IsZero() // as a node of a network does
+	return block.id != l.ID && !mayLag
+}
+
+// pinRoutes pins each route of a link that has a frozen link to the block of that, and unpins the others. The
+// error wraps ErrDropped if a ledger no longer has such a block.
+func (c *Client) pinRoutes(ctx context.Context, l *link.Link) error {
+	routes, err := via.Routes(l.Trust)
+	if err != nil {
+		return err
+	}
+	for i := range routes {
+		routes[i].Pin = object.Hash{}
+		w, err := c.walk(ctx, l, routes[i], false)
+		if w == nil || w.frozen == nil {
+			continue // following the link reports a route that fails
+		}
+		if err != nil {
+			return err
+		}
+
+		s, err := c.openLast(ctx, w, c.Address(l))
+		if err != nil {
+			return err
+		}
+		routes[i].Pin = w.frozen.ID
+		if err := s.Close(); err != nil {
+			return err
+		}
+	}
+	l.Trust = via.Trust(routes)
+	return nil
+}
+
+// followFirstLinks returns the calls that follow the links with which the routes of l begin. A link that is
+// resumed after them refuses the earlier blocks of those ledgers, in which its route was frozen or wrong.
+func (c *Client) followFirstLinks(ctx context.Context, l *link.Link) (calls []Call) {
+	routes, _ := via.Routes(l.Trust) // which the contract has read
+	for _, r := range routes {
+		first, err := c.Link(ctx, r.Links[0])
+		if err != nil {
+			continue // another route may work
+		}
+		if proof, block, err := c.Prove(ctx, first, ""); err == nil && block.Height > first.Height {
+			calls = append(calls, CallOf("follow", first.Name, proof))
+		}
+	}
+	return calls
 }
 
 // encode returns a proof about the ledger as its link takes it.
@@ -188,7 +309,7 @@ func (s *Ledger) encode(p *link.Proof) []byte {
 func (s *Ledger) Held() string {
 	for i := 1; s.way != nil && i < len(s.way.links); i++ {
 		if l := s.way.links[i]; l.Frozen != "" {
-			return fmt.Sprintf("%s has stopped following %s at height %d: %s", s.way.links[i-1].Name, l.Name, l.Height, l.Frozen)
+			return via.Stopped(s.way.links[i-1].Name, l)
 		}
 	}
 	return ""
@@ -209,7 +330,7 @@ func (c *Client) DiscoverVia(ctx context.Context, l *link.Link, texts ...string)
 	}
 
 	for _, r := range routes {
-		w, err := c.walk(ctx, r, c.Address(l) == Forwarded)
+		w, err := c.walk(ctx, l, r, false)
 		if err != nil {
 			return err
 		}
@@ -219,7 +340,7 @@ func (c *Client) DiscoverVia(ctx context.Context, l *link.Link, texts ...string)
 			return err
 		}
 	}
-	return nil
+	return c.pinRoutes(ctx, l)
 }
 
 // expandRoutes expands each route that begins with a link which has routes itself.

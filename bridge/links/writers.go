@@ -8,6 +8,7 @@ import (
 	"aergo/consensus/lightclient"
 	"aergo/contract/link"
 	"aergo/internal/hint"
+	"aergo/internal/problem"
 	"aergo/ops/exchange"
 	"aergo/repo/key"
 	"aergo/repo/object"
@@ -17,12 +18,21 @@ import (
 // This file has what a link needs to know about a repository that no network runs: whether it is a clone,
 // who seals its blocks, and whether they were made on the branch.
 
+// ErrClone says that a link cannot rely on a repository, because that is a clone.
+var ErrClone = problem.New("links.clone", "it is a clone, whose next push or pull may replace its commits")
+
 // ownerRun is what a repository without a network says about itself.
 type ownerRun struct {
 	role      exchange.Role
 	branch    object.Hash // the id of the linked branch
 	directory object.Hash // the newest block of its Directory
+	// isMirror is set for a clone whose head was made elsewhere. It stands in for the repository that has
+	// made the head, so branch and directory are of that repository.
+	isMirror bool
 }
+
+// isUnsafe reports whether the head was made in a clone.
+func (r ownerRun) isUnsafe() bool { return r.role == exchange.RoleClone && !r.isMirror }
 
 // noteLink tells the repository that a link follows a branch, and asks for its role.
 func (s *Ledger) noteLink(ctx context.Context, branch ref.Name) (err error) {
@@ -37,11 +47,14 @@ func (s *Ledger) noteLink(ctx context.Context, branch ref.Name) (err error) {
 	return err
 }
 
-// cloneError is the error about a link to a clone. Its next pull or push may replace blocks that the link
-// has followed, and it would run messages beside its origin.
+// cloneError returns ErrClone with the fix for a new link, or for one that exists.
 func cloneError(l *link.Link) error {
-	return hint.With(fmt.Errorf("%s: %w: the repository at its address is a clone", l.Name, ErrUntrusted),
-		"link its origin, whose address aergo remote shows there: use aergo link add, or aergo link set "+l.Name+" --address")
+	advice := "link its origin instead, whose address aergo remote shows there"
+	if l.Trust != "" {
+		advice += ": aergo link set " + l.Name + " --address ADDRESS"
+	}
+	return hint.With(fmt.Errorf("cannot follow %s: %w", l.Address, ErrClone),
+		advice+"; if it is a ledger of its own, run aergo remote remove origin there")
 }
 
 // readOwner returns the key of the owner after a block of the Directory.
@@ -88,7 +101,7 @@ func WithWriters(t link.Trust) link.Trust {
 // trustOwner fills in the owner, unless t names one, and the Directory if t asks for writers. A new link also
 // trusts them if the repository is a shared folder, or its head is sealed by a writer.
 func (s *Ledger) trustOwner(ctx context.Context, c *Client, l *link.Link, t link.Trust) (link.Trust, error) {
-	if s.run.role == exchange.RoleClone {
+	if s.run.isUnsafe() {
 		return t, cloneError(l)
 	}
 	isMadeThere, err := s.isHeadMadeThere(ctx)

@@ -180,8 +180,8 @@ func (j *job) plan(ctx context.Context) error {
 	return j.checkBranches(ctx, status.Branch)
 }
 
-// checkBranches refuses a split beside the default branch, if that has the table. The rows would be in both
-// ledgers until a merge, and for good if they changed in the meantime.
+// checkBranches notes what other branches have to do. If the default branch has the table, the rows are in
+// both ledgers until it merges the split.
 func (j *job) checkBranches(ctx context.Context, current ref.Name) error {
 	branches, _, err := j.old.API.Branches(ctx)
 	if err != nil || len(branches) < 2 {
@@ -194,8 +194,9 @@ func (j *job) checkBranches(ctx context.Context, current ref.Name) error {
 	}
 	schema, err := j.old.API.Schema(ctx, j.Table, string(repo.DefaultBranch))
 	if err == nil && schema != nil {
-		err = refuse("run aergo checkout master first; if that branch is no longer in use, rename it with aergo branch -m",
-			"this is branch %s, and %s would keep the rows", current, repo.DefaultBranch)
+		j.Notes = append(j.Notes, fmt.Sprintf(
+			"warning: %s keeps its copy of the rows until you run aergo merge %s there; do that before any of them changes",
+			repo.DefaultBranch, current))
 	}
 	return err
 }

@@ -115,7 +115,7 @@ func (p *Proof) verify(t Trust) (ProofResult, error) {
 		return out, err
 	}
 	if p.Owner != nil {
-		if out.Owner, err = p.Owner.verify(t, last, head, p.Name); err != nil {
+		if out.Owner, err = p.Owner.verify(t, last, head, p.Name, p.Claim().Owner); err != nil {
 			return out, err
 		}
 		out.Lineage = last.Lineage
@@ -274,9 +274,9 @@ func (p *Proof) verifySchema(rows state.Tree, at *object.Header) (*table.Schema,
 	return table.ParseSchema(row)
 }
 
-// verify verifies the owner's seals. After a rotation of the owner's key the lineage is not enough:
-// the verifier must trust the new key.
-func (o *Ownership) verify(t Trust, h *object.Header, id object.Hash, name ref.Name) (object.Identity, error) {
+// verify verifies the owner's seals, and returns the sealer's identity. After a rotation of the owner's key
+// the lineage is not enough: the verifier must trust the new key.
+func (o *Ownership) verify(t Trust, h *object.Header, id object.Hash, name ref.Name, sealer key.Public) (object.Identity, error) {
 	var none object.Identity
 	g, err := object.DecodeHeader(o.Genesis)
 	if err != nil {
@@ -291,8 +291,8 @@ func (o *Ownership) verify(t Trust, h *object.Header, id object.Hash, name ref.N
 				"if it is right, the proof is about another repository: ask for a new one")
 	case g.Lineage != lineage && genesis != lineage || !g.Branch.IsZero() || !g.Parent.IsZero():
 		return none, fmt.Errorf("block %s is not the genesis of a Directory of lineage %s", genesis.Short(), lineage.Short())
-	case !t.Owner.IsZero() && t.Owner != h.Producer.Key:
-		return none, hint.With(fmt.Errorf("block %s was signed by %x, not by %s", id.Short(), h.Producer.Key[:4], t.Owner.Short()),
+	case !t.Owner.IsZero() && t.Owner != sealer:
+		return none, hint.With(fmt.Errorf("block %s was signed by %x, not by %s", id.Short(), sealer[:4], t.Owner.Short()),
 			"check the --key that you gave with the repository's owner; "+
 				"if it is right, someone else signed this history: do not trust it")
 	case t.Owner.IsZero() && t.Lineage.IsZero():
@@ -302,15 +302,22 @@ func (o *Ownership) verify(t Trust, h *object.Header, id object.Hash, name ref.N
 		return none, hint.With(
 			fmt.Errorf("block %s was created in a clone, so the lineage alone cannot verify its owner", id.Short()),
 			"ask the owner of that clone for their public key, and give it to aergo verify-proof as --key KEY")
-	case t.Owner.IsZero() && g.Producer.Key != h.Producer.Key:
-		return none, fmt.Errorf("block %s was signed by %x, but the repository was founded by %x", id.Short(), h.Producer.Key[:4], g.Producer.Key[:4])
+	case t.Owner.IsZero() && g.Producer.Key != sealer:
+		return none, fmt.Errorf("block %s was signed by %x, but the repository was founded by %x", id.Short(), sealer[:4], g.Producer.Key[:4])
 	case name != "" && object.BranchID(genesis, o.Root, string(name), o.Nonce) != h.Branch:
 		return none, fmt.Errorf("block %s was not created on branch %s", id.Short(), name)
 	}
 	if err := key.Verify(g.Producer.Key, key.DomainBlock, lineage, genesis, o.GenesisSeal); err != nil {
 		return none, err
 	}
-	return h.Producer, key.Verify(h.Producer.Key, key.DomainBlock, lineage, id, o.Seal)
+
+	who := object.Identity{Key: sealer}
+	for _, known := range []object.Identity{g.Producer, h.Producer} {
+		if known.Key == sealer {
+			who = known
+		}
+	}
+	return who, key.Verify(sealer, key.DomainBlock, lineage, id, o.Seal)
 }
 
 // Claim returns the trust that a verifier needs to accept p. p itself states it, so it proves nothing.
@@ -321,6 +328,9 @@ func (p *Proof) Claim() Trust {
 	h, err := object.DecodeHeader(p.Headers[0])
 	if err != nil {
 		return Trust{}
+	}
+	if s := p.Statement; s != nil && len(s.Signed) == 1 { // an owner may vouch for a block that a writer has made
+		return Trust{Lineage: h.Lineage, Owner: s.Signed[0].Key}
 	}
 	return Trust{Lineage: h.Lineage, Owner: h.Producer.Key}
 }

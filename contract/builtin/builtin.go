@@ -33,6 +33,7 @@ type Read struct {
 	// From is the encoded key of the row. A search finds only keys from From on and below To.
 	From, To []byte
 	Key      []lang.Value // of the row; nil for a search
+	Prefix   []lang.Value // of a search: the first values that all its keys share
 	Exists   bool         // the table has the row
 }
 

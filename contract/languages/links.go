@@ -29,6 +29,9 @@ func linksContract(name string, rules editions.Rules) *builtin.Contract {
 	if rules.CompleteQuotes {
 		parts = append(parts, link.RangesPart())
 	}
+	if rules.GuardedSplits {
+		parts = append(parts, link.SplitsPart())
+	}
 	if rules.ContinuousHeads {
 		parts = append(parts, link.ChainPart())
 	}

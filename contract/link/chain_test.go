@@ -16,7 +16,7 @@ import (
 
 // newEdition3 returns a ledger of edition 3 whose link acme is of a kind.
 func newEdition3(t *testing.T, kind link.Kind, trust any) (*contracttest.Ledger, *builtin.Contract) {
-	contract := builtin.New(link.Contract, "", link.Kinds{link.Aergo: kind}.Part(), link.RangesPart(), link.ChainPart())
+	contract := builtin.New(link.Contract, "", link.Kinds{link.Aergo: kind}.Part(), link.RangesPart(), link.SplitsPart(), link.ChainPart())
 	l := contracttest.New(t, contract)
 	l.Edition = editions.Edition3
 	l.Do("add", "acme", link.Aergo, nil, acmeLineage, "master", trust)

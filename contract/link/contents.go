@@ -155,7 +155,7 @@ func (p *Contents) Open(id object.Hash, h *object.Header) (f *Facts, err error) 
 	}
 
 	f.Table, f.IsBuiltIn = quotedColumns(there), isBuiltIn(there, h)
-	f.Range = p.Range
+	f.Range, f.Splits = p.Range, SplitsOf(there)
 	for _, tuple := range tuples {
 		row, err := rowOf(rows, there, tuple)
 		if err != nil {

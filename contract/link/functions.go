@@ -21,7 +21,7 @@ func (k Kinds) Part() builtin.Part {
 
 	return builtin.Part{
 		Tables: []*lang.Table{linksTable(), quotesTable(), tablesTable(), freezesTable(), keepers},
-		Guard:  guardQuotes,
+		Guard:  k.guardQuotes,
 		Functions: []builtin.Function{
 			Function("add", "Adds a link, and sets whom to trust for the other ledger. Times are in milliseconds.", k.add,
 				append([]string{"link text", "kind text", "address text", "lineage text", "branch text", "trust text"}, policy...)...),

@@ -38,7 +38,7 @@ func (q *Quote) Flaw(l *Link, columns string, now func() uint64) string {
 // guardQuotes refuses a read of a quoted table that cannot be relied on. So a function that finds no row
 // knows that the other ledger has none, and not just that nobody has asked. A table that somebody has made by
 // hand under such a name has no quotes, so none of its rows passes.
-func guardQuotes(in builtin.Host, read builtin.Read) error {
+func (k Kinds) guardQuotes(in builtin.Host, read builtin.Read) error {
 	name, table, _ := strings.Cut(read.Table.Name, ".")
 	linked, err := Read(in, Table, lang.OfText(name))
 	if linked == nil { // so it is an ordinary table
@@ -47,6 +47,14 @@ func guardQuotes(in builtin.Host, read builtin.Read) error {
 	l := Of(linked)
 	if l.Frozen != "" {
 		return errFrozen(l)
+	}
+	if kind, ok := k[l.Kind].(Indirect); ok {
+		if err := kind.CheckRelied(in, l); err != nil {
+			return err
+		}
+	}
+	if err := checkSplits(in, name, table, read); err != nil {
+		return err
 	}
 	flawOf := func(q *Quote) string {
 		return q.Flaw(l, columnsDigest(read.Table), func() uint64 { _, now := in.Block(); return asCount(now) })
@@ -127,6 +135,12 @@ func Hint(words string) string {
 	if strings.Contains(words, " "+IsFrozen+": ") {
 		return "an administrator can resume it with aergo link resume"
 	}
+	if strings.Contains(words, " "+Gone+": ") {
+		return "the other ledger has deleted it; remove the references to it, and quote it again"
+	}
+	if advice, ok := splitHint(words); ok {
+		return advice
+	}
 	if _, at, ok := strings.Cut(words, " "+NotContinuous+" link "); ok {
 		height := at[strings.LastIndex(at, " ")+1:]
 		return "get a new proof of the other ledger's head, made with aergo prove --since " + height
@@ -141,7 +155,11 @@ func Hint(words string) string {
 	if !ok {
 		return ""
 	}
+	return "run " + n.Command() + " to fetch it, or aergo call --quote to fetch everything that the call needs"
+}
 
+// Command returns the command that fetches the quote.
+func (n Need) Command() string {
 	typed := slices.Concat([]string{n.Link, n.Table}, n.Keys)
 	for i, word := range typed {
 		if word == "" || strings.Trim(word, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_.-") != "" {
@@ -155,5 +173,19 @@ func Hint(words string) string {
 	case strings.HasPrefix(n.Keys[0], "-"):
 		typed = slices.Insert(typed, 2, "--")
 	}
-	return "run aergo quote " + strings.Join(typed, " ") + " to fetch it, or aergo call --quote to fetch everything that the call needs"
+	return "aergo quote " + strings.Join(typed, " ")
+}
+
+// BeforeStart is part of the refusal of a proof that is older than the trust of its link.
+const BeforeStart = "was added or resumed"
+
+// IsVoidQuote reports whether a refusal is that of a quote which its link will never accept, because the link
+// has frozen, was resumed, or has moved on along another history.
+func IsVoidQuote(words string) bool {
+	if !strings.HasPrefix(words, Contract+".quote: ") && !strings.HasPrefix(words, Contract+".approach: ") {
+		return false
+	}
+	return slices.ContainsFunc([]string{IsFrozen, contradicts, NotContinuous, BeforeStart}, func(reason string) bool {
+		return strings.Contains(words, reason)
+	})
 }

@@ -23,6 +23,12 @@ type Kind interface {
 	Table(proof []byte) *lang.Table
 }
 
+// Indirect is a Kind whose links rely on other links of their own ledger.
+type Indirect interface {
+	// CheckRelied refuses if the links that l relies on vouch for nothing.
+	CheckRelied(in builtin.Host, l *Link) error
+}
+
 // Facts is what a proof shows: a block, and perhaps rows or a call.
 type Facts struct {
 	Block
@@ -33,6 +39,8 @@ type Facts struct {
 	Call  *lightclient.VerifiedCall // what a call has answered and emitted in the block; nil for none
 	// Range is set if Rows are all rows of the table with such keys.
 	Range *Range
+	// Splits says which rows of the table other ledgers have.
+	Splits []Split
 	// Chain has the blocks before and after this one, if the kind shows them and the edition checks them.
 	Chain *Chain
 	// IsBuiltIn says that the table is one of this contract in the other ledger, so that nobody has written
@@ -66,6 +74,8 @@ func (f *Facts) Row(table string, key ...lang.Value) (Record, error) {
 // Kinds is all kinds of link, by their names.
 type Kinds map[string]Kind
 
+const contradicts = "the proof contradicts link"
+
 // Verify checks a proof against the link of a name, pays for that, and moves the link forward if the proof is
 // of a later block. The proof may be of an earlier one: see Facts.Height. It refuses a link that is frozen,
 // and a proof that contradicts it.
@@ -79,7 +89,7 @@ func (k Kinds) Verify(c *builtin.Call, name string, proof []byte) (*Link, *Facts
 		return nil, nil, err
 	}
 	if f.Contradiction != "" {
-		return nil, nil, lang.Refuse("the proof contradicts link %s: %s", name, f.Contradiction)
+		return nil, nil, lang.Refuse("%s %s: %s", contradicts, name, f.Contradiction)
 	}
 	return l, f, advanceLink(c, l, f)
 }

@@ -22,7 +22,7 @@ func TestHintsCanBeTyped(t *testing.T) {
 		"shop.f: not quoted: acme.orders/-1":              "run aergo quote acme orders -- -1" + rest,
 		"shop.f: there is no table acme.orders":           "run aergo quote acme orders --no-rows" + rest,
 		"shop.f: there is no table orders":                "",
-		"shop.f: gone from its ledger: acme.orders/1":     "",
+		"shop.f: gone from its ledger: acme.orders/1":     "the other ledger has deleted it; remove the references to it, and quote it again",
 	} {
 		if got := Hint(words); got != want {
 			t.Errorf("%q: %q, want %q", words, got, want)

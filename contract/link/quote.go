@@ -106,6 +106,9 @@ func (k Kinds) quote(c *builtin.Call) error {
 	if err := recordColumns(c, q); err != nil {
 		return err
 	}
+	if err := recordSplits(c, q, f.Splits); err != nil {
+		return err
+	}
 	if err := quoteRows(c, l, t, q, f.Rows); err != nil || f.Range == nil || !c.Rules().CompleteQuotes {
 		return err
 	}
@@ -230,6 +233,10 @@ func dropQuotesAbove(c *builtin.Call, name string, height uint64) error {
 		return err
 	}
 
+	if err := forgetSplits(c, name, func(r Record) bool { return r.Number("height") > height }); err != nil {
+		return err
+	}
+
 	tables, err := readLinkRows(c, TablesTable, name)
 	if err != nil {
 		return err
@@ -271,6 +278,9 @@ func forget(c *builtin.Call) error {
 		if err := DeleteAll(c, RangesTable, c.Args...); err != nil {
 			return err
 		}
+	}
+	if err := forgetSplits(c, l.Name, func(r Record) bool { return r["table_name"].Text() == c.Args[1].Text() }); err != nil {
+		return err
 	}
 	return Delete(c, TablesTable, c.Args...)
 }

@@ -132,7 +132,7 @@ func quoteRange(c *builtin.Call, l *Link, t *lang.Table, fresh QuotedRange) erro
 		if err != nil {
 			return false, err
 		}
-		if was := QuoteOf(had); was.Dropped || was.Height < fresh.Height {
+		if was := QuoteOf(had); was.Dropped || !was.Present || was.Height < fresh.Height {
 			gone = append(gone, Row{Key: key})
 		}
 		return true, c.Pay(len(t.Columns))

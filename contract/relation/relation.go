@@ -268,10 +268,29 @@ func (t *Table) KeyOf(tuple []byte) ([]lang.Value, error) {
 	if err != nil || len(comps) != len(t.Key) {
 		return nil, key.ErrMalformed
 	}
+	return t.valuesOf(comps)
+}
 
+// CommonPrefix returns the first values that all encoded keys with from <= key < to share.
+func (t *Table) CommonPrefix(from, to []byte) []lang.Value {
+	comps, err := key.Decode(from)
+	if err != nil { // the bound lies behind the keys that begin with some values
+		comps, _ = key.Decode(bytes.TrimSuffix(from, []byte{0xff}))
+	}
+	for n := min(len(comps), len(t.Key)); n > 0; n-- {
+		if bytes.Compare(to, append(key.Append(nil, comps[:n]...), 0xff)) <= 0 {
+			values, _ := t.valuesOf(comps[:n]) // to know no values is safe
+			return values
+		}
+	}
+	return nil
+}
+
+// valuesOf returns the values of the first components of a key.
+func (t *Table) valuesOf(comps []key.Component) (_ []lang.Value, err error) {
 	values := make([]lang.Value, len(comps))
 	for i, at := range t.inKey {
-		if at < 0 {
+		if at < 0 || at >= len(comps) {
 			continue
 		}
 		if values[at], err = componentValue(t.types[i], comps[at]); err != nil {

@@ -73,7 +73,7 @@ func (w *callState) checkSearch(t *openTable, prefix []byte, s lang.Search, fn r
 
 	if from, to := t.Bounds(prefix, s); bytes.Compare(from, to) < 0 {
 		if w.Rules().CompleteQuotes {
-			err = w.askGuard(by, builtin.Read{Table: t.Table.Table, From: from, To: to})
+			err = w.askGuard(by, searchOf(t, from, to))
 		}
 		w.tracer.traceRead(&w.callStack, GuardedRead{Table: t.Name, From: from, To: to}, err)
 	}
@@ -108,10 +108,7 @@ func (rt *Runtime) checkReference(view execution.View, row []byte, out *executio
 	w := rt.newCallState(view, nil)
 	err = w.checkRow(by, t, tuple, exists)
 	out.Timed = out.Timed || w.isTimed
-	if refused, ok := errors.AsType[*lang.Refusal](err); ok {
-		return refused.Words, nil
-	}
-	return "", err
+	return wordsOf(err)
 }
 
 // guardOfReferences returns a table, and the built-in contract that has made it and guards it; nil for none.
@@ -172,4 +169,47 @@ func (w *callState) traceReferences() {
 			}
 		}
 	}
+}
+
+// TableGuard asks the guard of a table about reads that no function makes, such as those of a query. It is
+// for one goroutine.
+type TableGuard struct {
+	state *callState
+	by    *Contract
+	table *openTable
+}
+
+// GuardOf returns the guard of a table that a built-in contract has made, or nil if it has none.
+func (rt *Runtime) GuardOf(view execution.View, name string) (*TableGuard, error) {
+	by, t, err := rt.guardOfReferences(view, name)
+	if by == nil {
+		return nil, err
+	}
+	return &TableGuard{state: rt.newCallState(view, nil), by: by, table: t}, nil
+}
+
+// CheckRow returns why a function could not read the row of an encoded key, or "" if it could.
+func (g *TableGuard) CheckRow(tuple []byte) (why string, err error) {
+	exists, err := g.state.view.Exists(key.RowFromEncoded(g.table.Name, tuple))
+	if err != nil {
+		return "", err
+	}
+	return wordsOf(g.state.checkRow(g.by, g.table, tuple, exists))
+}
+
+// CheckSearch returns why a function could not search the encoded keys from <= key < to, or "" if it could.
+func (g *TableGuard) CheckSearch(from, to []byte) (why string, err error) {
+	return wordsOf(g.state.askGuard(g.by, searchOf(g.table, from, to)))
+}
+
+func searchOf(t *openTable, from, to []byte) builtin.Read {
+	return builtin.Read{Table: t.Table.Table, From: from, To: to, Prefix: t.CommonPrefix(from, to)}
+}
+
+// wordsOf returns the words of a refusal, or else the error.
+func wordsOf(err error) (string, error) {
+	if refused, ok := errors.AsType[*lang.Refusal](err); ok {
+		return refused.Words, nil
+	}
+	return "", err
 }

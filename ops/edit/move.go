@@ -28,7 +28,7 @@ func MoveBranch(ctx context.Context, c *plumbing.Change, l *branch.Ledger, w sto
 		return err
 	}
 	if pool.Pending != nil {
-		if pool.Pending.Count() == 0 { // all were results of formulas
+		if pool.Pending.Count() == 0 { // all were results of formulas, or quotes
 			pool.Pending = nil
 		}
 		c.Pools = slices.DeleteFunc(c.Pools, isRewriteOf(from.Name))

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"aergo/branch"
+	"aergo/contract/link"
 	"aergo/repo/object"
 	"aergo/repo/state"
 	"aergo/repo/store"
@@ -76,7 +77,8 @@ func FindResultWrites(ctx context.Context, l *branch.Ledger, at branch.Block, id
 }
 
 // MaterialisePending executes pending transactions on head, and returns them without the results of formulas
-// that no longer apply. The error wraps branch.ErrStale if other transactions do not apply.
+// and the quotes that no longer apply. Both can be made again, and neither is anybody's edit. The error wraps
+// branch.ErrStale if other transactions do not apply.
 func MaterialisePending(
 	ctx context.Context, l *branch.Ledger, w store.Writer, p *branch.PendingBatch, head branch.Block,
 ) (*branch.PendingBatch, error) {
@@ -95,16 +97,21 @@ func MaterialisePending(
 	if err := eachPending(ctx, l, p, f.observe); err != nil {
 		return nil, err
 	}
-	isResult, err := f.results()
+	isVoid, err := f.results()
 	if err != nil {
 		return nil, err
 	}
-	excluded.Exclusions = slices.DeleteFunc(excluded.Exclusions, func(x object.Exclusion) bool { return isResult[x.Index] })
+	for _, x := range excluded.Exclusions {
+		if x.Reason.HasWords() && link.IsVoidQuote(string(x.Found)) {
+			isVoid[x.Index] = true
+		}
+	}
+	excluded.Exclusions = slices.DeleteFunc(excluded.Exclusions, func(x object.Exclusion) bool { return isVoid[x.Index] })
 	if len(excluded.Exclusions) > 0 {
 		return nil, stale
 	}
 
-	p, err = FilterPending(ctx, l, w, p, func(n uint64, _ *object.Transaction, _ *object.Chunk) (bool, error) { return !isResult[n], nil })
+	p, err = FilterPending(ctx, l, w, p, func(n uint64, _ *object.Transaction, _ *object.Chunk) (bool, error) { return !isVoid[n], nil })
 	if err != nil {
 		return nil, err
 	}

@@ -12,6 +12,7 @@ import (
 	"aergo/internal/hint"
 	"aergo/ops/plumbing"
 	"aergo/ops/query"
+	"aergo/repo/key"
 	"aergo/repo/object"
 	"aergo/repo/state"
 	rowkey "aergo/repo/state/key"
@@ -57,7 +58,7 @@ func (v Proofs) MakeProof(ctx context.Context, req ProofRequest) ([]byte, error)
 		}
 	}
 	if p.Statement != nil {
-		if err := v.sign(ctx, p); err != nil {
+		if err := v.sign(ctx, l, b, p); err != nil {
 			return nil, err
 		}
 	}
@@ -158,13 +159,23 @@ func copyRows(ctx context.Context, from state.Tree, table string, rows link.Rang
 	return state.New(nodes, root).Update(ctx, nodes, edits, 1)
 }
 
-// sign adds the caller's signature to the statement of p.
-func (v Proofs) sign(ctx context.Context, p *lightclient.Proof) error {
+// sign adds the caller's signature to the statement of p, which is about the block b.
+func (v Proofs) sign(ctx context.Context, l *branch.Ledger, b branch.Block, p *lightclient.Proof) error {
 	s, err := v.repo.Signer(ctx, v.repo.Opts.Identity)
 	if err != nil {
 		return err
 	}
-	if !slices.Contains(p.Signers().Keys, s.Private.Public()) {
+	cited, err := v.repo.Directories.At(ctx, l.Objects, b.Directory)
+	if err != nil {
+		return err
+	}
+
+	switch caller := s.Private.Public(); {
+	case slices.Contains(p.Signers().Keys, caller):
+	case p.Owner != nil && len(p.Statement.Signed) == 0 && caller == cited.Owner.Key:
+		// A writer has made the block, as in a shared folder. Verifiers know the owner, who seals it too.
+		p.Owner.Seal = s.Private.Sign(key.DomainBlock, b.Lineage, b.ID)
+	default:
 		return hint.With(fmt.Errorf("%w: %s does not vouch for this commit, and so cannot sign its rows", plumbing.ErrNotPermitted, s.Identity.Name),
 			"ask the repository's owner, or in a network a delegate, to run this command")
 	}
@@ -208,7 +219,7 @@ func (v Proofs) SignProof(ctx context.Context, proof []byte) ([]byte, error) {
 			"do not sign this statement; ask its sender for a new one")
 	}
 
-	if err := v.sign(ctx, p); err != nil {
+	if err := v.sign(ctx, l, b, p); err != nil {
 		return nil, err
 	}
 	return p.Encode(), nil

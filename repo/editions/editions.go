@@ -171,6 +171,11 @@ type Rules struct {
 	SignedRows bool
 	// GuardedReferences refuses a new reference to a quoted row that a function could not read.
 	GuardedReferences bool
+	// GuardedSplits refuses to rely on the absence of quoted rows that their ledger may have handed over to
+	// another.
+	GuardedSplits bool
+	// GuardedRoutes stops a link that goes via other links when one of those is frozen.
+	GuardedRoutes bool
 	// LinksTrustWriters lets a link trust the writers whom the other ledger's Directory lets seal, and the
 	// block at which it was added.
 	LinksTrustWriters bool
@@ -324,6 +329,8 @@ var table = [Latest + 1]Rules{
 		BankQueries:           true,
 		SystemCalls:           true,
 		CompleteQuotes:        true,
+		GuardedSplits:         true,
+		GuardedRoutes:         true,
 		ContinuousHeads:       true,
 		SignedRows:            true,
 		GuardedReferences:     true,

@@ -97,7 +97,8 @@ func (a Commands) add() *cobra.Command {
 		Long: `Link the repository at a path or an address, and follow it to its newest block.
 You must be an administrator. Without --key or --delegates, the link trusts the
 current owner or delegates, and prints who they are. For a shared folder it
-also trusts the writers. A clone cannot be linked: link its origin.
+also trusts the writers. A clone with commits of its own cannot be linked: link
+its origin.
 
 With a ticket from aergo link ticket in the other ledger, the command also lets
 that ledger read this one, and lets this machine's daemon relay.

@@ -3,6 +3,7 @@ package ledgers
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 
 	"github.com/spf13/cobra"
@@ -117,9 +118,12 @@ sends one of them again, relays do not deliver it.`,
 func missingHeightError(ctx context.Context, c *links.Client, l *link.Link) error {
 	hint := fmt.Sprintf("run aergo link resume %s --height HEIGHT, at most %d: the number of the other ledger's last unchanged commit",
 		l.Name, l.Height)
-	if l.Kind == link.Aergo {
-		if kept, err := c.IntactHeight(ctx, l); err == nil {
+	if links.HasHistory(l) {
+		switch kept, err := c.IntactHeight(ctx, l); {
+		case err == nil:
 			hint = fmt.Sprintf("all quotes up to height %d are still valid; run aergo link resume %s --height %[1]d", kept, l.Name)
+		case errors.Is(err, links.ErrDropped):
+			hint = c.AdviseResume(ctx, l)
 		}
 	}
 	return cli.Usagef(hint, "link %s needs --height to resume", l.Name)

@@ -14,6 +14,7 @@ import (
 	"aergo/bridge/links"
 	"aergo/cmd/aergo/cli"
 	"aergo/cmd/aergo/ui"
+	"aergo/contract/lang"
 	"aergo/contract/link"
 	"aergo/repo"
 	"aergo/repo/object"
@@ -138,25 +139,36 @@ type QuotedJSON struct {
 	Superseded uint64         `json:"superseded,omitempty"`
 	Omitted    []string       `json:"omitted,omitempty"`
 	Neighbours map[string]int `json:"neighbours,omitempty"`
+	Splits     []SplitOffJSON `json:"splits,omitempty"`
+}
+
+// SplitOffJSON is the rows of a quoted table that another ledger has.
+type SplitOffJSON struct {
+	Ledger    string `json:"ledger"`
+	Condition string `json:"condition,omitempty"`
 }
 
 // quotedShape returns what has become of the rows that were asked for.
 func quotedShape(ctx context.Context, c *links.Client, q links.QuoteResult) (QuotedJSON, error) {
 	out := QuotedJSON{
 		Link: q.Link, Table: q.Table, Height: q.Height, Block: q.ID, Time: timeFromMillis(q.TimeMillis), Neighbours: q.Neighbours,
-		Complete: q.IsComplete,
+		Complete: q.IsComplete && len(q.Splits) == 0,
 	}
-	asked := map[string]bool{}
+	for _, s := range q.Splits {
+		out.Splits = append(out.Splits, SplitOffJSON(s))
+	}
+	asked := map[string][]lang.Value{}
 	for _, key := range q.Keys {
-		asked[link.KeyOf(key).String()] = true
+		asked[link.KeyOf(key).String()] = key
 	}
 
 	quotes, err := c.Quotes(ctx, q.Link)
 	for _, one := range quotes {
 		switch {
-		case one.Table != q.Table || !asked[one.Key.String()]:
+		case one.Table != q.Table || asked[one.Key.String()] == nil:
 		case one.Height > q.Height:
 			out.Superseded++
+		case !one.Present && q.MayHaveMoved(asked[one.Key.String()]):
 		case !one.Present:
 			out.Absent = append(out.Absent, one.Key.Plain())
 		default:
@@ -202,6 +214,9 @@ func (a Commands) noteQuoted(q QuotedJSON) {
 			keys += fmt.Sprintf(" and %d more", n-maxNamed)
 		}
 		a.UI.Note("it is proven that %s has no row %s in %s", q.Link, keys, q.Table)
+	}
+	for _, s := range q.Splits {
+		a.UI.Note("%s, so the quote does not show whether such rows exist", ui.Clean(link.Split(s).Describe(q.Link+"."+q.Table)))
 	}
 	if q.Superseded > 0 {
 		a.UI.Note("%s already quoted from a later block, and left unchanged", cli.Count(q.Superseded, "row is", "rows are"))

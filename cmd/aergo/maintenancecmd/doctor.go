@@ -28,7 +28,7 @@ type FindingJSON struct {
 	What  string `json:"what,omitempty"` // what is wrong
 	Hint  string `json:"hint,omitempty"` // what to type
 
-	Warnings []string `json:"warnings,omitempty"` // of a network
+	Warnings []string `json:"warnings,omitempty"` // of a network or a link
 }
 
 // Doctor returns the command aergo doctor.
@@ -38,7 +38,8 @@ func (a Commands) Doctor() *cobra.Command {
 		Short: "Diagnose problems and suggest fixes",
 		Long: `Check for problems that keep commands from working: your key, the repository's
 folder and its permissions, the stored data, the links to other ledgers and, on
-a node, the network. Nothing is changed. Exit with 1 if there is a problem.`,
+a node, the network. Nothing is changed. Exit with 1 if there is a problem. A
+stuck link is only a warning.`,
 		Args: cli.ExpectArgs(0, 0),
 		RunE: func(c *cobra.Command, _ []string) error { return a.doctor(c.Context()) },
 	}
@@ -96,6 +97,8 @@ func (a Commands) printFinding(f FindingJSON) error {
 	lines := []string{"good   " + f.Check}
 	if !f.Sound {
 		lines[0] = "wrong  " + f.Check + ": " + f.What
+	} else if len(f.Warnings) > 0 {
+		lines[0] = "warn   " + f.Check
 	}
 	lines = append(lines, f.Warnings...)
 	if f.Hint != "" {
@@ -139,11 +142,16 @@ func (a Commands) checkNetwork(ctx context.Context) (f FindingJSON, isNode bool)
 	return f, true
 }
 
-// checkLinks returns the verdict on each link to another ledger.
+// checkLinks returns the verdict on each link to another ledger. A stuck link is only a warning: commands
+// work without it, and its cause often lies in the other ledger.
 func (a Commands) checkLinks(ctx context.Context) (found []FindingJSON) {
 	all, _ := ledgers.New(a.App).CheckLinks(ctx) // the other checks report a repository that cannot be read
 	for _, l := range all {
-		found = append(found, FindingJSON{Check: "the link " + l.Name, Sound: l.Why == "", What: ui.Clean(l.Why), Hint: ui.Clean(l.Fix)})
+		f := FindingJSON{Check: "the link " + l.Name, Sound: true, Hint: ui.Clean(l.Fix)}
+		if l.Why != "" {
+			f.Warnings = []string{"it is stuck: " + ui.Clean(l.Why)}
+		}
+		found = append(found, f)
 	}
 	return found
 }

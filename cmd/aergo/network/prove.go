@@ -12,6 +12,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"aergo/bridge/links"
 	"aergo/cmd/aergo/cli"
 	"aergo/cmd/aergo/ui"
 	"aergo/consensus/lightclient"
@@ -271,6 +272,7 @@ func (a Commands) verifyProof(file string, trust lightclient.Trust) error {
 	if err != nil {
 		return err
 	}
+	a.noteSplits(p, shown)
 	if a.UI.JSON {
 		return a.printProvenJSON(shown, trustShape(trust, given))
 	}
@@ -319,6 +321,16 @@ func (a Commands) verifyProof(file string, trust lightclient.Trust) error {
 	t.Close()
 	a.noteTrust(given)
 	return nil
+}
+
+// noteSplits says which ledgers may have the rows that a proof shows to be absent.
+func (a Commands) noteSplits(p *lightclient.Proof, shown lightclient.ProofResult) {
+	if shown.Exists || shown.Call != nil {
+		return
+	}
+	for _, s := range links.SplitsIn(p) {
+		a.UI.Note("%s, so the proof does not show whether such rows exist", ui.Clean(s.Describe(p.Table)))
+	}
 }
 
 // RangeJSON is a proven range of keys with all its rows. A bound may have only the first values of a key.

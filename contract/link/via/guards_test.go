@@ -11,6 +11,7 @@ import (
 	"aergo/contract/link/via"
 	"aergo/internal/test/contracttest"
 	"aergo/internal/test/must"
+	"aergo/repo/editions"
 	"aergo/repo/object"
 	"aergo/repo/state"
 	"aergo/table/value"
@@ -35,7 +36,7 @@ func newFixture(t *testing.T) *fixture {
 	f := &fixture{main: &contracttest.Kind{}, leaf: contracttest.NewHeader(leafLineage, state.EmptyRoot())}
 	kinds := link.Kinds{"stub": f.main}
 	kinds[via.Name] = via.Kind{Kinds: kinds}
-	f.Ledger = contracttest.New(t, builtin.New(link.Contract, "", kinds.Part()))
+	f.Ledger = contracttest.New(t, builtin.New(link.Contract, "", kinds.Part(), link.RangesPart(), link.SplitsPart(), link.ChainPart()))
 
 	f.main.Facts.Block = link.Block{Height: 5, ID: object.Hash{5}, TimeMillis: 5000}
 	f.Do("add", "main", "stub")
@@ -105,6 +106,37 @@ func TestFollowRefusesProofs(t *testing.T) {
 		f.childProof.Headers = [][]byte{later, f.child.Encode()}
 		f.proof.Hops[1] = f.childProof.Encode()
 	})
+}
+
+func TestAFrozenLinkOnTheRouteFreezesTheLinkUnlessItIsPinned(t *testing.T) {
+	for _, c := range []struct {
+		edition           uint64
+		isPinned, freezes bool
+	}{{editions.Edition2, false, false}, {editions.Edition3, false, true}, {editions.Edition3, true, false}} {
+		f := newFixture(t)
+		f.Edition = c.edition
+		f.childInMain["frozen"] = link.Text("it has dropped a block")
+		if c.isPinned {
+			f.Do("resume", "leaf", 0, "main/child/leaf@0@"+f.childInMain.Hash("block").String())
+		}
+		f.Do("follow", "leaf", f.proof.Encode())
+		if why := f.Cell(link.Table, "frozen", "leaf"); strings.Contains(why, "main has stopped following child") != c.freezes {
+			t.Errorf("%+v: the link is frozen for %q", c, why)
+		}
+	}
+}
+
+func TestQuotesNeedARouteWhoseFirstLinkIsNotFrozen(t *testing.T) {
+	f := newFixture(t)
+	f.Edition = editions.Edition3
+	f.Do("add", "other", "stub")
+	l := &link.Link{Name: "leaf", Trust: "main/leaf other/leaf"}
+	f.Do("freeze", "main", "why")
+	contracttest.Expect(t, via.Kind{}.CheckRelied(f.Ledger, l), "")
+	f.Do("freeze", "other", "why")
+	contracttest.Expect(t, via.Kind{}.CheckRelied(f.Ledger, l), "leaf goes via other, and link other is frozen")
+	f.Edition = editions.Edition2
+	contracttest.Expect(t, via.Kind{}.CheckRelied(f.Ledger, l), "")
 }
 
 func TestDecodeProofRefuses(t *testing.T) {

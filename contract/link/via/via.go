@@ -2,12 +2,14 @@
 // of its own links, holding the latest block that it has verified. A proof of that row therefore vouches for
 // a block of the next ledger, and so on along the route: only the first ledger needs a direct link.
 //
-// If a link on the route is frozen, as happens when an index drops a ledger, its row still vouches for blocks
-// up to the last verified one. The package fetches no proofs, and leaves trust in the first ledger to that
-// ledger's link.
+// A frozen link on the route may stand at a block that its ledger has dropped. So from edition 3 on, a proof
+// of its row freezes this link too. An administrator can pin the route to that row's block, as is needed to
+// recover rows from a ledger that an index has dropped. The package fetches no proofs, and leaves trust in
+// the first ledger to that ledger's link.
 package via
 
 import (
+	"fmt"
 	"slices"
 	"strconv"
 	"strings"
@@ -28,7 +30,7 @@ const (
 )
 
 // Route is one way to a ledger. A link's trust is its routes with spaces between them, each written as
-// main/child/leaf@SINCE.
+// main/child/leaf@SINCE, or main/child/leaf@SINCE@PIN.
 type Route struct {
 	// Links are the names of the links on the way: the first is one of this ledger, and each other is one of
 	// the ledger that the one before leads to.
@@ -36,6 +38,24 @@ type Route struct {
 	// SinceMillis is the time of the oldest block of the first ledger that vouches. That keeps out a side
 	// which was dropped before the link was added or resumed.
 	SinceMillis uint64
+	// Pin is the block at which the first frozen link of the route may stand; zero if none may be frozen.
+	Pin object.Hash
+}
+
+// Trust returns routes as a link's trust has them.
+func Trust(routes []Route) string {
+	texts := make([]string, len(routes))
+	for i, r := range routes {
+		if texts[i] = r.String() + "@" + strconv.FormatUint(r.SinceMillis, 10); !r.Pin.IsZero() {
+			texts[i] += "@" + r.Pin.String()
+		}
+	}
+	return strings.Join(texts, " ")
+}
+
+// Stopped says why a frozen link of a ledger on a route vouches for no later block.
+func Stopped(ledger string, l *link.Link) string {
+	return fmt.Sprintf("%s has stopped following %s at height %d: %.200s", ledger, l.Name, l.Height, l.Frozen)
 }
 
 func (r Route) String() string { return strings.Join(r.Links, "/") }
@@ -45,7 +65,11 @@ func Routes(trust string) (all []Route, err error) {
 	for text := range strings.FieldsSeq(trust) {
 		names, since, _ := strings.Cut(text, "@")
 		r := Route{Links: strings.Split(names, "/")}
+		since, pin, _ := strings.Cut(since, "@")
 		r.SinceMillis, _ = strconv.ParseUint(since, 10, 64) // which CheckTrust writes
+		if id, err := object.ParseHash(pin); err == nil {
+			r.Pin = id
+		}
 		if len(r.Links) < 2 || len(r.Links) > MaxHops {
 			return nil, lang.Refuse("a route has 2 to %d links, and %s has %d", MaxHops, names, len(r.Links))
 		}
@@ -78,15 +102,17 @@ func (Kind) CheckTrust(c *builtin.Call, l *link.Link) error {
 		return lang.Refuse("a link to a repository needs a lineage and a branch")
 	}
 
-	texts := make([]string, len(routes))
 	for i, r := range routes {
 		first, err := firstOf(c, r)
 		if err != nil {
 			return err
 		}
-		texts[i] = r.String() + "@" + strconv.FormatUint(first.TimeMillis, 10)
+		routes[i].SinceMillis = first.TimeMillis
+		if !c.Rules().GuardedRoutes {
+			routes[i].Pin = object.Hash{}
+		}
 	}
-	l.Trust = strings.Join(texts, " ")
+	l.Trust = Trust(routes)
 	return nil
 }
 
@@ -98,6 +124,29 @@ func firstOf(c *builtin.Call, r Route) (*link.Link, error) {
 		err = lang.Refuse("route %s begins with a link that itself goes via other links", r)
 	}
 	return first, err
+}
+
+// CheckRelied implements link.Indirect. It refuses if every route begins with a frozen link.
+func (Kind) CheckRelied(in builtin.Host, l *link.Link) (refusal error) {
+	if !in.Rules().GuardedRoutes {
+		return nil
+	}
+	routes, err := Routes(l.Trust)
+	if err != nil {
+		return err
+	}
+	for _, r := range routes {
+		first, err := link.Get(in, r.Links[0])
+		switch {
+		case err != nil:
+			refusal = err
+		case first.Frozen != "":
+			refusal = lang.Refuse("%s goes via %s, and link %[2]s %s: %s", l.Name, first.Name, link.IsFrozen, first.Frozen)
+		default:
+			return nil
+		}
+	}
+	return refusal
 }
 
 // Table implements link.Kind.
@@ -123,13 +172,20 @@ func (k Kind) Check(c *builtin.Call, l *link.Link, proof []byte) (*link.Facts, e
 		return nil, err
 	}
 	if f.TimeMillis < r.SinceMillis {
-		return nil, lang.Refuse("block %d of %s is from before link %s was added or resumed", f.Height, r.Links[0], l.Name)
+		return nil, lang.Refuse("block %d of %s is from before link %s %s", f.Height, r.Links[0], l.Name, link.BeforeStart)
 	}
 
 	var next *link.Link
+	mayBeFrozen := !c.Rules().GuardedRoutes
 	for i := 1; i < len(r.Links); i++ {
 		if next, err = linkIn(f, r.Links[i-1], r.Links[i]); err != nil {
 			return nil, err
+		}
+		if next.Frozen != "" && !mayBeFrozen {
+			if next.ID != r.Pin {
+				return &link.Facts{Block: l.Block, Contradiction: Stopped(r.Links[i-1], next)}, nil
+			}
+			mayBeFrozen = true // the pinned block fixes the rest of the route
 		}
 		if f, err = k.open(c, next, p.Hops[i]); err != nil {
 			return nil, err

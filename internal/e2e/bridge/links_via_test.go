@@ -129,6 +129,12 @@ func TestALedgerThatIsDroppedIsProvenUpToThen(t *testing.T) {
 	f.leaf.SQL("UPDATE orders SET state = 'late'")
 	follow(t, f.main, "child")
 
+	if err := f.uncle.Client.Quote(t.Context(), "leaf", "orders", "1"); !errors.Is(err, links.ErrFrozen) {
+		t.Errorf("a route with a frozen link comes to %v", err)
+	}
+	frozen := f.uncle.Linked("leaf")
+	_, err = f.uncle.Client.Resume(t.Context(), frozen, frozen.Height, link.Trust{})
+	must.Do(t, err)
 	f.uncle.Quote("leaf", "orders", "1")
 	want(t, f.uncle.Cells("leaf.orders", "state"), "paid")
 

@@ -1,0 +1,70 @@
+package links
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"aergo/contract/link"
+	"aergo/internal/hint"
+	"aergo/internal/problem"
+	"aergo/repo"
+	"aergo/repo/object"
+	"aergo/repo/store"
+)
+
+// ErrPruned says that a ledger has the header of the block that its link may follow, but not the rows.
+var ErrPruned = problem.New("links.pruned", "the other ledger has pruned the rows of that block")
+
+// prunableSource is the objects of a ledger, read as the state of the block that a link may follow. It
+// explains a missing object, so that every reader of that state reports the same cause and fix.
+type prunableSource struct {
+	repo.Source
+	ledger *Ledger
+	link   *link.Link
+}
+
+// Get implements repo.Source.
+func (p prunableSource) Get(ctx context.Context, id object.Hash) ([]byte, error) {
+	data, err := p.Source.Get(ctx, id)
+	if !errors.Is(err, store.ErrNotFound) {
+		return data, err
+	}
+	if _, rootErr := p.Source.Get(ctx, p.ledger.block.State); !errors.Is(rootErr, store.ErrNotFound) {
+		return nil, err // the state is damaged or withheld
+	}
+	err = fmt.Errorf("%s at height %d: %w", p.link.Name, p.ledger.block.Height, ErrPruned)
+	return nil, hint.With(err, p.advise(ctx))
+}
+
+// advise returns how the link gets to a block whose rows are kept.
+func (p prunableSource) advise(ctx context.Context) string {
+	kept := 0 // of the blocks from the head down
+	for _, raw := range p.ledger.proof.Headers {
+		h, err := object.DecodeHeader(raw)
+		if err == nil {
+			_, err = p.Source.Get(ctx, h.State)
+		}
+		if err != nil {
+			break
+		}
+		kept++
+	}
+	if kept == 0 {
+		return "the ledgers on the route are behind; run aergo link follow in each of them"
+	}
+
+	command := fmt.Sprintf("aergo link set %s --depth %d", p.link.Name, min(uint64(kept-1), p.link.Depth))
+	if p.link.DelayMillis > 0 {
+		command += " --delay 0s"
+	}
+	return "run " + command + "; or wait for more commits, and ask its owner to keep more of them with aergo gc --keep"
+}
+
+// checkRows returns an error that wraps ErrPruned if the rows of the block cannot be read.
+func (s *Ledger) checkRows(ctx context.Context) error {
+	if _, err := s.count(ctx, link.Table); errors.Is(err, ErrPruned) {
+		return err
+	}
+	return nil
+}

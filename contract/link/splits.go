@@ -1,0 +1,191 @@
+package link
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"aergo/contract/aergosql"
+	"aergo/contract/builtin"
+	"aergo/contract/lang"
+	"aergo/contract/relation"
+	"aergo/contract/rule"
+)
+
+// A ledger that has split a table can still prove that it has no row of some key, but that no longer means
+// that there is no such row: another ledger may have it. Every proof of rows has the table's schema, and so
+// names the splits. A quote records them, and the guard then refuses to rely on the absence of any row that
+// a split may have taken.
+//
+// The quote itself is accepted, because it must be able to delete rows. Otherwise a permit that was valid
+// when it moved, and was then revoked in the new ledger, would stay quoted as valid for ever. And since the
+// guard decides, ranges and absences that were quoted before the split stop counting too.
+
+// SplitsTable has a row for each ledger to which a linked ledger has handed over rows of a quoted table.
+const SplitsTable = "aergo.splits"
+
+// HandedOver is part of the refusal of a read that may miss rows which are in another ledger now.
+const HandedOver = "may have been handed over"
+
+// maxConditionBytes bounds the conditions that the guard evaluates, since it takes no steps.
+const maxConditionBytes = 1 << 10
+
+// Split says that a ledger has handed over some rows of a table.
+type Split struct {
+	Ledger    string // that has the rows, by the name of the splitting ledger's link
+	Condition string // that the rows meet; empty if it is too long
+}
+
+// SplitsOf returns the splits of a table.
+func SplitsOf(t *relation.Table) (all []Split) {
+	rules := rule.Of(t.Name, t.Schema)
+	if rules == nil {
+		return nil
+	}
+	for _, h := range rules.Handovers {
+		s := Split{Ledger: h.Ledger}
+		if condition := h.Describe(t.Schema); len(condition) <= maxConditionBytes {
+			s.Condition = condition
+		}
+		all = append(all, s)
+	}
+	return all
+}
+
+// SplitOf returns the split that a row of aergo.splits says.
+func SplitOf(r Record) Split {
+	return Split{Ledger: r["ledger"].Text(), Condition: r["condition"].Text()}
+}
+
+// Describe returns the split of a table in words.
+func (s Split) Describe(table string) string {
+	if s.Condition != "" {
+		table += " with " + s.Condition
+	}
+	return "rows of " + table + " have been handed over to " + s.Ledger
+}
+
+// MayHave reports whether the split may have taken a row of t whose key begins with some values.
+func (s Split) MayHave(t *lang.Table, key []lang.Value) bool {
+	condition, err := aergosql.CompileCheck(s.Condition)
+	if err != nil {
+		return true
+	}
+	known := t.Key[:len(key)]
+	if slices.ContainsFunc(condition.Columns(), func(name string) bool { return !slices.Contains(known, name) }) {
+		return true
+	}
+	isMet, err := condition.IsTrue(func(name string) (lang.Value, error) { return key[slices.Index(known, name)], nil })
+	return isMet || err != nil
+}
+
+// SplitsPart returns the table of splits, and the function that accepts one.
+func SplitsPart() builtin.Part {
+	splits := &lang.Table{Name: SplitsTable, Key: []string{"link", "table_name", "ledger"}, Columns: Columns(
+		"link text", "table_name text", "ledger text", "condition text", "height integer", "accepted bool",
+	)}
+	return builtin.Part{Tables: []*lang.Table{splits}, Functions: []builtin.Function{
+		Function("accept_split", "Lets functions search a quoted table without the rows that were handed over to a ledger.",
+			acceptSplit, "link text", "table_name text", "ledger text"),
+	}}
+}
+
+func writeSplit(c *builtin.Call, r Record) error {
+	return Write(c, SplitsTable, r["link"], r["table_name"], r["ledger"], r["condition"], r["height"], r["accepted"])
+}
+
+// recordSplits notes the splits that the proof of a quote shows. A split keeps the lowest height that has
+// shown it, so that it outlives a resume whenever a quote from after the split does.
+func recordSplits(c *builtin.Call, q Quote, splits []Split) error {
+	if !c.Rules().GuardedSplits {
+		return nil
+	}
+	for _, s := range splits {
+		r := Record{
+			"link": Text(q.Link), "table_name": Text(q.Table), "ledger": lang.OfText(s.Ledger),
+			"condition": Text(s.Condition), "height": Number(q.Height), "accepted": lang.OfBool(false),
+		}
+		was, err := Read(c, SplitsTable, r["link"], r["table_name"], r["ledger"])
+		if err != nil {
+			return err
+		}
+		if was != nil {
+			r["height"], r["accepted"] = Number(min(q.Height, was.Number("height"))), was["accepted"]
+		}
+		if err := writeSplit(c, r); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// forgetSplits deletes the splits of a link for which isOver returns true.
+func forgetSplits(c *builtin.Call, name string, isOver func(Record) bool) error {
+	if !c.Rules().GuardedSplits {
+		return nil
+	}
+	rows, err := readLinkRows(c, SplitsTable, name)
+	if err != nil {
+		return err
+	}
+	for _, r := range rows {
+		if !isOver(r) {
+			continue
+		}
+		if err := Delete(c, SplitsTable, r["link"], r["table_name"], r["ledger"]); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func acceptSplit(c *builtin.Call) error {
+	l, err := GetManaged(c, c.Args[0].Text())
+	if err != nil {
+		return err
+	}
+	r, err := Read(c, SplitsTable, c.Args...)
+	if err != nil || r == nil {
+		return cmp.Or(err, lang.Refuse("no quote shows that %s has handed over rows of %s to %s", l.Name, c.Args[1].Text(), c.Args[2].Text()))
+	}
+	r["accepted"] = lang.OfBool(true)
+	return writeSplit(c, r)
+}
+
+// checkSplits refuses a search, or the lookup of an absent row, if it may miss rows that were handed over.
+func checkSplits(in builtin.Host, name, table string, read builtin.Read) error {
+	if read.Exists || !in.Rules().GuardedSplits {
+		return nil
+	}
+	rows, err := ReadAll(in, SplitsTable, Text(name), Text(table))
+	if err != nil {
+		return err
+	}
+
+	key, subject := read.Key, "rows of "+read.Table.Name
+	if key == nil {
+		key = read.Prefix
+	} else {
+		subject = read.Table.Name + "/" + KeyOf(key).Plain()
+	}
+	var ledgers []string
+	for _, r := range rows {
+		if s := SplitOf(r); !r["accepted"].IsTrue() && s.MayHave(read.Table, key) {
+			ledgers = append(ledgers, s.Ledger)
+		}
+	}
+	if len(ledgers) == 0 {
+		return nil
+	}
+	return lang.Refuse("%s %s to %s", subject, HandedOver, strings.Join(ledgers, ", "))
+}
+
+// splitHint returns what to do about a refusal of checkSplits, and reports whether the words are one.
+func splitHint(words string) (string, bool) {
+	at := strings.LastIndex(words, " "+HandedOver+" to ")
+	if at < 0 {
+		return "", false
+	}
+	ledger, _, _ := strings.Cut(words[at+len(" "+HandedOver+" to "):], ", ")
+	return "link " + ledger + " and search its table too; then an administrator can run aergo call aergo.links.accept_split LINK TABLE " + ledger, true
+}
