@@ -38,6 +38,8 @@ type (
 	Table = query.Table
 	// StaleResults are the cells of a column whose inputs have changed since a spreadsheet calculated them.
 	StaleResults = derived.Stale
+	// UnprovenRead is a read of a quoted table whose answer may differ from the other ledger's.
+	UnprovenRead = query.UnprovenRead
 	// Status is the state of the branch or tag that is checked out.
 	Status = query.Status
 	// Schedule is a block's Deterministic Transaction Tree: which of its transactions can run in parallel.

@@ -86,7 +86,8 @@ func (q *Reader) Table(ctx context.Context, name, rev string) (*TableReader, err
 	}
 	prefix := rowkey.TablePrefix(id)
 	return &TableReader{
-		Name: name, Schema: schema, Erasures: q.erasures, in: q.r, tree: s.Tree, id: id, prefix: prefix, end: rowkey.PrefixEnd(prefix),
+		Name: name, Schema: schema, Erasures: q.erasures,
+		in: q.r, at: s, tree: s.Tree, id: id, prefix: prefix, end: rowkey.PrefixEnd(prefix),
 	}, err
 }
 
@@ -107,6 +108,7 @@ type TableReader struct {
 	Erasures *erasure.Set
 
 	in     *plumbing.Repository
+	at     Snapshot // of its schema
 	tree   state.Tree
 	id     string
 	prefix []byte
@@ -126,7 +128,7 @@ func (t *TableReader) State() (state.Tree, state.Span) {
 // In returns the rows that the table has in another state, with the schema that it has here.
 func (t *TableReader) In(other state.Tree) *TableReader {
 	out := *t
-	out.tree, out.flaws = other, nil
+	out.tree, out.flaws = other, &quoteFlaws{} // no query sees these rows
 	return &out
 }
 

@@ -29,13 +29,14 @@ type queryView struct {
 	Examples    []queryExample
 	Problem     *errorResponse // of the query
 
-	Columns []columnItem
-	Rows    [][]cells.Cell
-	More    bool // the result has more rows
-	Wide    bool // the result has more columns
-	LeftOut []shape.Exceptions
-	Stale   []shape.Stale
-	CSV     string // the address of the whole result
+	Columns  []columnItem
+	Rows     [][]cells.Cell
+	More     bool // the result has more rows
+	Wide     bool // the result has more columns
+	LeftOut  []shape.Exceptions
+	Stale    []shape.Stale
+	Unproven []repo.UnprovenRead
+	CSV      string // the address of the whole result
 
 	Trend *trend // instead of Rows, if OverHistory is set
 	Chart chartData
@@ -135,7 +136,7 @@ func (v *visit) answerQuery(m *queryView) error {
 	})
 	m.More = m.More || hasMore
 	m.Chart.IsCut = m.Chart.IsCut || hasMore
-	m.LeftOut, m.Stale = shape.OfExceptions(q.LeftOut), shape.OfStale(q.Stale)
+	m.setWarnings(q.Warnings)
 
 	params := url.Values{"sql": {m.SQL}, "format": {"spreadsheet"}, "limit": {strconv.Itoa(limits.queryRows)}}
 	if m.At != "" {
@@ -203,4 +204,11 @@ func selectAll(tableName string) string { return "SELECT * FROM " + quoteSQL(tab
 func (v *visit) redirectTable() (answer, error) {
 	to := Link(v.known, "query", "sql", selectAll(v.query["table"]), "at", v.query["at"])
 	return answer{status: http.StatusSeeOther, contentType: pageType, transient: true, header: [][2]string{{"Location", to}}}, nil
+}
+
+// setWarnings shows the warnings of a row, if it has any.
+func (m *queryView) setWarnings(row repo.QueryRow) {
+	m.LeftOut = shape.OfExceptions(row.LeftOut)
+	m.Stale = shape.OfStale(row.Stale)
+	m.Unproven = row.Unproven
 }

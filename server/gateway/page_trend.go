@@ -10,7 +10,6 @@ import (
 	"aergo/ops/plumbing"
 	"aergo/repo"
 	"aergo/repo/object"
-	"aergo/repo/shape"
 	"aergo/server/gateway/cells"
 )
 
@@ -95,8 +94,8 @@ func (v *visit) sampleQuery(ctx context.Context, m *queryView, at object.Hash) (
 				s.columns = append(s.columns, cells.Line(c.Name))
 			}
 		}
-		if len(m.LeftOut) == 0 && len(m.Stale) == 0 {
-			m.LeftOut, m.Stale = shape.OfExceptions(row.LeftOut), shape.OfStale(row.Stale)
+		if len(m.LeftOut)+len(m.Stale)+len(m.Unproven) == 0 {
+			m.setWarnings(row)
 		}
 		if row.Values == nil {
 			return nil

@@ -109,19 +109,22 @@ func (v *visit) runQuery() (answer, error) {
 		return a, nil
 	}
 	var count uint64
-	leftOut, stale := q.ReadAhead()
-	for _, column := range leftOut {
+	warnings := q.ReadAhead()
+	for _, column := range warnings.LeftOut {
 		count += column.Count
 	}
 	if count > 0 {
 		a.header = append(a.header, [2]string{"Aergo-Left-Out", strconv.FormatUint(count, 10)})
 	}
 	count = 0
-	for _, column := range stale {
+	for _, column := range warnings.Stale {
 		count += column.Count
 	}
 	if count > 0 {
 		a.header = append(a.header, [2]string{"Aergo-Stale", strconv.FormatUint(count, 10)})
+	}
+	if len(warnings.Unproven) > 0 {
+		a.header = append(a.header, [2]string{"Aergo-Unproven", strconv.Itoa(len(warnings.Unproven))})
 	}
 	return a, nil
 }

@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	"aergo/internal/test/linktest"
 	"aergo/internal/test/must"
 	"aergo/repo"
 	"aergo/table/derived"
@@ -33,5 +34,28 @@ func TestQueriesNameStaleResults(t *testing.T) {
 	}
 	if count := ask(t, g, "ada", asking("odd", "SELECT * FROM t", "")+"&format=csv").Header().Get("Aergo-Stale"); count != "2" {
 		t.Errorf("CSV has %q stale results, want 2", count)
+	}
+}
+
+func TestQueriesNameUnprovenReads(t *testing.T) {
+	t.Parallel()
+	w, ledgers := newWorld(t), linktest.New(t)
+	office, bank := ledgers.Ledger("office"), ledgers.Serve("bank", "bob", w.empty("odd").r)
+	office.SQL("CREATE TABLE barred (id INTEGER PRIMARY KEY); INSERT INTO barred VALUES (1), (2)")
+	bank.Link(office)
+	bank.Quote("office", "barred", "1")
+
+	g, search := w.gateway(), asking("odd", "SELECT * FROM office.barred", "")
+	for path, want := range map[string]string{
+		search: `"unproven":[{"table":"office.barred","reason":"not quoted completely: office.barred"}]}`,
+		asking("odd", "SELECT * FROM office.barred WHERE id = 1", ""): `"more":false}`,
+		"/r/odd/-/query?sql=SELECT+id+FROM+office.barred":             "The answer is not proven: not quoted completely",
+	} {
+		if body := ask(t, g, "ada", path).Body.String(); !strings.Contains(body, want) {
+			t.Errorf("%s answers %s, want %s", path, body, want)
+		}
+	}
+	if count := ask(t, g, "ada", search+"&format=csv").Header().Get("Aergo-Unproven"); count != "1" {
+		t.Errorf("CSV has %q unproven tables, want 1", count)
 	}
 }

@@ -12,8 +12,7 @@ import (
 	"aergo/sql/pgtable"
 	"aergo/sql/pgtype"
 	"aergo/sql/sqledit"
-	"aergo/table"
-	"aergo/table/derived"
+	"aergo/sql/sqlquery"
 )
 
 // rowFunc takes the rows of an answer. A row is valid until it returns.
@@ -127,7 +126,7 @@ func (s *session) runTrees(
 		return count, nil
 	}
 	exceptions, stale, err := db.LeftOut()
-	return count, cmp.Or(err, s.reportLeftOut(exceptions, stale))
+	return count, cmp.Or(err, s.reportLeftOut(sqlquery.Row{LeftOut: exceptions, Stale: stale, Unproven: db.Quotes().Take()}))
 }
 
 func runTree(db *pgtable.Database, st *statement, tree *pgparse.Statement, values []pgtype.Value, fn rowFunc) (uint64, error) {
@@ -151,17 +150,20 @@ const namedExceptions = 3
 
 // reportLeftOut sends notices about the values that an answer lacks, or fails if the client wants no NULL for
 // an exception.
-func (s *session) reportLeftOut(exceptions []table.Exceptions, stale []derived.Stale) error {
-	if choice, _ := s.settings.get(exceptionsSetting); choice == "error" && len(exceptions) > 0 {
-		e := exceptions[0]
+func (s *session) reportLeftOut(warnings sqlquery.Row) error {
+	if choice, _ := s.settings.get(exceptionsSetting); choice == "error" && len(warnings.LeftOut) > 0 {
+		e := warnings.LeftOut[0]
 		return errorf(pgparse.CodeInvalidText,
 			"correct them, or change the column's type to text; to get NULL instead, set PGOPTIONS='-c aergo.exceptions=null'",
 			"column %s of %s has values that are not of its type: %s", e.Column, e.Table, shape.ExceptionWords(e, namedExceptions))
 	}
-	for _, each := range stale {
+	for _, read := range warnings.Unproven {
+		s.notice(levelWarning, errorf(codeWarning, read.Advice(), "the answer is not proven: %s", read.Reason))
+	}
+	for _, each := range warnings.Stale {
 		s.notice(levelNotice, errorf(codeDone, "", "%s", shape.StaleWords(each)))
 	}
-	for _, e := range exceptions {
+	for _, e := range warnings.LeftOut {
 		s.notice(levelNotice, errorf(codeDone, "use CAST(x AS TEXT) to see the exceptions",
 			"left out exceptions in column %s of %s: %s", e.Column, e.Table, shape.ExceptionWords(e, namedExceptions)))
 	}

@@ -12,6 +12,7 @@ import (
 	"aergo/branch"
 	"aergo/internal/problem"
 	"aergo/ops/edit"
+	"aergo/ops/query"
 	"aergo/repo"
 	"aergo/repo/ref"
 	"aergo/server/postgres/copyformat"
@@ -99,7 +100,7 @@ func codeOf(ctx context.Context, err error) string {
 		{problem.ErrStopping, "57P01"}, {errGone, "08006"}, {errBug, codeInternal},
 		{repo.ErrNoRepository, "3D000"}, {repo.ErrNoRevision, "3D000"}, {ref.ErrNotFound, "3D000"}, {repo.ErrNoTable, "42P01"},
 		{table.ErrRowExists, "23505"}, {edit.ErrClosed, codeNotPermitted}, {edit.ErrContractRefuses, "P0001"},
-		{copyformat.ErrRow, codeBadCopy}, {copyformat.ErrOption, codeUnsupported},
+		{copyformat.ErrRow, codeBadCopy}, {copyformat.ErrOption, codeUnsupported}, {query.ErrUnreliableQuote, "55000"},
 	} {
 		if errors.Is(err, k.is) {
 			return k.code

@@ -82,8 +82,8 @@ func (s *session) runNative(ctx context.Context, p *portal, fn rowFunc) (count u
 
 	effect, err := s.block.tx.Run(ctx, p.sql, params, func(row repo.QueryRow) error {
 		switch {
-		case row.LeftOut != nil || row.Stale != nil:
-			return s.reportLeftOut(row.LeftOut, row.Stale)
+		case row.HasWarnings():
+			return s.reportLeftOut(row)
 		case row.Columns != nil && len(row.Columns) != len(p.columns):
 			return errStale
 		case row.Columns != nil:

@@ -170,6 +170,7 @@ func (e *tableEdit) fillFromQuery(c *pgparse.CreateTable) {
 				}
 				return err
 			}))
+			check(source.Quotes().Refuse())
 			must(db.Insert(e.t.Name, nil, rows))
 		})
 	})

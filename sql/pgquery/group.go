@@ -483,8 +483,8 @@ func (g *grouping) countTable(from *join) (value, bool) {
 		return nil, false
 	}
 	if s := from.steps[0]; s.table != nil && s.revision == nil {
-		if guarded, ok := s.table.(interface{ MayRefuse() bool }); ok && guarded.MayRefuse() {
-			return nil, false // only a search reports why
+		if t, ok := s.table.(interface{ IsCountEstimated() bool }); ok && t.IsCountEstimated() {
+			return nil, false
 		}
 		return int64(must(s.table.Count())), true
 	}

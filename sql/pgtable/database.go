@@ -43,6 +43,7 @@ type Database struct {
 	workspace *sqledit.Workspace
 	opts      Options
 	reader    *query.Reader
+	quotes    *query.QuoteLog
 	session   *sqlquery.Session // nil until it is needed
 	indexes   index.Finder
 	later     *followUp
@@ -57,7 +58,11 @@ type Database struct {
 
 // Open returns the database of a workspace. ctx is that of the workspace's step.
 func Open(ctx context.Context, w *sqledit.Workspace, opts Options) *Database {
-	return &Database{ctx: ctx, workspace: w, opts: opts, reader: w.Source.Reader(), leftSteps: sqlquery.StatementSteps, later: &followUp{}}
+	ctx, quotes := query.WithQuoteLog(ctx)
+	return &Database{
+		ctx: ctx, workspace: w, opts: opts, reader: w.Source.Reader(), quotes: quotes,
+		leftSteps: sqlquery.StatementSteps, later: &followUp{},
+	}
 }
 
 // Close frees what the statement has opened.
@@ -102,7 +107,8 @@ func (db *Database) queryOptions(params []pgtype.Type) pgquery.Options {
 // Plan is a statement that is ready to run once.
 type Plan struct {
 	*pgquery.Plan
-	db *Database
+	db     *Database
+	writes bool
 }
 
 // Compile resolves and types a statement. params are the stated types of its parameters, or 0.
@@ -111,12 +117,15 @@ func (db *Database) Compile(st *pgparse.Statement, params []pgtype.Type) (*Plan,
 	if err != nil {
 		return nil, err
 	}
-	return &Plan{p, db}, nil
+	return &Plan{p, db, st.Writes}, nil
 }
 
 // Run is like pgquery.Plan.Run. The workspace needs a script if the statement changes or locks rows.
 func (p *Plan) Run(params []pgtype.Value, fn func(row []pgtype.Value) error) (count uint64, err error) {
 	count, err = p.Plan.Run(params, fn)
+	if err == nil && p.writes {
+		err = p.db.quotes.Refuse()
+	}
 	if err != nil {
 		return 0, err
 	}
@@ -164,6 +173,9 @@ func (db *Database) LeftOut() (exceptions []table.Exceptions, stale []derived.St
 	}
 	return exceptions, stale, nil
 }
+
+// Quotes returns the log of the statement's unproven reads of quoted tables.
+func (db *Database) Quotes() *query.QuoteLog { return db.quotes }
 
 // store implements pgquery.Store.
 type store struct{ *Database }

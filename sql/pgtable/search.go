@@ -127,6 +127,11 @@ func (s *search) run(revision string, values []pgtype.Value, yield func([]pgtype
 		return err
 	}
 	if ok {
+		for _, r := range ranges { // an index has only the quoted rows
+			if err := s.table.rows.CheckQuotes(s.table.db.ctx, r.from, r.to); err != nil {
+				return err
+			}
+		}
 		return s.readKeys(tuples, where, yield)
 	}
 

@@ -136,13 +136,16 @@ func isKeyed(c *pgschema.Column) bool {
 	return isOrdered(c) && c.Type != pgtype.Numeric && c.Type != pgtype.TimestampZ && c.Type != pgtype.Bool
 }
 
-// MayRefuse reports whether a search of the whole table is refused, although Count is not.
-func (t *storedTable) MayRefuse() bool { return t.rows.CheckQuotes(t.db.ctx, nil, nil) != nil }
+// IsCountEstimated reports whether Count serves only the planner, so that count(*) has to search the table.
+func (t *storedTable) IsCountEstimated() bool {
+	_, isExact, _ := t.rows.EstimateRows(t.db.ctx) // the search meets the error again
+	return !isExact
+}
 
 // Count implements pgquery.Table.
 func (t *storedTable) Count() (uint64, error) {
 	if t.count == nil {
-		n, err := t.rows.Count(t.db.ctx, nil, nil)
+		n, _, err := t.rows.EstimateRows(t.db.ctx)
 		if err != nil {
 			return 0, err
 		}

@@ -7,6 +7,7 @@ import (
 	"math"
 	"slices"
 
+	"aergo/internal/problem"
 	"aergo/ops/edit"
 	"aergo/ops/plumbing"
 	"aergo/ops/query"
@@ -171,6 +172,7 @@ type executor struct {
 type answerer interface {
 	Answer(st *dialect.Statement, fn func(sqlquery.Row) error) error
 	ReportLeftOut(fn func(sqlquery.Row) error) error
+	RefuseUnproven() error
 	Describe(st *dialect.Statement) ([]sqlquery.Column, error)
 	ViewName(name string) (string, error)
 	Refresh()
@@ -262,6 +264,9 @@ func (x *executor) change(st *dialect.Statement) error {
 	default:
 		err = x.define(st, &effect)
 	}
+	if err == nil {
+		err = x.queries.RefuseUnproven()
+	}
 	if err == nil && st.Returns() && !st.IsExplained() {
 		err = x.answerReturning(st)
 	}
@@ -287,6 +292,8 @@ func (x *executor) withPosition(st *dialect.Statement, err error) error {
 		help = "without BEGIN and COMMIT, each row is its own transaction, and the script is still applied all or nothing"
 	case x.writtenBytes > x.mostBytes:
 		help = "commit fewer rows at a time; aergo import reads a file of any size"
+	case errors.Is(err, query.ErrUnreliableQuote):
+		help = problem.HintOf(err)
 	case errors.Is(err, query.ErrNoTable):
 		help = "create it with CREATE TABLE; SELECT * FROM aergo_tables lists the tables"
 	}

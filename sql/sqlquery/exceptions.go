@@ -83,8 +83,8 @@ func (s *Session) skipException(marked []byte) bool {
 	return true
 }
 
-// ReportLeftOut calls fn with the exceptions that were left out since the last call and the stale results
-// that were read, if there are any.
+// ReportLeftOut calls fn with the exceptions that were left out since the last call, and the stale
+// results and unproven quotes that were read, if there are any.
 func (s *Session) ReportLeftOut(fn func(Row) error) error {
 	var out []table.Exceptions
 	for _, o := range s.odd {
@@ -97,11 +97,18 @@ func (s *Session) ReportLeftOut(fn func(Row) error) error {
 		clear(o.leftOut)
 	}
 	stale, err := s.findStale()
-	if err != nil || len(out)+len(stale) == 0 {
+	last := Row{LeftOut: out, Stale: stale}
+	if unproven := s.quotes.Take(); s.ReportsStale {
+		last.Unproven = unproven
+	}
+	if err != nil || !last.HasWarnings() {
 		return err
 	}
-	return fn(Row{LeftOut: out, Stale: stale})
+	return fn(last)
 }
+
+// RefuseUnproven fails if the statement at hand has read quotes that a function could not read.
+func (s *Session) RefuseUnproven() error { return s.quotes.Refuse() }
 
 // registerExceptions gives SQLite the functions and collations that package dialect writes around exceptions.
 func (s *Session) registerExceptions() error {

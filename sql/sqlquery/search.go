@@ -109,6 +109,9 @@ func (c *rowsCursor) start(filters []term, args []sqlite3.Value) error {
 		c.reader.Range(from, to, p.backwards, where)
 		return nil
 	}
+	if err := c.table.rows.CheckQuotes(c.table.session.ctx, from, to); err != nil { // an index has only the quoted rows
+		return err
+	}
 
 	tuples = slices.DeleteFunc(tuples, func(t []byte) bool { return string(t) < string(from) || to != nil && string(t) >= string(to) })
 	if p.backwards {

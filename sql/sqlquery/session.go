@@ -39,7 +39,7 @@ func limitsOf(memoryBytes int64) limits {
 // Session answers queries one at a time, about a state that may change between them. It is an SQLite that
 // knows the tables of a repository, and implements dialect.Catalogue. It is for one goroutine.
 type Session struct {
-	// ReportsStale makes ReportLeftOut report stale results of formulas too.
+	// ReportsStale makes ReportLeftOut report stale results of formulas and unproven reads too.
 	ReportsStale bool
 
 	limits
@@ -47,6 +47,7 @@ type Session struct {
 	source Source
 	at     string
 	reader *query.Reader
+	quotes *query.QuoteLog
 	conn   *sqlite3.Conn
 	files  string // names its scratch
 
@@ -106,8 +107,9 @@ func NewSession(ctx context.Context, source Source, names map[string]bool) *Sess
 func newSession(ctx context.Context, most limits, source Source, at string, names map[string]bool) *Session {
 	most.steps = cmp.Or(most.steps, StatementSteps)
 	most.minJoinRows = cmp.Or(most.minJoinRows, minBatchJoinRows)
+	ctx, quotes := query.WithQuoteLog(ctx)
 	return &Session{
-		ctx: ctx, limits: most, source: source, at: at, reader: source.Reader(),
+		ctx: ctx, limits: most, source: source, at: at, reader: source.Reader(), quotes: quotes,
 		tables: map[tableRef]*rowsTable{}, modules: map[string]*rowsTable{},
 		histories: map[string]*dialect.Table{}, words: names, misfits: map[string]bool{}, rowByRow: map[string]bool{},
 		attempt: most.newAttempt(),

@@ -49,7 +49,8 @@ type Request struct {
 	Params []param.Param `json:",omitempty"`
 	// LeftOut asks for a last row after each answer that has left out exceptions: see Row.LeftOut.
 	LeftOut bool `json:",omitempty"`
-	// Stale, with LeftOut, also asks for that row if the answer has read stale results: see Row.Stale.
+	// Stale, with LeftOut, also asks for that row if the answer has read stale results or unproven
+	// quotes: see Row.Stale and Row.Unproven.
 	Stale bool `json:",omitempty"`
 }
 
@@ -70,4 +71,9 @@ type Row struct {
 	// Stale lists, in the same row, the columns that the statement has read and that have stale results of
 	// formulas.
 	Stale []derived.Stale `json:",omitempty"`
+	// Unproven lists, in the same row, the quoted tables that the statement has read as no function could.
+	Unproven []query.UnprovenRead `json:",omitempty"`
 }
+
+// HasWarnings reports whether r is the row with LeftOut, Stale and Unproven.
+func (r Row) HasWarnings() bool { return len(r.LeftOut)+len(r.Stale)+len(r.Unproven) > 0 }

@@ -81,7 +81,7 @@ func (s *Session) newTable(ref tableRef) (*rowsTable, error) {
 	if !t.isShown && index.IsSupported(rows.Repository()) {
 		t.indexes = index.Of(ref.name, rows.Schema)
 	}
-	t.count, err = rows.Count(s.ctx, nil, nil)
+	t.count, _, err = rows.EstimateRows(s.ctx)
 	return t, err
 }
 

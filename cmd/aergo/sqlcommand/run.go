@@ -115,24 +115,30 @@ func runStatements(ctx context.Context, r repo.API, to *ui.Streams, format strin
 	return nil
 }
 
-// warnings are the exceptions that statements have left out, and the stale results that they have read.
+// warnings are the exceptions that statements have left out, and the stale results and unproven quotes that
+// they have read.
 type warnings struct {
-	leftOut []table.Exceptions
-	stale   []repo.StaleResults
+	leftOut  []table.Exceptions
+	stale    []repo.StaleResults
+	unproven []repo.UnprovenRead
 }
 
 func (w *warnings) print(to *ui.Streams) {
 	cli.NoteLeftOut(to, w.leftOut)
 	cli.NoteStale(to, w.stale)
+	for _, read := range slices.Compact(w.unproven) {
+		to.Note("%s", ui.Clean(read.Warning()))
+	}
 }
 
 // printer prints rows, and gathers the warnings of their statements.
 func printer(out *ui.Results, found *warnings) func(repo.QueryRow) error {
 	var cells []ui.Cell
 	return func(row repo.QueryRow) error {
-		if row.LeftOut != nil || row.Stale != nil {
+		if row.HasWarnings() {
 			found.leftOut = append(found.leftOut, row.LeftOut...)
 			found.stale = append(found.stale, row.Stale...)
+			found.unproven = append(found.unproven, row.Unproven...)
 			return nil
 		}
 		if row.Columns != nil {

@@ -12,18 +12,16 @@ import (
 	"aergo/format/formulaguard"
 	"aergo/repo"
 	"aergo/repo/shape"
-	"aergo/table"
 	"aergo/table/value"
 )
 
 // Answer is the answer to a query on its way: its columns and first row, and what follows.
 type Answer struct {
-	Columns []repo.QueryColumn
-	row     [][]byte            // nil if there is none
-	left    int                 // rows that are still to be given, the present one among them
-	LeftOut []table.Exceptions  // known once the last row was given
-	Stale   []repo.StaleResults // likewise
-	next    func() (repo.QueryRow, error, bool)
+	Columns  []repo.QueryColumn
+	row      [][]byte      // nil if there is none
+	left     int           // rows that are still to be given, the present one among them
+	Warnings repo.QueryRow // the LeftOut, Stale and Unproven of the answer, once its last row was given
+	next     func() (repo.QueryRow, error, bool)
 }
 
 // Begin reads the columns and the first row of an answer, of which at most so many rows are given. next
@@ -42,8 +40,8 @@ func Begin(next func() (repo.QueryRow, error, bool), most int) (*Answer, error) 
 const aheadBytes = 256 << 10
 
 // ReadAhead computes the beginning of an answer before any of it is written. If that is all of it, it returns
-// the exceptions that the query has left out, and the stale results that it has read.
-func (q *Answer) ReadAhead() ([]table.Exceptions, []repo.StaleResults) {
+// the answer's warnings.
+func (q *Answer) ReadAhead() repo.QueryRow {
 	type result struct {
 		row repo.QueryRow
 		err error
@@ -51,7 +49,7 @@ func (q *Answer) ReadAhead() ([]table.Exceptions, []repo.StaleResults) {
 	}
 	var ahead []result
 	next, size := q.next, 0
-	leftOut, stale := q.LeftOut, q.Stale
+	warnings := q.Warnings
 	keep := func(values [][]byte) (own [][]byte) { // the next row may take their place
 		for _, enc := range values {
 			own, size = append(own, bytes.Clone(enc)), size+len(enc)+24
@@ -62,7 +60,7 @@ func (q *Answer) ReadAhead() ([]table.Exceptions, []repo.StaleResults) {
 	for more := q.row != nil; more && size < aheadBytes && len(ahead) < q.left; {
 		row, err, ok := next()
 		row.Values = keep(row.Values)
-		leftOut, stale = row.LeftOut, row.Stale
+		warnings = row
 		ahead, more = append(ahead, result{row, err, ok}), ok && err == nil && row.Values != nil
 	}
 	q.next = func() (repo.QueryRow, error, bool) {
@@ -73,13 +71,13 @@ func (q *Answer) ReadAhead() ([]table.Exceptions, []repo.StaleResults) {
 		ahead = ahead[1:]
 		return first.row, first.err, first.ok
 	}
-	return leftOut, stale
+	return warnings
 }
 
 // advance moves to the next row.
 func (q *Answer) advance() error {
 	row, err, ok := q.next()
-	q.row, q.LeftOut, q.Stale = row.Values, row.LeftOut, row.Stale
+	q.row, q.Warnings = row.Values, row
 	if !ok || err != nil {
 		q.row = nil
 	}
@@ -133,11 +131,14 @@ func WriteJSON(w io.Writer, q *Answer) error {
 		return err
 	}
 	warnings := ""
-	if q.Stale != nil {
-		warnings = `,"stale":` + string(encodeLine(shape.OfStale(q.Stale)))
+	if q.Warnings.Stale != nil {
+		warnings = `,"stale":` + string(encodeLine(shape.OfStale(q.Warnings.Stale)))
 	}
-	if q.LeftOut != nil {
-		warnings += `,"left_out":` + string(encodeLine(shape.OfExceptions(q.LeftOut)))
+	if q.Warnings.LeftOut != nil {
+		warnings += `,"left_out":` + string(encodeLine(shape.OfExceptions(q.Warnings.LeftOut)))
+	}
+	if q.Warnings.Unproven != nil {
+		warnings += `,"unproven":` + string(encodeLine(q.Warnings.Unproven))
 	}
 	_, err = fmt.Fprintf(w, `],"more":%t%s}`+"\n", more, warnings)
 	return err

@@ -1,0 +1,81 @@
+package query
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"sync"
+
+	"aergo/contract/link"
+	"aergo/internal/hint"
+)
+
+// UnprovenRead is a read of a quoted table that a function could not have made, such as a search of keys that
+// are not all quoted. Its answer may differ from the other ledger's.
+type UnprovenRead struct {
+	Table  string `json:"table"`
+	Reason string `json:"reason"`
+}
+
+// Advice returns how to make such a read proven.
+func (u UnprovenRead) Advice() string {
+	if need, ok := link.NeedOf(": " + u.Reason); ok {
+		return "run " + need.Command()
+	}
+	return cmp.Or(link.Hint(" "+u.Reason), "aergo link shows the state of the link")
+}
+
+// Warning returns the warning about an answer that depends on the read.
+func (u UnprovenRead) Warning() string {
+	return fmt.Sprintf("the answer is not proven: %s; %s", u.Reason, u.Advice())
+}
+
+// QuoteLog collects the first UnprovenRead of each table. It travels in a context, so that it also sees the
+// reads of views, whichever engine answers them. It is safe for concurrent use.
+type QuoteLog struct {
+	mu    sync.Mutex
+	reads []UnprovenRead
+}
+
+type quoteLogKey struct{}
+
+// WithQuoteLog returns a context with a log, and that log. If ctx has a log already, it is kept.
+func WithQuoteLog(ctx context.Context) (context.Context, *QuoteLog) {
+	if log := quoteLogOf(ctx); log != nil {
+		return ctx, log
+	}
+	log := &QuoteLog{}
+	return context.WithValue(ctx, quoteLogKey{}, log), log
+}
+
+func quoteLogOf(ctx context.Context) *QuoteLog {
+	log, _ := ctx.Value(quoteLogKey{}).(*QuoteLog)
+	return log
+}
+
+// Take returns the reads since the last call.
+func (l *QuoteLog) Take() []UnprovenRead {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	reads := l.reads
+	l.reads = nil
+	return reads
+}
+
+// Refuse is Take for a statement that changes rows. If there is a read, the error wraps ErrUnreliableQuote.
+func (l *QuoteLog) Refuse() error {
+	reads := l.Take()
+	if len(reads) == 0 {
+		return nil
+	}
+	return hint.With(fmt.Errorf("%w: %s", ErrUnreliableQuote, reads[0].Reason), reads[0].Advice())
+}
+
+func (l *QuoteLog) add(u UnprovenRead) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if !slices.ContainsFunc(l.reads, func(had UnprovenRead) bool { return had.Table == u.Table }) {
+		l.reads = append(l.reads, u)
+	}
+}
