@@ -100,8 +100,8 @@ func (c *Client) rediscover(ctx context.Context, l, next *link.Link, wanted link
 	return err
 }
 
-// IntactHeight returns the greatest height up to which the repository of a link still has all blocks that were
-// followed or quoted. The link is one for which HasHistory is true.
+// IntactHeight returns the greatest height up to which the repository of a link still has all blocks that
+// were followed or quoted. The link is one for which HasHistory is true.
 func (c *Client) IntactHeight(ctx context.Context, l *link.Link) (height uint64, err error) {
 	quotes, err := c.Quotes(ctx, l.Name)
 	if err != nil {

@@ -205,7 +205,8 @@ func (w *provenRoute) checkDestination(l *link.Link) error {
 }
 
 // openLast opens the last ledger of a route, given its own address, at the block that the ledger before it
-// has followed. The error wraps ErrDropped if its branch no longer has that block, unless the route is pinned.
+// has followed. The error wraps ErrDropped if its branch no longer has that block, unless the route is
+// pinned.
 func (c *Client) openLast(ctx context.Context, w *provenRoute, address string) (s *Ledger, err error) {
 	s = &Ledger{}
 	if s.Remote, s.done, err = c.Dial(ctx, w.address(address)); err != nil {

@@ -187,5 +187,6 @@ func splitHint(words string) (string, bool) {
 		return "", false
 	}
 	ledger, _, _ := strings.Cut(words[at+len(" "+HandedOver+" to "):], ", ")
-	return "link " + ledger + " and search its table too; then an administrator can run aergo call aergo.links.accept_split LINK TABLE " + ledger, true
+	accept := "aergo call " + Contract + ".accept_split LINK TABLE " + ledger
+	return "link " + ledger + " and search its table too; then an administrator can run " + accept, true
 }

@@ -62,6 +62,7 @@ func TestReadsOfQuotesAreProvenOrReported(t *testing.T) {
 
 	// An index finds nothing, but has only the quoted rows.
 	w.commit()
-	must.Do(t, bank.Client.Submit(t.Context(), "Freeze", links.Call{Function: "freeze", Args: []lang.Value{link.Text("office"), link.Text("why")}}))
+	freeze := links.Call{Function: "freeze", Args: []lang.Value{link.Text("office"), link.Text("why")}}
+	must.Do(t, bank.Client.Submit(t.Context(), "Freeze", freeze))
 	c.check("SELECT id FROM office.barred WHERE name MATCH 'nobody'", refused, "SELECT count(*) FROM office.barred", refused)
 }
