@@ -11,7 +11,8 @@ import (
 
 func candidateName(i int) string { return fmt.Sprintf("candidate%03d", i) }
 
-// TestRewardsByTier pays a delegate 2.5, 1.25, 0.83 or 0.625 % of a term's reward, in tiers of 10, 20, 30 and 40.
+// TestRewardsByTier pays a delegate 2.5, 1.25, 0.83 or 0.625 % of a term's reward, in tiers of 10, 20, 30 and
+// 40.
 func TestRewardsByTier(t *testing.T) {
 	t.Parallel()
 	e := newEconomy(t)
@@ -40,9 +41,9 @@ func TestRewardsByTier(t *testing.T) {
 	}
 }
 
-// TestHooksFitTheirBudgets fills every bounded list: 100 seats in 10 tiers, 200 candidates with work and decaying
-// stakes, 256 witnesses, more stakes to return than a term visits, and fees in most tills. Each hook must take at
-// most half of the steps that the network gives it, and leave events for puzzles and reputation.
+// TestHooksFitTheirBudgets fills every bounded list: 100 seats in 10 tiers, 200 candidates with work and
+// decaying stakes, 256 witnesses, more stakes to return than a term visits, and fees in most tills. Each hook
+// must take at most half of the steps that the network gives it, and leave events for puzzles and reputation.
 func TestHooksFitTheirBudgets(t *testing.T) {
 	t.Parallel()
 	e := newEconomy(t)

@@ -9,8 +9,8 @@ import (
 )
 
 // economyModel is the policy of treasury, stake and governor, as docs/reference/templates.md states it. It
-// shares no method with the contracts: every term it visits every stake, and keeps earnings as exact fractions.
-// Each method reports whether the call is allowed, and changes nothing otherwise.
+// shares no method with the contracts: every term it visits every stake, and keeps earnings as exact
+// fractions. Each method reports whether the call is allowed, and changes nothing otherwise.
 type economyModel struct {
 	settings, adopted map[string]int64
 	ballots           map[string]map[string]int64 // by setting and voter

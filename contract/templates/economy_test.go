@@ -18,7 +18,8 @@ import (
 	"aergo/table/execution"
 )
 
-// givenWork stands in for the template puzzles: the seed of a term does not matter, and the test gives the work.
+// givenWork stands in for the template puzzles: the seed of a term does not matter, and the test gives the
+// work.
 const givenWork = `
 CREATE TABLE work (id INTEGER PRIMARY KEY, done LIST) CLOSED;
 CREATE FUNCTION give(all_done LIST) AS DELETE FROM work; INSERT INTO work (id, done) VALUES (1, all_done); END;
@@ -105,8 +106,9 @@ type history struct {
 	log         []string
 }
 
-// TestEconomyFollowsModel plays random histories of payments, stakes, votes, absence and double signing. After
-// every few calls, each balance, stake, reward, rank and tier must be that of the model, to the smallest unit.
+// TestEconomyFollowsModel plays random histories of payments, stakes, votes, absence and double signing.
+// After every few calls, each balance, stake, reward, rank and tier must be that of the model, to the
+// smallest unit.
 func TestEconomyFollowsModel(t *testing.T) {
 	t.Parallel()
 	start := newEconomy(t)
@@ -168,7 +170,8 @@ func (h *history) choice(setting string) int64 {
 
 func (h *history) person() string { return people[h.rng.IntN(len(people))] }
 
-// amount is often round, so that candidates tie and shares divide exactly, and sometimes more than anybody has.
+// amount is often round, so that candidates tie and shares divide exactly, and sometimes more than anybody
+// has.
 func (h *history) amount() *big.Int {
 	switch h.rng.IntN(8) {
 	case 0:

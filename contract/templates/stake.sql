@@ -188,6 +188,10 @@ END;
 -- then: end_term(1, [['ada', 1, 0, FALSE, 0]], x'00', 200) by contract:governor
 -- has: stake_rewards {"term":1,"delegate":"ada","commission":10,"backers":90}
 -- has: stake_candidates {"name":"ada","commission":50}
+-- case: treasury.transfer('abe', 20) by dan
+-- then: nominate(20, 0) by abe
+-- then: end_term(1, [], x'00', 0) by contract:governor
+-- then: delegates()  answers ["ada","ben","cy","abe"]
 -- case: nominate(9, 20) by dan  refuses a candidate has a stake of at least 10 of their own
 -- case: nominate(25, 101) by dan  refuses a commission is from 0 to 100 percent
 -- case: nominate(25, 20) by key:stranger  refuses a candidate has a name in the Directory

@@ -94,8 +94,8 @@ func (l *Ledger) Set(administrator, name, source string) error {
 	return nil
 }
 
-// Call calls CONTRACT.FUNCTION, for which caller() is any text, such as ada, contract:stake or network:. Value
-// converts the arguments. A refused call changes nothing, and its error is a *lang.Refusal.
+// Call calls CONTRACT.FUNCTION, for which caller() is any text, such as ada, contract:stake or network:.
+// Value converts the arguments. A refused call changes nothing, and its error is a *lang.Refusal.
 func (l *Ledger) Call(caller, function string, args ...any) (Result, error) {
 	call := &table.Call{Steps: l.Steps, Args: make([][]byte, len(args))}
 	call.Contract, call.Function, _ = strings.Cut(function, ".")
