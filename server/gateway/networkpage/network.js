@@ -6,7 +6,7 @@
 
   // Only what has changed is replaced, so that focus and selection stay, and screen readers repeat nothing.
   function show(page) {
-    for (const id of ["verdict", "findings", "changes", "nodes", "branches", "work"]) {
+    for (const id of ["verdict", "findings", "changes", "nodes", "economy", "branches", "work"]) {
       const old = document.getElementById(id);
       const fresh = page.getElementById(id);
       old.className = fresh.className;

@@ -63,6 +63,7 @@ type view struct {
 	Verdict      health.Verdict
 	Nodes        []health.Node
 	Ring         *ring
+	Economy      *economy
 	Proposed     []string
 	Shown        []repo.NetworkBranch
 	MoreBranches uint64
@@ -75,12 +76,17 @@ func (ask InfoFunc) page(v gateway.Visit) (gateway.Answer, error) {
 		return gateway.Answer{}, err
 	}
 
+	stakes, err := readEconomy(v, n)
+	if err != nil {
+		return gateway.Answer{}, err
+	}
+
 	n.Branches = slices.DeleteFunc(n.Branches, func(b repo.NetworkBranch) bool { return b.Name == plumbing.ProposalsBranch })
 	nodes := health.Nodes(n)
 	shown := health.NotableBranches(n.Branches)
 	return v.Render(gateway.Page{Template: "network", Title: "Network", Fetches: true, Main: view{
 		NetworkInfo: n, Verdict: health.Of(n), Nodes: nodes, Ring: newRing(n, nodes), Proposed: health.Changes(n),
-		Shown: shown, MoreBranches: uint64(len(n.Branches) - len(shown)),
+		Economy: stakes, Shown: shown, MoreBranches: uint64(len(n.Branches) - len(shown)),
 		SlotLength: time.Duration(n.Settings.SlotMillis) * time.Millisecond,
 	}})
 }
