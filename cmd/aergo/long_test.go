@@ -6,6 +6,7 @@ import (
 	"flag"
 	"path/filepath"
 	"reflect"
+	"regexp"
 	"slices"
 	"strings"
 	"sync"
@@ -74,6 +75,21 @@ func TestLongNetworkChanges(t *testing.T) {
 
 func TestLongFoundingExamples(t *testing.T) {
 	runTour(t, "docs/operating/founding.md", 7)
+}
+
+// Rewards depend on the number of blocks in a term, so only 0 is compared among the amounts.
+func TestLongEconomyGuide(t *testing.T) {
+	runTour(t, "docs/operating/economy.md", 20, func(r *tour) { r.varying = regexp.MustCompile(` *\b[1-9][\d,]*\b`) })
+}
+
+// TestLongDemoStakes follows a backer to her first reward.
+func TestLongDemoStakes(t *testing.T) {
+	t.Parallel()
+	exit, out, errs := runDemo(t, "network", "--stakes")
+	want := regexp.MustCompile(`(?s)stake.earned d3 ann\n +[1-9].*\n +d3\W+1\W+400,?000\n.*check_supply\n +true\n`)
+	if exit != 0 || errs != "" || !want.MatchString(out) {
+		t.Errorf("exit code %d, with %s and\n%s", exit, errs, out)
+	}
 }
 
 func TestLongSplittingExamples(t *testing.T) {

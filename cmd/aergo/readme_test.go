@@ -93,7 +93,7 @@ func runTour(t *testing.T, name string, least int, prepare ...func(*tour)) {
 	source := "" // of a file that the page has its reader save
 	settle := func() {
 		switch {
-		case normal(said) == normal(printed):
+		case tour.mask(normal(said)) == tour.mask(normal(printed)):
 			out.WriteString(said)
 		case *updateReadme:
 			out.WriteString(printed)
@@ -147,6 +147,15 @@ type tour struct {
 	folder string
 	ports  map[string]string // of this machine, for those on the page
 	killed bool              // the page has ended its daemons
+
+	varying *regexp.Regexp // matches more that differs in every run of this page; may be nil
+}
+
+func (r *tour) mask(text string) string {
+	if r.varying == nil {
+		return text
+	}
+	return r.varying.ReplaceAllString(text, "\x00")
 }
 
 func newTour(t *testing.T) *tour {

@@ -11,6 +11,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -18,12 +19,19 @@ import (
 	"aergo/cmd/aergo/demo"
 	"aergo/cmd/aergo/network"
 	"aergo/cmd/aergo/ui"
+	"aergo/ops/founding"
 	"aergo/server/localnet"
 	"aergo/testdata/multicodec"
 )
 
 // demoHome is the folder with the demo's keys, in the demo's folder.
 const demoHome = "home"
+
+const (
+	demoIndent  = "    "
+	networkDemo = "aergo demo network"
+	maxDemoWait = 5 * time.Minute // bounds the repetitions of demo.Command.Meanwhile
+)
 
 // DemoJSON is one command that the demo has run.
 type DemoJSON struct {
@@ -34,7 +42,8 @@ type DemoJSON struct {
 }
 
 func newDemo(a *cli.App) *cobra.Command {
-	return &cobra.Command{
+	var stakes bool
+	c := &cobra.Command{
 		Use:   "demo [network|ledgers|codecs] [DIR]",
 		Short: "See aergo at work",
 		Long: `Run a short tour: a file, a counter, a rule, a tag, a resolved conflict, and a
@@ -59,6 +68,12 @@ repositories are not touched. For a folder named like a demo, write ./network.`,
 			if len(args) == 2 {
 				return cli.Usagef("the demos are network, ledgers and codecs, as in aergo demo network DIR", "there is no demo %s", args[0])
 			}
+			if stakes {
+				if script.command != networkDemo {
+					return cli.Usagef("run aergo demo network --stakes", "--stakes is only for the demo of a network")
+				}
+				script.command, script.begins, script.play = networkDemo+" --stakes", demo.StakesBegins, playStakes
+			}
 
 			a.UI.MuteIfQuiet()
 			if len(args) == 1 {
@@ -67,6 +82,8 @@ repositories are not touched. For a folder named like a demo, write ./network.`,
 			return playInTemp(c.Context(), a, script)
 		},
 	}
+	c.Flags().BoolVar(&stakes, "stakes", false, "with network: show stakes, fees and a first reward instead")
+	return c
 }
 
 // demoScript is a demo with its introduction and its files.
@@ -90,7 +107,7 @@ func demoScripts() map[string]demoScript {
 			identity: "ann", folder: "shop", next: "  aergo log --graph\n  aergo blame stock pen\n  aergo web\n",
 		},
 		"network": {
-			command: "aergo demo network", begins: demo.NetworkBegins, play: playNetwork,
+			command: networkDemo, begins: demo.NetworkBegins, play: playNetwork,
 			identity: "ann", folder: ".", next: "  aergo network local " + demo.NetworkFolder + "\n",
 		},
 		"ledgers": {
@@ -146,13 +163,34 @@ func playInFolder(ctx context.Context, a *cli.App, script demoScript, typed stri
 
 // playNetwork starts the delegates, and plays the demo of a network.
 func playNetwork(ctx context.Context, p demoPlayer) error {
-	owner := &cli.App{UI: &ui.Streams{Quiet: true}, Env: p.environment("ann", "."), CommandName: "demo", Wait: p.Wait}
-	return network.New(owner).WithTrialNetwork(ctx, demo.NetworkFolder, nil, func(nodes []*localnet.Node) error {
+	return p.withNetwork(ctx, nil, func(nodes []*localnet.Node) error {
 		stop := func(ctx context.Context, name string) error {
 			return localnet.Stop(ctx, slices.DeleteFunc(slices.Clone(nodes), func(n *localnet.Node) bool { return n.Name != name }))
 		}
 		return p.playScenes(ctx, demo.Network(nodes[0].Address(), stop))
 	})
+}
+
+// playStakes founds a public ledger, and plays the demo of its stakes.
+func playStakes(ctx context.Context, p demoPlayer) error {
+	preset, err := p.LoadFoundingFile(demo.StakesPreset)
+	if err != nil {
+		return err
+	}
+	path := filepath.Join(p.dir, "founding.toml")
+	if err := os.WriteFile(path, []byte(preset.Text+demo.StakesAddition), 0o666); err != nil {
+		return err
+	}
+	file, err := p.LoadFoundingFile(path)
+	if err != nil {
+		return err
+	}
+	return p.withNetwork(ctx, file, func([]*localnet.Node) error { return p.playScenes(ctx, demo.Stakes()) })
+}
+
+func (p demoPlayer) withNetwork(ctx context.Context, file *founding.File, play func([]*localnet.Node) error) error {
+	owner := &cli.App{UI: &ui.Streams{Quiet: true}, Env: p.environment("ann", "."), CommandName: "demo", Wait: p.Wait}
+	return network.New(owner).WithTrialNetwork(ctx, demo.NetworkFolder, file, play)
 }
 
 // demoPlayer runs the steps of a demo in a folder.
@@ -213,36 +251,54 @@ func (p demoPlayer) environment(identity, folder string) cli.Environment {
 
 // playCommand shows a command, runs it as if it had been typed, and shows its output.
 func (p demoPlayer) playCommand(ctx context.Context, c demo.Command) error {
-	const indent = "    "
 	if c.Action != nil {
 		p.narrate("  %s\n", p.UI.Paint(ui.Cyan, c.String()))
 		return c.Action(ctx, filepath.Join(p.dir, c.Folder))
 	}
 	p.narrate("  %s\n", p.UI.Paint(ui.Bold, c.String()))
 
-	var said bytes.Buffer
-	streams := &ui.Streams{
-		In: strings.NewReader(""), Out: &said, Err: &said,
-		IsTerminal: p.UI.IsTerminal, Width: max(0, p.UI.Width-len(indent)), Color: p.UI.Color, ErrColor: p.UI.Color,
+	said, err := p.run(ctx, c)
+	for began := time.Now(); err == nil && len(c.Meanwhile) > 0 && said == "0\n"; said, err = p.run(ctx, c) {
+		if time.Since(began) > maxDemoWait {
+			return fmt.Errorf("%s still prints 0 after %s", c, maxDemoWait)
+		}
+		for _, step := range c.Meanwhile {
+			if _, err := p.run(ctx, step); err != nil {
+				return err
+			}
+		}
 	}
-	exit := Run(ctx, c.Args, streams, p.environment(c.Identity, c.Folder))
-	if ctx.Err() != nil {
-		return ctx.Err()
-	}
-	if exit != c.Exit {
-		return fmt.Errorf("%s exited with %d: %s", c, exit, strings.TrimSpace(said.String()))
+	if err != nil {
+		return err
 	}
 	if p.UI.JSON {
-		return p.UI.PrintJSON(DemoJSON{c.Identity, c.Folder, append([]string{"aergo"}, c.Args...), exit})
+		return p.UI.PrintJSON(DemoJSON{c.Identity, c.Folder, append([]string{"aergo"}, c.Args...), c.Exit})
 	}
 
 	// The folder differs in every run, so paths are shown relative to it.
-	lines := slices.Collect(strings.Lines(strings.ReplaceAll(said.String(), p.dir+string(filepath.Separator), "")))
+	lines := slices.Collect(strings.Lines(strings.ReplaceAll(said, p.dir+string(filepath.Separator), "")))
 	if c.Lines > 0 {
 		lines = lines[:min(len(lines), c.Lines)]
 	}
 	for _, line := range lines {
-		p.UI.Printf("%s\n", strings.TrimRight(indent+line, " \n"))
+		p.UI.Printf("%s\n", strings.TrimRight(demoIndent+line, " \n"))
 	}
 	return p.UI.Flush()
+}
+
+// run runs a command as if it had been typed, and returns its output.
+func (p demoPlayer) run(ctx context.Context, c demo.Command) (string, error) {
+	var said bytes.Buffer
+	streams := &ui.Streams{
+		In: strings.NewReader(""), Out: &said, Err: &said,
+		IsTerminal: p.UI.IsTerminal, Width: max(0, p.UI.Width-len(demoIndent)), Color: p.UI.Color, ErrColor: p.UI.Color,
+	}
+	exit := Run(ctx, c.Args, streams, p.environment(c.Identity, c.Folder))
+	if ctx.Err() != nil {
+		return "", ctx.Err()
+	}
+	if exit != c.Exit {
+		return "", fmt.Errorf("%s exited with %d: %s", c, exit, strings.TrimSpace(said.String()))
+	}
+	return said.String(), nil
 }

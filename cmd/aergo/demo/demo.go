@@ -23,6 +23,9 @@ type Command struct {
 	Exit     int // the expected exit code
 	Lines    int // lines of output to show; 0 for all
 
+	// Meanwhile are run again and again, without being shown, for as long as the command prints 0.
+	Meanwhile []Command
+
 	// Action, if set, is run in the folder instead of aergo. Description says what it does.
 	Action      func(ctx context.Context, folder string) error
 	Description string

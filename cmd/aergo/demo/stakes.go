@@ -1,0 +1,48 @@
+package demo
+
+// StakesBegins introduces Stakes.
+const StakesBegins = `Four delegates, d1 to d4, run a ledger that Ann has founded from the preset
+public. They are elected by locked stakes, and every change costs a fee.
+`
+
+// StakesPreset is the founding file of the ledger in Stakes.
+const StakesPreset = "public"
+
+// StakesAddition is appended to the preset.
+const StakesAddition = `
+# On one busy machine a delegate can miss its turns, and the demo is not about that.
+[[call]]
+function = "treasury.configure"
+args = ["absence_slots", 0]
+`
+
+// Stakes shows a backer's way to a first reward.
+func Stakes() []Scene {
+	ann := typistIn("ann", NetworkFolder+"/nodes/d1/sample")
+	earned := ann("call", "stake.earned", "d3", "ann")
+	earned.Meanwhile = []Command{ann("call", "-q", "treasury.transfer", "d1", "1"), ann("commit", "-q", "-m", "Keep the network busy")}
+	ranks := ann("sql", "SELECT name, rank, backing FROM stake_ranks ORDER BY rank")
+
+	return []Scene{
+		{`The founders have equal stakes, and Ann has tokens.`, []Command{
+			ranks,
+			ann("call", "treasury.balanceOf", "ann"),
+		}},
+		{`She backs d3 for a hundred terms. That locks her tokens, and she pays a fee.`, []Command{
+			ann("call", "stake.back", "d3", "300000", "100"),
+			ann("commit", "-m", "Back d3"),
+			ann("call", "treasury.balanceOf", "ann"),
+		}},
+		{`From the next term on, d3 ranks first, and Ann gets a part of its rewards. Only
+   a network that is in use ends its terms, so she keeps making small payments.`, []Command{
+			earned,
+			ranks,
+			ann("call", "stake.withdraw", "d3"),
+			ann("commit", "-m", "Take my reward"),
+		}},
+		{`Every token is accounted for.`, []Command{
+			ann("sql", "SELECT term, fees, minted, delegates FROM treasury_terms"),
+			ann("call", "treasury.check_supply"),
+		}},
+	}
+}
