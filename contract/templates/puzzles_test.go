@@ -49,7 +49,8 @@ func (m *mine) call(caller, function string, args ...any) string {
 func (m *mine) endTerm() {
 	m.t.Helper()
 	m.term++
-	m.call("network:", "governor.end_term", m.term, []any{[]any{"ada", 1, 0, false, 0}, []any{"ben", 1, 0, false, 0}}, []byte{byte(m.term)})
+	report := []any{[]any{"ada", 1, 0, false, 0}, []any{"ben", 1, 0, false, 0}}
+	m.call("network:", "governor.end_term", m.term, report, []byte{byte(m.term)})
 }
 
 // solve returns the arguments of submit for a solver's next puzzle.
@@ -57,7 +58,8 @@ func (m *mine) solve(solver, candidate string) []any {
 	m.t.Helper()
 	var p puzzle.Puzzle
 	var round, first int64
-	must.Do(m.t, json.Unmarshal([]byte(m.call(solver, "puzzles.puzzle", candidate)), &[]any{&round, &p.Kind, &p.Difficulty, &p.Challenge, &first}))
+	answer := m.call(solver, "puzzles.puzzle", candidate)
+	must.Do(m.t, json.Unmarshal([]byte(answer), &[]any{&round, &p.Kind, &p.Difficulty, &p.Challenge, &first}))
 	solution, err := p.Solve(m.t.Context(), first)
 	must.Do(m.t, err)
 

@@ -65,7 +65,7 @@ func (e *economy) audit(w *world, s *governedState, chain []*consensus.Block) {
 
 // auditConvictions checks that the contracts know exactly the convictions of the chain.
 func (e *economy) auditConvictions(w *world, s *governedState) {
-	if len(s.roll.Untold) > 0 || e.flaw.fails("convict") {
+	if len(s.roll.Untold) > 0 || e.flaw.failing == "convict" {
 		return
 	}
 

@@ -132,7 +132,7 @@ func (e *economy) execute(w *world, before *books, timeMillis uint64, due term.C
 // callHook calls the governor as the network, and reports whether it has succeeded, as a sound governor must.
 func (e *economy) callHook(w *world, b *books, hook string, args ...any) bool {
 	result, err := b.ledger.Call(network, "governor."+hook, args...)
-	if err != nil && !e.flaw.fails(hook) {
+	if err != nil && hook != e.flaw.failing {
 		w.wrong("%s%v: %v", hook, args, err)
 	}
 	for _, event := range result.Events {

@@ -223,8 +223,9 @@ func (g *governed) isSettled(w *world) bool {
 	}
 
 	ranked, seats := s.roll.Standing(s.election)
+	elected := ranked[:min(seats, len(ranked))]
 	for _, d := range g.cluster.delegates {
-		if d.fault == sound && slices.Contains(ranked[:min(seats, len(ranked))], d.signer.public) && !slices.Contains(s.roll.Seated, d.signer.public) {
+		if d.fault == sound && slices.Contains(elected, d.signer.public) && !slices.Contains(s.roll.Seated, d.signer.public) {
 			return false
 		}
 	}

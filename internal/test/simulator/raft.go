@@ -51,7 +51,9 @@ func newRaftRules(c *cluster) (*raftRules, error) {
 
 	p.Verifier = verifier{}
 	first := e.Elect(g.Params.Seats)
-	return &raftRules{cluster: c, protocol: p, leaders: map[raftTerm]int{}, votes: map[ballot]uint64{}, sets: [2][]key.Public{first, first}}, nil
+	return &raftRules{
+		cluster: c, protocol: p, leaders: map[raftTerm]int{}, votes: map[ballot]uint64{}, sets: [2][]key.Public{first, first},
+	}, nil
 }
 
 func (r *raftRules) start(host int, records []consensus.Record) (consensus.Engine, error) {
