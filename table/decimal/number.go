@@ -6,7 +6,9 @@ package decimal
 
 import (
 	"bytes"
+	"cmp"
 	"math/big"
+	"math/bits"
 	"strconv"
 	"strings"
 )
@@ -47,6 +49,10 @@ func Int(n int64) Number {
 	}
 	return Number{large: big.NewInt(n)}
 }
+
+// Small returns an integer, and whether it has at most 18 digits. If not, the number must not be used. Unlike
+// Int, it is cheap enough to be inlined.
+func Small(n int64) (Number, bool) { return Number{small: n}, n > -smallLimit && n < smallLimit }
 
 // newNumber returns coefficient / 10^scale. It keeps the coefficient.
 func newNumber(coefficient *big.Int, scale int) Number {
@@ -162,8 +168,15 @@ func (a Number) Int64() (int64, bool) {
 		}
 		a = whole
 	}
-	return a.Coefficient().Int64(), a.Coefficient().IsInt64()
+	if a.large == nil {
+		return a.small, true
+	}
+	return a.large.Int64(), a.large.IsInt64()
 }
+
+// SmallInt returns an integer without a point and with at most 18 digits, and whether a is one. The sum of
+// two such integers fits an int64.
+func (a Number) SmallInt() (int64, bool) { return a.small, a.large == nil && a.scale == 0 }
 
 // align gives two numbers one scale.
 func align(a, b Number) (Number, Number) {
@@ -174,7 +187,7 @@ func align(a, b Number) (Number, Number) {
 	d := b.scale - a.scale
 	switch {
 	case d == 0:
-	case a.large == nil && d < smallDigits && a.small > -smallLimit/powers[d] && a.small < smallLimit/powers[d]:
+	case a.large == nil && d < smallDigits && max(a.small, -a.small) < powers[smallDigits-d]:
 		a = Number{small: a.small * powers[d], scale: b.scale}
 	default:
 		a = Number{large: new(big.Int).Mul(a.Coefficient(), powerOfTen(d)), scale: b.scale}
@@ -184,7 +197,9 @@ func align(a, b Number) (Number, Number) {
 
 // Cmp compares two numbers by their amount.
 func (a Number) Cmp(b Number) int {
-	a, b = align(a, b)
+	if a.scale != b.scale {
+		a, b = align(a, b)
+	}
 	if a.large != nil || b.large != nil {
 		return a.Coefficient().Cmp(b.Coefficient())
 	}
@@ -198,7 +213,12 @@ func (a Number) Cmp(b Number) int {
 }
 
 // Sign returns -1, 0 or 1.
-func (a Number) Sign() int { return a.Coefficient().Sign() }
+func (a Number) Sign() int {
+	if a.large != nil {
+		return a.large.Sign()
+	}
+	return cmp.Compare(a.small, 0)
+}
 
 // Neg returns -a.
 func (a Number) Neg() Number {
@@ -210,7 +230,9 @@ func (a Number) Neg() Number {
 
 // Add returns a + b.
 func (a Number) Add(b Number) Number {
-	a, b = align(a, b)
+	if a.scale != b.scale {
+		a, b = align(a, b)
+	}
 	if a.large == nil && b.large == nil {
 		if n := a.small + b.small; n > -smallLimit && n < smallLimit {
 			return Number{small: n, scale: a.scale}
@@ -224,11 +246,18 @@ func (a Number) Sub(b Number) Number { return a.Add(b.Neg()) }
 
 // Mul returns a * b.
 func (a Number) Mul(b Number) Number {
-	const half = 1e9 // of the digits
-	if a.large == nil && b.large == nil && a.small > -half && a.small < half && b.small > -half && b.small < half {
-		return Number{small: a.small * b.small, scale: a.scale + b.scale}
+	if a.large == nil && b.large == nil {
+		if n, ok := smallProduct(a.small, b.small); ok {
+			return Number{small: n, scale: a.scale + b.scale}
+		}
 	}
 	return newNumber(new(big.Int).Mul(a.Coefficient(), b.Coefficient()), a.scale+b.scale)
+}
+
+// smallProduct returns x * y, and whether it is a small coefficient.
+func smallProduct(x, y int64) (int64, bool) {
+	high, low := bits.Mul64(uint64(max(x, -x)), uint64(max(y, -y)))
+	return x * y, high == 0 && low < smallLimit
 }
 
 // New returns coefficient / 10^scale.

@@ -3,6 +3,7 @@ package decimal
 import (
 	"math/big"
 	"math/rand/v2"
+	"slices"
 	"strconv"
 	"testing"
 
@@ -145,6 +146,37 @@ func TestAgreesWithRationals(t *testing.T) {
 		ratio := new(big.Rat).Quo(r, s)
 		whole := new(big.Rat).SetInt(new(big.Int).Quo(ratio.Num(), ratio.Denom()))
 		check("%", x.Rem(y), new(big.Rat).Sub(r, whole.Mul(whole, s)))
+	}
+}
+
+// TestSmallNumbersAgreeWithLarge runs each operation on coefficients of 64 bits, and again on the same
+// coefficients as big integers.
+func TestSmallNumbersAgreeWithLarge(t *testing.T) {
+	rng := random.New(t)
+	small := func() Number {
+		n := rng.Int64N(smallLimit) >> rng.IntN(60)
+		if rng.IntN(3) == 0 { // at the limits, and ties of rounding
+			n = powers[rng.IntN(len(powers))]/int64(1+rng.IntN(2)) - rng.Int64N(2)
+		}
+		return New(n*(1-2*rng.Int64N(2)), rng.IntN(2)*rng.IntN(21))
+	}
+	results := func(a, b Number, digits int) (all []string) {
+		numbers := []Number{a.Add(b), a.Sub(b), a.Mul(b), a.Round(digits), a.Truncate(), Int(int64(a.Cmp(b))), Int(int64(a.Sign()))}
+		if b.Sign() != 0 {
+			numbers = append(numbers, a.Quo(b), a.Rem(b))
+		}
+		for _, n := range numbers {
+			all = append(all, string(n.Append(nil)))
+		}
+		return all
+	}
+
+	for range 20_000 {
+		a, b, digits := small(), small(), rng.IntN(22)-2
+		want := results(Number{large: a.Coefficient(), scale: a.scale}, Number{large: b.Coefficient(), scale: b.scale}, digits)
+		if got := results(a, b, digits); !slices.Equal(got, want) {
+			t.Fatalf("%s and %s, rounded to %d: %v, want %v", a.Append(nil), b.Append(nil), digits, got, want)
+		}
 	}
 }
 

@@ -10,7 +10,18 @@ import (
 func (a Number) Quo(b Number) Number {
 	least := max(a.scale, b.scale)
 	scale := least + quotientDigits
-	x := new(big.Int).Mul(a.Coefficient(), powerOfTen(scale-a.scale+b.scale))
+	shift := scale - a.scale + b.scale
+	if a.large == nil && b.large == nil && shift < smallDigits {
+		if x, ok := smallProduct(a.small, powers[shift]); ok {
+			q := Number{small: smallQuotient(x, b.small), scale: scale}
+			for q.scale > least && q.small%10 == 0 {
+				q.small, q.scale = q.small/10, q.scale-1
+			}
+			return q
+		}
+	}
+
+	x := new(big.Int).Mul(a.Coefficient(), powerOfTen(shift))
 	q := Number{large: roundedQuotient(x, b.Coefficient()), scale: scale}
 	ten := big.NewInt(10)
 	for rest := new(big.Int); q.scale > least; q.scale-- { // zeros at the end say nothing
@@ -32,9 +43,23 @@ func roundedQuotient(x, y *big.Int) *big.Int {
 	return q
 }
 
+// smallQuotient is roundedQuotient for small coefficients.
+func smallQuotient(x, y int64) int64 {
+	q, rest := x/y, x%y
+	switch {
+	case 2*max(rest, -rest) < max(y, -y):
+		return q
+	case (x < 0) != (y < 0):
+		return q - 1
+	}
+	return q + 1
+}
+
 // Rem returns what is left of a when it is divided by a b other than 0. It has the sign of a.
 func (a Number) Rem(b Number) Number {
-	a, b = align(a, b)
+	if a.scale != b.scale {
+		a, b = align(a, b)
+	}
 	if a.large == nil && b.large == nil {
 		return Number{small: a.small % b.small, scale: a.scale}
 	}
@@ -47,6 +72,10 @@ func (a Number) Round(digits int) Number {
 	if digits >= a.scale {
 		return a
 	}
+	if a.large == nil && digits >= 0 && a.scale-digits <= smallDigits {
+		return Number{small: smallQuotient(a.small, powers[a.scale-digits]), scale: digits}
+	}
+
 	digits = max(digits, -MaxDigits)
 	q := roundedQuotient(a.Coefficient(), powerOfTen(a.scale-digits))
 	if digits < 0 {
@@ -59,6 +88,9 @@ func (a Number) Round(digits int) Number {
 func (a Number) Truncate() Number {
 	if a.scale == 0 {
 		return a
+	}
+	if a.large == nil && a.scale <= smallDigits {
+		return Number{small: a.small / powers[a.scale]}
 	}
 	return newNumber(new(big.Int).Quo(a.Coefficient(), powerOfTen(a.scale)), 0)
 }

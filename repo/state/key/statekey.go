@@ -60,6 +60,8 @@ var (
 // be mistaken for a path, an option or a part of another name.
 func CheckTable(name string) error {
 	switch {
+	case isPlainName(name):
+		return nil
 	case name == "":
 		return hint.With(fmt.Errorf("table name is empty: %w", ErrBadName), "give the table a name of letters, digits and - _ .")
 	case len(name) > MaxTableBytes:
@@ -100,7 +102,7 @@ func Schema(table string) ([]byte, error) {
 	if err := CheckTable(table); err != nil {
 		return nil, err
 	}
-	return appendHead(nil, KindSchema, table), nil
+	return appendHead(make([]byte, 0, len(table)+3), KindSchema, table), nil
 }
 
 // Row returns the state key of a row, given its table and at least one key component.
@@ -180,4 +182,15 @@ func Split(stateKey []byte) (kind Kind, table string, tuple []byte, err error) {
 func appendHead(dst []byte, kind Kind, table string) []byte {
 	dst = append(dst, byte(kind), tagText)
 	return append(append(dst, table...), 0)
+}
+
+// isPlainName reports whether a table's name is valid, and has only lower-case letters, digits and _. Most
+// names do, and keys are made and split too often to decode them.
+func isPlainName(name string) bool {
+	for i := range len(name) {
+		if c := name[i]; c-'a' > 'z'-'a' && c != '_' && c-'0' > 9 {
+			return false
+		}
+	}
+	return name != "" && len(name) <= MaxTableBytes
 }

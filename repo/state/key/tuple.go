@@ -216,7 +216,11 @@ func magnitudeSize(n uint64) int {
 
 // Encode returns the encoding of comps. It fails if a component is invalid or the result exceeds
 // MaxTupleBytes.
-func Encode(comps ...Component) ([]byte, error) { return encodeInto(nil, comps) }
+func Encode(comps ...Component) ([]byte, error) {
+	var memory [64]byte
+	tuple, err := encodeInto(memory[:], comps)
+	return append([]byte(nil), tuple...), err
+}
 
 // encodeInto is Encode with memory for the result, if that is enough.
 func encodeInto(memory []byte, comps []Component) ([]byte, error) {
