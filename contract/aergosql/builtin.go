@@ -5,7 +5,6 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"aergo/contract/aergosql/syntax"
 	"aergo/contract/lang"
 	"aergo/table/decimal"
 )
@@ -14,9 +13,9 @@ import (
 type builtin func(m *machine, args []lang.Value) (lang.Value, error)
 
 // takesNull reports whether a function looks at NULL. The answer of the others to NULL is NULL.
-func takesNull(name string) bool { return name == "coalesce" || name == "ifnull" || name == "nullif" }
+func takesNull(name string) bool { return name == "ifnull" || name == "nullif" }
 
-// builtinOf returns the function of a name, in small letters.
+// builtinOf returns the function of a name in lower case, except for coalesce, which is compiled to jumps.
 func builtinOf(name string) builtin {
 	switch name {
 	case "caller", "signed_at", "self", "block_height", "block_time":
@@ -29,8 +28,8 @@ func builtinOf(name string) builtin {
 		return hasPermission
 	case "key_of":
 		return memberKey
-	case "coalesce", "ifnull":
-		return coalesce
+	case "ifnull":
+		return ifNull
 	case "nullif":
 		return nullIf
 	case "abs":
@@ -71,36 +70,25 @@ func builtinOf(name string) builtin {
 	return bytesBuiltinOf(name)
 }
 
-func (m *machine) evalBuiltin(x *syntax.Builtin) (lang.Value, error) {
-	if err := m.charge(2); err != nil {
-		return lang.Value{}, err
-	}
-	args := make([]lang.Value, len(x.Args))
+// callBuiltin runs a function of the language. It must not keep args.
+func (m *machine) callBuiltin(f *builtinCall, args []lang.Value) (lang.Value, error) {
 	var missing, uncertain bool
-	for i, arg := range x.Args {
-		v, err := m.evalSpeculative(arg, uncertain && x.Name == "coalesce")
-		if err != nil {
-			return v, err
-		}
-		args[i] = v
-		missing, uncertain = missing || v.Kind() == lang.Null, uncertain || v.Kind() == lang.Unknown
-		if x.Name == "coalesce" && !uncertain && v.Kind() != lang.Null {
-			return v, nil // what stands behind it is not looked at
-		}
+	for i := range args {
+		missing, uncertain = missing || args[i].Kind() == lang.Null, uncertain || !args[i].IsKnown()
 	}
 	switch {
 	case uncertain:
 		return lang.OfUnknown(), nil
-	case missing && !takesNull(x.Name):
+	case missing && !f.takesNull:
 		return lang.Value{}, nil
 	}
 	if err := m.chargeText(args...); err != nil {
 		return lang.Value{}, err
 	}
-	return builtinOf(x.Name)(m, args)
+	return f.run(m, args)
 }
 
-func coalesce(_ *machine, args []lang.Value) (lang.Value, error) {
+func ifNull(_ *machine, args []lang.Value) (lang.Value, error) {
 	for _, v := range args {
 		if v.Kind() != lang.Null {
 			return v, nil
@@ -138,7 +126,10 @@ func round(_ *machine, args []lang.Value) (lang.Value, error) {
 		}
 		digits = n
 	}
-	return numericBuiltin(func(n decimal.Number) decimal.Number { return n.Round(digits) })(nil, args)
+	if args[0].Kind() != lang.Number {
+		return args[0], lang.Refuse("%.40s is no number", args[0])
+	}
+	return lang.OfNumber(args[0].Number().Round(digits))
 }
 
 // extreme returns the greatest value, or with sign -1 the smallest.

@@ -8,22 +8,19 @@ import (
 	"aergo/contract/lang"
 )
 
-// call runs a function that a statement names.
-func (m *machine) call(s *syntax.Call) (answer lang.Value, err error) {
-	args, err := m.evalList(s.Args)
-	if err != nil {
-		return answer, err
-	}
-
-	if s.IsOwn() {
-		answer, err = m.enterFunction(m.program.tree.Function(s.Name), args)
+// call carries out an opCall.
+func (m *machine) call(in *instruction) (err error) {
+	target, answer := &m.code.calls[in.c], &m.registers[in.a]
+	if target.own == nil {
+		*answer, err = m.callOutside(target.Call, m.appendList(nil, in.b))
 	} else {
-		answer, err = m.callOutside(s, args)
+		err = m.callOwn(target.own, m.code.lists[in.b], answer)
 	}
 	if m.predicting {
-		answer = lang.OfUnknown()
+		*answer = lang.OfUnknown()
+		return m.unlessIgnored(err)
 	}
-	return answer, m.unlessIgnored(err)
+	return err
 }
 
 // callOutside runs a function of another contract.
@@ -54,7 +51,7 @@ func (m *machine) contractOf(s *syntax.Call) (string, error) {
 		return s.Contract, nil
 	}
 
-	switch v := m.variables[s.Through.Slot]; v.Kind() {
+	switch v := m.registers[s.Through.Slot]; v.Kind() {
 	case lang.Unknown:
 		return "", errAnyContract
 	case lang.Text:
@@ -64,84 +61,118 @@ func (m *machine) contractOf(s *syntax.Call) (string, error) {
 	}
 }
 
-// enterFunction runs a function of the program, which sees nothing of what has called it.
-func (m *machine) enterFunction(f *syntax.Function, args []lang.Value) (lang.Value, error) {
+// enterFunction runs the first function of a run.
+func (m *machine) enterFunction(f *function, args []lang.Value) (lang.Value, error) {
 	if m.calls >= maxCalls {
-		return lang.Value{}, lang.Refuse("functions call each other more than %d deep", maxCalls)
+		return lang.Value{}, errTooDeep()
 	}
-	variables, err := bindArguments(f, args)
-	if err == nil && m.isSecondEdition() {
-		err = m.charge(len(variables) / partsForAStep)
-	}
-	if err != nil {
-		return lang.Value{}, err
+	if len(args) != len(f.parameters) {
+		return lang.Value{}, lang.Refuse("%s takes %d arguments, and not %d", f.Head.Name, len(f.parameters), len(args))
 	}
 
-	caller := m.frame
-	m.frame = frame{function: f, variables: variables, calls: m.calls + 1}
-	defer func() { m.frame = caller }()
-	returns, err := m.runAll(f.Body)
-	if err == nil && !returns && !m.predicting {
-		err = attachLine(m.setResult(&syntax.Return{}), f.EndLine)
-	}
+	m.frame = m.newFrame(f, f.code(), m.calls+1)
+	copy(m.registers, args)
+	err := m.runFunction()
 	return m.result, err
 }
 
-// bindArguments returns the variables of a function, with arguments as its parameters take them.
-func bindArguments(f *syntax.Function, args []lang.Value) ([]lang.Value, error) {
-	head := &f.Head
-	if len(args) != len(head.Parameters) {
-		return nil, lang.Refuse("%s takes %d arguments, and not %d", head.Name, len(head.Parameters), len(args))
+// callOwn runs a function of the same program, which sees nothing of its caller.
+func (m *machine) callOwn(f *function, args []operand, answer *lang.Value) error {
+	if m.calls >= maxCalls {
+		return errTooDeep()
 	}
 
-	variables := make([]lang.Value, len(f.Variables))
-	for i, p := range head.Parameters {
-		var misfit *lang.Refusal
-		if variables[i], misfit = coerce(p.Type, args[i]); misfit != nil {
-			misfit.Words = p.Name + " of " + head.Name + " takes " + misfit.Words
-			return nil, misfit
-		}
+	caller, callee := m.frame, m.newFrame(f, f.code(), m.calls+1)
+	for i, x := range args {
+		callee.registers[i] = *caller.at(x)
 	}
-	return variables, nil
+	m.frame = callee
+	err := m.runFunction()
+	m.frame, *answer = caller, callee.result
+	return err
 }
 
-// setResult sets the answer of the function that runs, and holds it to the type that the function declares.
-func (m *machine) setResult(s *syntax.Return) (err error) {
-	head := &m.function.Head
-	if s.X == nil && head.Returns != "" {
-		return lang.Refuse("%s ends without an answer, and it RETURNS %s", head.Name, strings.ToUpper(head.Returns))
+func errTooDeep() error { return lang.Refuse("functions call each other more than %d deep", maxCalls) }
+
+// runFunction runs the function of a new frame, whose first registers hold its arguments.
+func (m *machine) runFunction() error {
+	f := m.function
+	for i, t := range f.parameters {
+		if t.accepts(&m.registers[i]) {
+			continue
+		}
+		if misfit := t.convert(&m.registers[i]); misfit != nil {
+			misfit.Words = f.Head.Parameters[i].Name + " of " + f.Head.Name + " takes " + misfit.Words
+			return misfit
+		}
 	}
-	if s.X == nil {
-		return nil
+	if m.isSecondEdition() {
+		if err := m.charge(m.code.variables / partsForAStep); err != nil {
+			return err
+		}
 	}
 
-	if m.result, err = m.eval(s.X); err != nil {
+	returns, err := m.execute(span{0, int32(len(m.code.instructions))})
+	if err != nil || returns || m.predicting {
 		return err
 	}
-	var misfit *lang.Refusal
-	if m.result, misfit = coerce(head.Returns, m.result); misfit != nil {
-		misfit.Words = head.Name + " answers " + misfit.Words
+	if refused := refusalOf(m.checkNoResult()); refused != nil {
+		refused.Line = f.EndLine
+		return refused
+	}
+	return nil
+}
+
+// convertResult converts the answer of the running function to the declared type.
+func (m *machine) convertResult() error {
+	if misfit := m.function.returns.convert(&m.result); misfit != nil {
+		misfit.Words = m.function.Head.Name + " answers " + misfit.Words
 		return misfit
 	}
 	return nil
 }
 
-// coerce returns a value as a type has it, or a refusal whose words say what is wanted in its place. NULL is
-// of every type.
-func coerce(typ string, v lang.Value) (lang.Value, *lang.Refusal) {
-	kind, isTyped := syntax.KindOf(typ)
+// checkNoResult refuses to end the running function without an answer, if it declares one.
+func (m *machine) checkNoResult() error {
+	if head := &m.function.Head; head.Returns != "" {
+		return lang.Refuse("%s ends without an answer, and it RETURNS %s", head.Name, strings.ToUpper(head.Returns))
+	}
+	return nil
+}
+
+// valueType is the declared type of a parameter or an answer. NULL is of every type.
+type valueType struct {
+	kind      lang.Kind // Unknown for any
+	isInteger bool
+}
+
+func typeNamed(name string) valueType {
+	kind, _ := syntax.KindOf(name)
+	return valueType{kind, name == "integer"}
+}
+
+// accepts reports whether a value certainly needs no conversion.
+func (t valueType) accepts(v *lang.Value) bool {
+	if t.isInteger {
+		_, ok := v.AsSmallInt()
+		return ok
+	}
+	return t.kind == lang.Unknown || t.kind == v.Kind()
+}
+
+// convert converts a value to the type, or returns a refusal whose words say what is wanted in its place.
+func (t valueType) convert(v *lang.Value) *lang.Refusal {
 	switch {
-	case !isTyped || v.Kind() == lang.Null || !v.IsKnown():
-		return v, nil
-	case v.Kind() != kind:
-		return v, refusalOf(lang.Refuse("%s, and not %s: %.40s", kind, v.Kind(), v))
-	case typ != "integer":
-		return v, nil
+	case t.accepts(v) || v.Kind() == lang.Null || !v.IsKnown():
+		return nil
+	case v.Kind() != t.kind:
+		return refusalOf(lang.Refuse("%s, and not %s: %.40s", t.kind, v.Kind(), *v))
 	}
 
 	whole, ok := v.Whole()
 	if !ok {
-		return v, refusalOf(lang.Refuse("an integer, and not %.40s", v))
+		return refusalOf(lang.Refuse("an integer, and not %.40s", *v))
 	}
-	return whole, nil
+	*v = whole
+	return nil
 }

@@ -8,10 +8,9 @@ import (
 	"aergo/table/decimal"
 )
 
-func (m *machine) evalCast(x *syntax.Cast) (lang.Value, error) {
-	v, err := m.eval(x.X)
-	if err != nil || v.Kind() == lang.Null || v.Kind() == lang.Unknown {
-		return v, err
+func (m *machine) cast(v lang.Value, x *syntax.Cast) (lang.Value, error) {
+	if v.Kind() == lang.Null || v.Kind() == lang.Unknown {
+		return v, nil
 	}
 	if err := m.charge(1 + len(v.Text())/bytesForAStep); err != nil {
 		return v, err

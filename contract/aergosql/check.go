@@ -11,7 +11,10 @@ import (
 
 // Check is a compiled condition that rows have to meet. It is of the first edition, whichever its table is
 // of.
-type Check struct{ *syntax.Condition }
+type Check struct {
+	*syntax.Condition
+	compiled expression
+}
 
 // CompileCheck compiles a condition on the columns of one row. The error is an *lang.Error.
 func CompileCheck(text string) (*Check, error) {
@@ -19,7 +22,7 @@ func CompileCheck(text string) (*Check, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &Check{c}, nil
+	return &Check{c, compileExpression(c.X, 0)}, nil
 }
 
 // Never returns why no row of a table can meet the condition, whatever it has, and nothing if one may. typeOf
@@ -67,8 +70,7 @@ func (c *Check) IsTrue(look func(name string) (lang.Value, error)) (bool, error)
 }
 
 func (c *Check) eval(look func(name string) (lang.Value, error)) (lang.Value, error) {
-	m := &machine{limit: MaxCheckSteps, look: look}
-	v, err := m.eval(c.X)
+	v, _, err := c.compiled.run(settings{limit: MaxCheckSteps, look: look}, nil)
 	if err == nil && v.Kind() != lang.Null && v.Kind() != lang.Bool {
 		err = lang.Refuse("the condition comes to %s, not to a bool", v.Kind())
 	}

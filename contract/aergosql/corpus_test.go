@@ -141,8 +141,11 @@ func ask(edition Edition, l *programs.Ledger, sql string) (rows [][]lang.Value, 
 	if err != nil {
 		return nil, 0, err
 	}
-	m := &machine{ledger: l, edition: syntax.Edition(edition), limit: lang.DefaultSteps}
-	err = m.eachResult(q, 0, func(values []lang.Value) (bool, error) {
+	c := newCompiler(nil, 0)
+	compiled := c.compileQuery(q)
+	m := newMachine(settings{ledger: l, edition: syntax.Edition(edition), limit: lang.DefaultSteps})
+	m.frame = m.newFrame(nil, c.code, 0)
+	err = m.eachResult(compiled, 0, func(values []lang.Value) (bool, error) {
 		rows = append(rows, slices.Clone(values))
 		return true, nil
 	})

@@ -46,7 +46,8 @@ func holdToNoMachine(t *testing.T, pattern string) {
 			switch name := strings.Trim(i.Path.Value, `"`); name {
 			case "aergo/contract/lang", "aergo/repo/editions", "aergo/table/decimal", "aergo/table/value",
 				"aergo/contract/aergosql/crypt", "aergo/contract/aergosql/inspect", "aergo/contract/aergosql/syntax",
-				"cmp", "crypto/sha256", "encoding/hex", "errors", "fmt", "iter", "math", "math/big", "slices", "strconv", "strings", "unicode/utf8":
+				"cmp", "crypto/sha256", "encoding/hex", "errors", "fmt", "iter", "math", "math/big", "slices", "strconv", "strings",
+				"sync", "sync/atomic", "unicode/utf8":
 			default:
 				t.Errorf("%s imports %s", fset.Position(i.Pos()), name)
 			}

@@ -1,256 +1,246 @@
 package aergosql
 
 import (
-	"slices"
+	"math"
 
-	"aergo/contract/aergosql/syntax"
 	"aergo/contract/lang"
 	"aergo/table/decimal"
 )
 
-// runAll runs statements until one returns.
-func (m *machine) runAll(body []syntax.Statement) (returns bool, err error) {
-	for _, s := range body {
-		line := s.Begins().Line
-		if !m.predicting {
-			m.ledger.Reach(line, m.steps)
+// execute runs instructions until it leaves their span, or the function returns.
+//
+// The switch has only the cases that loops spend their time in: control flow, and operators on numbers and
+// bools. A case that does not continue the loop leaves the instruction to perform, which handles all other
+// values and every refusal.
+//
+//nolint:funlen,gocognit // a call for each instruction would halve the speed
+func (m *machine) execute(s span) (returns bool, err error) {
+	code, f := m.code.instructions[:s.to], m.frame
+	for pc := int(s.from); pc < len(code); {
+		in := &code[pc]
+		pc++
+		if m.steps += int(in.steps); m.steps > m.limit && in.steps > 0 {
+			return false, m.attachLine(m.stopAtLimit(in.steps), pc-1)
 		}
-		if err := m.charge(1); err != nil {
-			return false, err
+
+		switch in.op {
+		case opLine:
+			if m.isTraced {
+				m.ledger.Reach(int(in.a), m.steps)
+			}
+			if m.steps++; m.steps > m.limit {
+				return false, m.attachLine(m.charge(0), pc-1)
+			}
+			continue
+		case opMove:
+			f.registers[in.a] = *f.at(in.b)
+			continue
+		case opJump:
+			pc = int(in.jump)
+			continue
+		case opIf, opWhen:
+			if holds, ok := f.at(in.b).AsBool(); ok {
+				if !holds {
+					pc = int(in.jump)
+				}
+				continue
+			}
+		case opAnd, opOr:
+			if holds, ok := f.at(in.b).AsBool(); ok {
+				if f.registers[in.a].SetBool(holds); holds == (in.op == opOr) {
+					pc = int(in.jump)
+				}
+				continue
+			}
+		case opEndAnd, opEndOr:
+			_, isKnown := f.registers[in.a].AsBool()
+			if holds, ok := f.at(in.b).AsBool(); ok && isKnown {
+				f.registers[in.a].SetBool(holds)
+				continue
+			}
+		case opNext:
+			counter := &f.registers[in.b]
+			n, isSmall := counter.AsSmallInt()
+			last, both := f.registers[in.b+1].AsSmallInt()
+			if following, fits := decimal.Small(n + 1); isSmall && both && fits && m.steps < m.limit {
+				if n <= last {
+					m.steps++
+					current, _ := decimal.Small(n)
+					f.registers[in.a].SetNumber(current)
+					counter.SetNumber(following)
+					pc = int(in.jump)
+				}
+				continue
+			}
+		case opAdd, opSubtract, opMultiply, opDivide, opRemainder:
+			b, c := f.at(in.b), f.at(in.c)
+			i, isSmall := b.AsSmallInt()
+			if j, both := c.AsSmallInt(); isSmall && both {
+				if n, fits := decimal.Small(computeSmall(in.op, i, j)); fits {
+					f.registers[in.a].SetNumber(n)
+					continue
+				}
+			}
+			x, ok := b.AsNumber()
+			if y, both := c.AsNumber(); ok && both && (in.op < opDivide || y.Sign() != 0) {
+				if n := compute(in.op, x, y); !n.IsTooLong() {
+					f.registers[in.a].SetNumber(n)
+					continue
+				}
+			}
+		case opEqual, opUnequal, opLess, opAtMost, opGreater, opAtLeast:
+			i, isSmall := f.at(in.b).AsSmallInt()
+			if j, both := f.at(in.c).AsSmallInt(); isSmall && both {
+				f.registers[in.a].SetBool(satisfies(in.op, i-j))
+				continue
+			}
+		case opCall:
+			if err := m.call(in); err != nil {
+				return false, m.attachLine(err, pc-1)
+			}
+			continue
+		case opReturn:
+			if f.result = *f.at(in.b); f.function.returns.accepts(&f.result) {
+				return true, nil
+			}
 		}
-		if returns, err = m.run(s); err != nil || returns {
-			return returns, attachLine(err, line)
+
+		next, err := m.perform(in)
+		switch {
+		case err != nil:
+			if pc, err = m.recover(err, pc-1); err != nil {
+				return false, err
+			}
+		case next == leave:
+			return true, nil
+		case next != proceed:
+			pc = int(next)
 		}
 	}
 	return false, nil
 }
 
-// attachLine notes at which line a call is refused, unless a statement inside has done so.
-func attachLine(err error, line int) error {
+// computeSmall returns the result of an arithmetic operator for two small integers, or else an integer that
+// is not small.
+func computeSmall(op opcode, i, j int64) int64 {
+	switch {
+	case op == opAdd:
+		return i + j
+	case op == opSubtract:
+		return i - j
+	case op == opMultiply && i == int64(int32(i)) && j == int64(int32(j)):
+		return i * j
+	case op == opRemainder && j != 0:
+		return i % j
+	}
+	return math.MaxInt64
+}
+
+// These stand in for the index of the next instruction.
+const (
+	proceed = -1 - iota // with the following instruction
+	leave               // the function
+)
+
+// jumpIf returns the next instruction of a conditional jump.
+func jumpIf(jumps bool, in *instruction) int32 {
+	if jumps {
+		return in.jump
+	}
+	return proceed
+}
+
+// perform carries out an instruction whose steps are charged, and returns the next one.
+func (m *machine) perform(in *instruction) (next int32, err error) {
+	switch {
+	case in.op == opCharge:
+		return proceed, m.charge(int(in.a))
+	case in.op >= opLine:
+		return m.performStatement(in)
+	case in.op >= opAnd && in.op <= opCoalesce:
+		return m.performBranch(in)
+	}
+
+	v, err := m.evaluate(in)
+	if err == nil {
+		m.registers[in.a] = v
+	}
+	return jumpIf(in.op >= opScalar, in), err
+}
+
+// stopAtLimit returns the refusal for merged steps that have passed the limit. It takes back those after the
+// first one that did, so that the count is as if they had been charged one by one.
+func (m *machine) stopAtLimit(merged int32) error {
+	m.steps = max(m.steps-int(merged), m.limit) + 1
+	return m.charge(0)
+}
+
+// recover handles the failure of an instruction. If a prediction ignores it, recover makes the result of the
+// expression unknown, and returns the instruction after that expression.
+func (m *machine) recover(err error, pc int) (next int, _ error) {
+	if m.endsPrediction(err) {
+		return 0, m.attachLine(err, pc)
+	}
+
+	for at := m.code.origins[pc].region; at != none; at = m.code.regions[at].parent {
+		r := &m.code.regions[at]
+		if m.ignoresRefusal(err) || r.isSpeculative && !m.at(r.guard).IsKnown() {
+			m.registers[r.result] = lang.OfUnknown()
+			return int(r.end), nil
+		}
+	}
+	return 0, m.attachLine(err, pc)
+}
+
+// attachLine notes in a refusal the line of an instruction, unless an inner statement has noted its own.
+func (m *machine) attachLine(err error, pc int) error {
 	if refused := refusalOf(err); refused != nil && refused.Line == 0 {
-		refused.Line = line
+		refused.Line = int(m.code.origins[pc].line)
 	}
 	return err
 }
 
-// run runs a statement, and says whether the function returns.
-func (m *machine) run(s syntax.Statement) (returns bool, err error) {
-	switch s := s.(type) {
-	case *syntax.Require:
-		err = m.runRequire(s)
-	case *syntax.Let:
-		err = m.runLet(s)
-	case *syntax.If:
-		return m.runIf(s)
-	case *syntax.ForRows:
-		return m.runForRows(s)
-	case *syntax.ForValues:
-		return m.runForValues(s)
-	case *syntax.Try:
-		return m.runTry(s)
-	case *syntax.Insert:
-		err = m.runInsert(s)
-	case *syntax.Update:
-		err = m.unlessIgnored(m.runUpdate(s))
-	case *syntax.Delete:
-		err = m.unlessIgnored(m.runDelete(s))
-	case *syntax.Emit:
-		err = m.runEmit(s)
-	case *syntax.Call:
-		_, err = m.call(s)
-	case *syntax.Return:
-		return true, m.setResult(s)
-	}
-	return false, err
-}
-
-func (m *machine) runRequire(s *syntax.Require) error {
-	v, err := m.evalCondition(s.Condition, false)
-	if err != nil || v.IsTrue() {
-		return err
-	}
-	words := "requires " + s.Text
-	if s.Words != nil {
-		said, err := m.evalSpeculative(s.Words, m.predicting)
-		if err != nil {
-			return err
+// eval runs a routine, and returns its value.
+func (m *machine) eval(r *routine) (lang.Value, error) {
+	if r.from < r.to {
+		if _, err := m.execute(r.span); err != nil {
+			return lang.Value{}, err
 		}
-		words = said.Plain()
 	}
-	if v.Kind() == lang.Unknown {
-		return nil
+	if m.steps += int(r.steps); m.steps > m.limit && r.steps > 0 {
+		return lang.Value{}, m.stopAtLimit(r.steps)
 	}
-	return &lang.Refusal{Words: words}
+	return *m.at(r.result), nil
 }
 
-func (m *machine) runLet(s *syntax.Let) error {
-	var v lang.Value
-	var err error
-	if s.Call != nil {
-		v, err = m.call(s.Call)
-	} else {
-		v, err = m.eval(s.X)
+// evalAll runs routines in their order, and returns their values.
+func (m *machine) evalAll(routines []routine) (values []lang.Value, err error) {
+	values = make([]lang.Value, len(routines))
+	for i := 0; i < len(routines) && err == nil; i++ {
+		values[i], err = m.eval(&routines[i])
 	}
-	m.variables[s.Slot] = v
-	return err
+	return values, err
 }
 
-func (m *machine) runIf(s *syntax.If) (bool, error) {
+// evalCondition runs a routine whose value has to be a bool, or NULL.
+func (m *machine) evalCondition(r *routine, uncertain bool) (lang.Value, error) {
+	v, err := m.evalSpeculative(r, uncertain)
+	if err == nil && !uncertain {
+		err = checkCondition(v)
+	}
+	return v, err
+}
+
+// mayMatch reports whether the present rows meet all conditions. A prediction assumes that they meet those
+// which are unknown.
+func (m *machine) mayMatch(conditions []*condition) (bool, error) {
 	uncertain := false
-	var before []lang.Value
-	if m.predicting {
-		before = slices.Clone(m.variables)
-	}
-	for i, x := range s.Conditions {
-		v, err := m.evalCondition(x, uncertain)
-		if err != nil {
+	for _, c := range conditions {
+		v, err := m.evalCondition(&c.whole, uncertain)
+		if err != nil || v.IsKnown() && !v.IsTrue() {
 			return false, err
 		}
-		if v.Kind() == lang.Unknown {
-			uncertain = true
-			if err := m.speculate(s.Bodies[i], before); err != nil {
-				return false, err
-			}
-			continue
-		}
-		if !v.IsTrue() {
-			continue
-		}
-		if !uncertain {
-			return m.runAll(s.Bodies[i])
-		}
-		return false, m.markUnknown(m.speculate(s.Bodies[i], before), s.Assigns)
+		uncertain = uncertain || !v.IsKnown()
 	}
-	last := s.Bodies[len(s.Conditions)]
-	if !uncertain {
-		return m.runAll(last)
-	}
-	return false, m.markUnknown(m.speculate(last, before), s.Assigns)
-}
-
-func (m *machine) runForRows(s *syntax.ForRows) (returns bool, err error) {
-	columns, err := m.resultNames(s.Query)
-	if err != nil {
-		return false, err
-	}
-	// The rows are known before the first of them is worked on: what that changes does not come back.
-	var rows [][]lang.Value
-	err = m.eachResult(s.Query, 0, func(values []lang.Value) (bool, error) {
-		if len(rows) == maxSorted {
-			return false, lang.Refuse("FOR goes over more than %d rows", maxSorted)
-		}
-		rows = append(rows, values)
-		return true, nil
-	})
-	if err != nil {
-		return false, err
-	}
-	at, level := len(m.scopes), m.queryLevel()
-	m.scopes = append(m.scopes, scope{name: s.Name, table: &lang.Table{Name: s.Name, Columns: columns}, level: level, partial: true})
-	defer func() { m.scopes = m.scopes[:at] }()
-	if m.predicting {
-		_ = m.markUnknown(nil, s.Assigns)
-	}
-	for _, values := range rows {
-		m.scopes[at].row = resultRow{values}
-		if m.predicting {
-			if err := m.speculate(s.Body, slices.Clone(m.variables)); err != nil {
-				return false, err
-			}
-			continue
-		}
-		if returns, err := m.runAll(s.Body); err != nil || returns {
-			return returns, err
-		}
-	}
-	return false, nil
-}
-
-func (m *machine) runForValues(s *syntax.ForValues) (returns bool, err error) {
-	over, err := m.eval(s.Over)
-	if err != nil {
-		return false, err
-	}
-	last := lang.Value{}
-	if s.Last != nil {
-		if last, err = m.eval(s.Last); err != nil {
-			return false, err
-		}
-	}
-	if !over.IsKnown() || !last.IsKnown() {
-		m.variables[s.Slot] = lang.OfUnknown()
-		return false, m.speculateAll(s.Assigns, s.Body)
-	}
-
-	round := func(v lang.Value) (more bool, err error) {
-		if err := m.charge(1); err != nil {
-			return false, err
-		}
-		m.variables[s.Slot] = v
-		returns, err = m.runAll(s.Body)
-		return !returns, err
-	}
-	if s.Last == nil {
-		err = m.eachElement(over, 0, round)
-	} else {
-		err = countRange(over, last, round)
-	}
-	return returns, err
-}
-
-// countRange calls fn for the integers from one to another, until it returns false.
-func countRange(first, last lang.Value, fn func(lang.Value) (bool, error)) error {
-	from, isWhole := first.Whole()
-	if _, ok := last.Whole(); !ok || !isWhole {
-		return lang.Refuse("FOR counts from one integer to another, and not from %.40s to %.40s", first, last)
-	}
-
-	for n := from.Number(); n.Cmp(last.Number()) <= 0; n = n.Add(decimal.Int(1)) {
-		if more, err := fn(lang.OfExact(n)); err != nil || !more {
-			return err
-		}
-	}
-	return nil
-}
-
-func (m *machine) runTry(s *syntax.Try) (returns bool, err error) {
-	if err := m.charge(stepsTry + len(m.variables)/partsForAStep); err != nil {
-		return false, err
-	}
-	if m.predicting {
-		m.setVariable(s.Slot, lang.OfUnknown())
-		return false, m.speculateAll(s.Assigns, s.Body, s.Handler)
-	}
-
-	mark, variables := m.ledger.Mark(), slices.Clone(m.variables)
-	if returns, err = m.runAll(s.Body); err == nil {
-		var steps int
-		steps, err = m.ledger.Keep(mark)
-		if m.steps += steps; err == nil {
-			return returns, m.charge(0)
-		}
-	}
-
-	m.ledger.Revert(mark)
-	refused := refusalOf(err)
-	if refused == nil {
-		return false, err
-	}
-	if err := m.charge(catchCost(refused)); err != nil { // so no body is caught that has run out of steps
-		return false, err
-	}
-	copy(m.variables, variables)
-	m.result = lang.Value{}
-	m.setVariable(s.Slot, lang.OfText(refused.Words))
-	return m.runAll(s.Handler)
-}
-
-// catchCost returns what it costs to go on after a refusal, whose words nobody has paid for yet.
-func catchCost(r *lang.Refusal) int { return 1 + (len(r.Words)+r.ShownBytes)/partsForAStep }
-
-// setVariable sets the variable of a slot, unless that is -1.
-func (m *machine) setVariable(slot int, v lang.Value) {
-	if slot >= 0 {
-		m.variables[slot] = v
-	}
+	return true, nil
 }

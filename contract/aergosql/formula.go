@@ -10,9 +10,10 @@ import (
 // Formula is a compiled expression over values that its caller supplies: it reads no rows. It is immutable,
 // and safe for concurrent use.
 type Formula struct {
-	x     syntax.Expr
-	names []FormulaName
-	own   map[string]FormulaFunction
+	x        syntax.Expr
+	compiled expression
+	names    []FormulaName
+	own      map[string]FormulaFunction
 }
 
 // FormulaName is a value that a formula looks at: price, or ours.price.
@@ -32,17 +33,6 @@ type Vocabulary struct {
 type FormulaFunction struct {
 	Arguments int
 	Run       func(given any, args []lang.Value) (lang.Value, error)
-}
-
-func (m *machine) evalFormulaFunction(x *syntax.OwnFunction) (lang.Value, error) {
-	if err := m.charge(2); err != nil {
-		return lang.Value{}, err
-	}
-	args, err := m.evalList(x.Args)
-	if err != nil {
-		return lang.Value{}, err
-	}
-	return m.own[x.Name].Run(m.given, args)
 }
 
 // CompileFormula compiles the expression that stands in a source between two offsets. The error is an
@@ -66,6 +56,7 @@ func CompileFormula(source string, from, to int, v Vocabulary) (*Formula, error)
 	if f.x, err = syntax.ParseFormula(source, from, to, syntax.Vocabulary{Slot: slot, Arguments: arguments, Instead: v.Instead}); err != nil {
 		return nil, err
 	}
+	f.compiled = compileExpression(f.x, len(f.names))
 	return f, nil
 }
 
@@ -98,7 +89,26 @@ func (f *Formula) Divides() bool {
 // Run returns what the formula comes to, and the steps that it took. An error is a *lang.Refusal, or that
 // of a function of the formula's own.
 func (f *Formula) Run(values []lang.Value, given any, limit int) (lang.Value, int, error) {
-	m := &machine{limit: limit, frame: frame{variables: values}, own: f.own, given: given}
-	v, err := m.eval(f.x)
+	return f.compiled.run(settings{limit: limit, own: f.own, given: given}, values)
+}
+
+// expression is the code of a formula or a row condition.
+type expression struct {
+	code *code
+	routine
+}
+
+func compileExpression(x syntax.Expr, variables int) expression {
+	c := newCompiler(nil, variables)
+	return expression{c.code, c.compileRoutine(x)}
+}
+
+// run returns the value of the expression, and the steps that it took.
+func (x *expression) run(s settings, variables []lang.Value) (lang.Value, int, error) {
+	m := newMachine(s)
+	defer m.release()
+	m.frame = m.newFrame(nil, x.code, 0)
+	copy(m.variables(), variables)
+	v, err := m.eval(&x.routine)
 	return v, m.steps, err
 }

@@ -30,7 +30,7 @@ type groupSet struct {
 }
 
 // groupFor returns the group of some values, which begins at the present rows if it is new.
-func (g *groupSet) groupFor(m *machine, q *syntax.Query, by []lang.Value) *group {
+func (g *groupSet) groupFor(m *machine, q *query, by []lang.Value) *group {
 	var key []byte
 	for _, v := range by {
 		key = v.Identity(key)
@@ -46,30 +46,30 @@ func (g *groupSet) groupFor(m *machine, q *syntax.Query, by []lang.Value) *group
 
 // collectGroups reads the rows of a query into groups, sorted by their values.
 func (m *machine) collectGroups(q selectRun) (_ []*group, err error) {
-	if q.order, err = m.extremeOrder(q.Query); err != nil {
+	if q.sortKeys, err = m.extremeOrder(q.Query); err != nil {
 		return nil, err
 	}
 
 	g := groupSet{byKey: map[string]*group{}}
 	seen := len(m.scopes)
-	_, err = m.join(q, 0, q.Where, func() (bool, error) {
+	_, err = m.join(q, 0, q.where, func() (bool, error) {
 		by := make([]lang.Value, len(q.Group))
 		for i := range q.Group {
 			var err error
-			if by[i], err = m.evalSpeculative(q.Group[i].X, m.predicting); err != nil {
+			if by[i], err = m.evalSpeculative(&q.group[i], m.predicting); err != nil {
 				return false, err
 			}
 		}
-		at := g.groupFor(m, q.Query, by)
+		at := g.groupFor(m, q.query, by)
 		if len(g.all) > maxSorted {
 			return false, lang.Refuse("a query has more than %d groups", maxSorted)
 		}
 		for i, a := range q.Aggregates {
-			if err := at.sums[i].add(m, a); err != nil {
+			if err := at.sums[i].add(m, a, &q.arguments[i]); err != nil {
 				return false, err
 			}
 		}
-		isAnswered := q.order != nil && at.sums[0].rows > 0
+		isAnswered := q.sortKeys != nil && at.sums[0].rows > 0
 		return !isAnswered, m.charge(len(q.Group) + len(q.Aggregates))
 	})
 	if err != nil {
@@ -83,7 +83,7 @@ func (m *machine) collectGroups(q selectRun) (_ []*group, err error) {
 			}
 			m.scopes = append(m.scopes, scope{name: s.Alias, table: t, level: q.level})
 		}
-		g.groupFor(m, q.Query, nil)
+		g.groupFor(m, q.query, nil)
 		m.scopes = m.scopes[:seen]
 	}
 	slices.SortStableFunc(g.all, func(a, b *group) int { return lang.CompareAll(a.by, b.by) })
@@ -105,8 +105,8 @@ func (m *machine) eachGroup(q selectRun, fn func() (bool, error)) error {
 				return err
 			}
 		}
-		if q.Having != nil {
-			v, err := m.evalCondition(q.Having, m.predicting)
+		if q.having != nil {
+			v, err := m.evalCondition(q.having, m.predicting)
 			if err != nil {
 				return err
 			}
@@ -122,12 +122,12 @@ func (m *machine) eachGroup(q selectRun, fn func() (bool, error)) error {
 }
 
 // add takes a row into account.
-func (s *accumulator) add(m *machine, a *syntax.Aggregate) error {
+func (s *accumulator) add(m *machine, a *syntax.Aggregate, argument *routine) error {
 	if a.Arg == nil {
 		s.rows++
 		return nil
 	}
-	v, err := m.evalSpeculative(a.Arg, m.predicting)
+	v, err := m.evalSpeculative(argument, m.predicting)
 	if err != nil || v.Kind() == lang.Null || v.Kind() == lang.Unknown {
 		return err
 	}

@@ -12,16 +12,16 @@ import (
 
 // keyOf returns what the conditions set the first columns of a table's key to. none says that no row can meet
 // them.
-func (m *machine) keyOf(t *lang.Table, name string, conditions []syntax.Expr) (key []lang.Value, none bool, err error) {
+func (m *machine) keyOf(t *lang.Table, name string, conditions []*condition) (key []lang.Value, none bool, err error) {
 	for _, column := range t.Key {
-		var to syntax.Expr
-		for _, x := range conditions {
-			if b, ok := x.(*syntax.Binary); ok && b.Op == "=" {
+		var to *routine
+		for _, c := range conditions {
+			if b, ok := c.tree.(*syntax.Binary); ok && b.Op == "=" {
 				switch {
 				case isColumn(b.X, name, column) && m.isKnownBeforeScan(b.Y, t, name):
-					to = b.Y
+					to = &c.sides[1]
 				case isColumn(b.Y, name, column) && m.isKnownBeforeScan(b.X, t, name):
-					to = b.X
+					to = &c.sides[0]
 				}
 			}
 			if to != nil {

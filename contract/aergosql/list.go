@@ -4,40 +4,22 @@ import (
 	"cmp"
 	"slices"
 
-	"aergo/contract/aergosql/syntax"
 	"aergo/contract/lang"
 	"aergo/table/value"
 )
 
-func (m *machine) evalListLiteral(x *syntax.List) (lang.Value, error) {
-	if x.Query != nil && m.predicting {
-		return m.predictQuery(x.Query)
-	}
+const maxListBytes = value.MaxBytes
 
-	var elements []lang.Value
-	size := 0
-	add := func(v lang.Value) (bool, error) {
-		elements = append(elements, v)
-		if size += 1 + len(v.Text()); size > value.MaxBytes { // before it is all in memory
-			return false, lang.Refuse("a list has more than %d bytes", value.MaxBytes)
-		}
-		return true, m.charge(stepsElement)
+// grow charges for one more element of a list, and returns the list's new size. It refuses a list that is too
+// long before all of it is in memory.
+func (m *machine) grow(size int, element lang.Value) (int, error) {
+	if size += 1 + len(element.Text()); size > maxListBytes {
+		return size, lang.Refuse("a list has more than %d bytes", maxListBytes)
 	}
-	if x.Query != nil {
-		if err := m.eachResult(x.Query, 1, func(row []lang.Value) (bool, error) { return add(row[0]) }); err != nil {
-			return lang.Value{}, err
-		}
-	}
-	for _, element := range x.Elements {
-		v, err := m.eval(element)
-		if err == nil {
-			_, err = add(v)
-		}
-		if err != nil {
-			return v, err
-		}
-	}
+	return size, m.charge(stepsElement)
+}
 
+func (m *machine) makeList(elements []lang.Value) (lang.Value, error) {
 	if slices.ContainsFunc(elements, func(v lang.Value) bool { return !v.IsKnown() }) {
 		return lang.OfUnknown(), nil
 	}
@@ -56,14 +38,20 @@ func (m *machine) chargeList(list lang.Value, err error) (lang.Value, error) {
 	return list, cmp.Or(m.charge(1+size/partsForAStep), err)
 }
 
-func (m *machine) evalElement(x *syntax.Element) (lang.Value, error) {
-	list, err := m.eval(x.List)
-	if err != nil {
-		return list, err
+// inList returns wanted IN list.
+func (m *machine) inList(wanted, list lang.Value) (lang.Value, error) {
+	if list.Kind() == lang.Null || !list.IsKnown() {
+		return list, nil
 	}
-	pos, err := m.eval(x.Index)
-	if err != nil || !list.IsKnown() || !pos.IsKnown() {
-		return lang.OfUnknown(), err
+	out := lang.OfBool(false)
+	err := m.eachElement(list, 0, func(v lang.Value) (bool, error) { return m.match(&out, wanted, v) })
+	return out, err
+}
+
+// element returns list[pos].
+func (m *machine) element(list, pos lang.Value) (_ lang.Value, err error) {
+	if !list.IsKnown() || !pos.IsKnown() {
+		return lang.OfUnknown(), nil
 	}
 
 	var found *lang.Value

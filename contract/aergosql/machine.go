@@ -1,6 +1,9 @@
 package aergosql
 
 import (
+	"slices"
+	"sync"
+
 	"aergo/contract/aergosql/syntax"
 	"aergo/contract/lang"
 )
@@ -8,6 +11,7 @@ import (
 // Steps are what a run costs: one for each part of an expression, and more for what takes longer.
 // docs/reference/aergosql.md has all.
 const (
+	stepsBuiltin  = 2
 	stepsRow      = 20 // to look at a row
 	stepsWrite    = 40
 	stepsTry      = 10
@@ -20,13 +24,26 @@ const (
 // maxCalls bounds how deep functions call each other.
 const maxCalls = 16
 
-// machine runs a function.
+// machine executes code.
 type machine struct {
-	ledger  lang.Ledger
-	program *Program
-	edition syntax.Edition
-	steps   int
-	limit   int
+	settings
+	*frame
+	steps      int
+	aggregates []lang.Value // of the group that is answered
+
+	// Frames outlive a run, for their memory. A register or an argument is always written before it is read,
+	// so only variables are cleared: the steps of a call do not pay for clearing more.
+	stack      [maxCalls + 1]frame // by the depth of the call
+	arguments  []lang.Value
+	spareScans []*tableScan
+}
+
+// settings are fixed for a run.
+type settings struct {
+	ledger   lang.Ledger
+	edition  syntax.Edition
+	limit    int
+	isTraced bool // the ledger is told the line of each statement
 	// predicting is set if the run only predicts its accesses: rows, and values computed from them, are
 	// unknown.
 	predicting bool
@@ -34,18 +51,78 @@ type machine struct {
 	look       func(name string) (lang.Value, error) // of a condition on rows, in place of scopes
 	own        map[string]FormulaFunction            // of a formula
 	given      any                                   // to those
-
-	frame
-	aggregates []lang.Value // of the group that is answered
 }
 
-// frame is what a function that runs has for itself.
+// frame is the state of one running function.
 type frame struct {
-	function  *syntax.Function
-	calls     int // how deep it is
-	variables []lang.Value
+	registers []lang.Value
+	function  *function // nil for a condition or a formula
+	code      *code
+	calls     int // its index in the stack
 	scopes    []scope
 	result    lang.Value
+}
+
+// at returns the value of an operand, which the caller must not change.
+func (f *frame) at(x operand) *lang.Value {
+	if x < 0 {
+		return &f.code.constants[^x]
+	}
+	return &f.registers[x]
+}
+
+// machines holds idle machines.
+var machines = sync.Pool{New: func() any {
+	m := new(machine)
+	for i := range m.stack {
+		m.stack[i].calls = i
+	}
+	return m
+}}
+
+// newMachine returns a machine that runs no function yet. The caller releases it.
+func newMachine(s settings) *machine {
+	m := machines.Get().(*machine)
+	m.settings, m.steps = s, 0
+	m.frame = &m.stack[0]
+	return m
+}
+
+func (m *machine) release() {
+	m.settings, m.aggregates = settings{}, nil
+	machines.Put(m)
+}
+
+// newFrame prepares the frame at a depth of calls for some code. Its variables are NULL.
+func (m *machine) newFrame(fn *function, c *code, calls int) *frame {
+	f := &m.stack[calls]
+	if len(f.registers) < c.registers {
+		f.registers = make([]lang.Value, c.registers)
+	}
+	for i := range c.variables {
+		f.registers[i] = lang.Value{}
+	}
+	f.function, f.code = fn, c
+	f.scopes, f.result = f.scopes[:0], lang.Value{}
+	return f
+}
+
+func (m *machine) variables() []lang.Value { return m.registers[:m.code.variables] }
+
+// appendList appends the values of a list of operands.
+func (m *machine) appendList(dst []lang.Value, list int32) []lang.Value {
+	operands := m.code.lists[list]
+	dst = slices.Grow(dst, len(operands))
+	for _, x := range operands {
+		dst = append(dst, *m.at(x))
+	}
+	return dst
+}
+
+// borrowList returns the values of a list of operands. They are valid until the next instruction.
+func (m *machine) borrowList(list int32) []lang.Value {
+	m.arguments = m.appendList(m.arguments[:0], list)
+	return m.arguments
 }
 
 // scope is a table that a query reads, at one of its rows.
@@ -71,15 +148,15 @@ func (m *machine) queryLevel() int {
 // charge counts steps.
 func (m *machine) charge(steps int) error {
 	if m.steps += steps; m.steps > m.limit {
-		return lang.Refuse(lang.TooManySteps+" %d steps", m.limit)
+		return m.errTooManySteps()
 	}
 	return nil
 }
 
-func (m *machine) evalColumn(x *syntax.Column) (lang.Value, error) {
-	if err := m.charge(1); err != nil {
-		return lang.Value{}, err
-	}
+func (m *machine) errTooManySteps() error { return lang.Refuse(lang.TooManySteps+" %d steps", m.limit) }
+
+// column returns the content of a column at the present rows.
+func (m *machine) column(x *syntax.Column) (lang.Value, error) {
 	if m.look != nil {
 		return m.look(x.Name)
 	}
@@ -149,4 +226,4 @@ type resultRow struct {
 }
 
 // Value implements Row.
-func (a resultRow) Value(column int) (lang.Value, error) { return a.values[column], nil }
+func (a *resultRow) Value(column int) (lang.Value, error) { return a.values[column], nil }

@@ -2,9 +2,7 @@ package aergosql
 
 import (
 	"errors"
-	"slices"
 
-	"aergo/contract/aergosql/syntax"
 	"aergo/contract/lang"
 	"aergo/repo/editions"
 )
@@ -19,8 +17,9 @@ import (
 // Predict implements lang.Predictor.
 func (p *Program) Predict(l lang.Ledger, in lang.Invocation) (known bool, steps int, err error) {
 	m := p.machine(l, in)
+	defer m.release()
 	m.predicting, m.cautious = true, m.isSecondEdition() || editions.Of(in.Edition).CautiousPrediction
-	_, err = m.enterFunction(p.tree.Function(in.Function.Name), in.Args)
+	_, err = m.enterFunction(p.function(in.Function.Name), in.Args)
 	if m.steps > m.limit || errors.Is(err, errAnyContract) {
 		return false, m.steps, nil
 	}
@@ -60,10 +59,10 @@ func refusalOf(err error) *lang.Refusal {
 	return r
 }
 
-// evalSpeculative evaluates an expression that the real run may not reach. If uncertain is set, prediction
+// evalSpeculative runs a routine that the real run may not reach. If uncertain is set, prediction
 // treats a refusal as an unknown value.
-func (m *machine) evalSpeculative(x syntax.Expr, uncertain bool) (lang.Value, error) {
-	v, err := m.eval(x)
+func (m *machine) evalSpeculative(r *routine, uncertain bool) (lang.Value, error) {
+	v, err := m.eval(r)
 	if uncertain && err != nil && !m.endsPrediction(err) {
 		return lang.OfUnknown(), nil
 	}
@@ -71,34 +70,62 @@ func (m *machine) evalSpeculative(x syntax.Expr, uncertain bool) (lang.Value, er
 }
 
 // predictQuery predicts the rows that a query reads, and returns an unknown value.
-func (m *machine) predictQuery(q *syntax.Query) (lang.Value, error) {
+func (m *machine) predictQuery(q *query) (lang.Value, error) {
 	return lang.OfUnknown(), m.eachResult(q, 0, func([]lang.Value) (bool, error) { return true, nil })
 }
 
 // speculate predicts statements that may or may not run, and then restores the variables.
-func (m *machine) speculate(body []syntax.Statement, variables []lang.Value) error {
-	copy(m.variables, variables)
-	_, err := m.runAll(body)
-	copy(m.variables, variables)
+func (m *machine) speculate(body span) error {
+	var few [8]lang.Value
+	variables := append(few[:0], m.variables()...)
+	_, err := m.execute(body)
+	copy(m.registers, variables)
 	if m.ignoresRefusal(err) || !m.endsPrediction(err) {
 		return nil
 	}
 	return err
 }
 
-// markUnknown makes variables unknown that statements may have set, if there is no error.
-func (m *machine) markUnknown(err error, slots []int) error {
-	for _, at := range slots {
-		m.variables[at] = lang.OfUnknown()
+// markUnknown makes variables unknown that statements may have set.
+func (m *machine) markUnknown(variables []int) {
+	for _, at := range variables {
+		m.registers[at] = lang.OfUnknown()
 	}
+}
+
+// predictBranches predicts an IF from its first unknown condition on: it runs each body that may be chosen.
+func (m *machine) predictBranches(b *block, first int) error {
+	if err := m.speculate(b.bodies[first]); err != nil {
+		return err
+	}
+
+	i := first + 1
+	for ; i < len(b.conditions); i++ {
+		v, err := m.evalCondition(&b.conditions[i], true)
+		if err == nil && !v.IsKnown() {
+			err = m.speculate(b.bodies[i])
+		}
+		if err != nil {
+			return err
+		}
+		if v.IsTrue() {
+			break
+		}
+	}
+	err := m.speculate(b.bodies[i])
+	m.markUnknown(b.assigns)
 	return err
 }
 
-// speculateAll runs bodies of which any may run, however often, and leaves unknown what they set.
-func (m *machine) speculateAll(assigns []int, bodies ...[]syntax.Statement) error {
-	_ = m.markUnknown(nil, assigns)
-	for _, body := range bodies {
-		if err := m.speculate(body, slices.Clone(m.variables)); err != nil {
+// predictLoop predicts bodies that may run any number of times. Their variables become unknown, as does the
+// statement's own, unless that is none.
+func (m *machine) predictLoop(variable int, b *block) error {
+	if variable != none {
+		m.registers[variable] = lang.OfUnknown()
+	}
+	m.markUnknown(b.assigns)
+	for _, body := range b.bodies {
+		if err := m.speculate(body); err != nil {
 			return err
 		}
 	}

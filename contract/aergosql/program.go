@@ -1,6 +1,9 @@
 package aergosql
 
 import (
+	"slices"
+	"sync"
+
 	"aergo/contract/aergosql/inspect"
 	"aergo/contract/aergosql/syntax"
 	"aergo/contract/lang"
@@ -22,13 +25,42 @@ func (e Edition) Compile(source string) (lang.Program, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &Program{lang.Interface{Comment: tree.Comment, Tables: tree.Tables, Functions: functions}, tree}, nil
+
+	p := &Program{Interface: lang.Interface{Comment: tree.Comment, Tables: tree.Tables, Functions: functions}, tree: tree}
+	for _, f := range tree.Functions {
+		p.compiled = append(p.compiled, newFunction(p, f))
+	}
+	return p, nil
 }
 
-// Program is a compiled source. It is immutable, and safe for concurrent use.
+// Program is a compiled source. It is safe for concurrent use.
 type Program struct {
 	lang.Interface
-	tree *syntax.Program
+	tree     *syntax.Program
+	compiled []*function
+}
+
+// function is a function of a program. Its code is made at its first call, since most commands run few
+// functions or none.
+type function struct {
+	*syntax.Function
+	parameters []valueType
+	returns    valueType
+	code       func() *code
+}
+
+func newFunction(p *Program, tree *syntax.Function) *function {
+	f := &function{Function: tree, returns: typeNamed(tree.Head.Returns)}
+	for _, parameter := range tree.Head.Parameters {
+		f.parameters = append(f.parameters, typeNamed(parameter.Type))
+	}
+	f.code = sync.OnceValue(func() *code { return compileFunction(p, tree) })
+	return f
+}
+
+// function returns a function by its name. The program must have it.
+func (p *Program) function(name string) *function {
+	return p.compiled[slices.IndexFunc(p.compiled, func(f *function) bool { return f.Head.Name == name })]
 }
 
 // callsOfContract is how many calls it counts for, in the first edition, that a contract calls another one.
@@ -36,9 +68,9 @@ type Program struct {
 const callsOfContract = 4
 
 func (p *Program) machine(l lang.Ledger, in lang.Invocation) *machine {
-	m := &machine{ledger: l, program: p, edition: p.tree.Edition, limit: in.Steps}
+	m := newMachine(settings{ledger: l, edition: p.tree.Edition, limit: in.Steps})
 	if !m.isSecondEdition() {
-		m.calls = in.Depth * callsOfContract
+		m.frame = &m.stack[min(in.Depth*callsOfContract, maxCalls)]
 	}
 	return m
 }
@@ -46,7 +78,9 @@ func (p *Program) machine(l lang.Ledger, in lang.Invocation) *machine {
 // Run implements lang.Program.
 func (p *Program) Run(l lang.Ledger, in lang.Invocation) (lang.Value, int, error) {
 	m := p.machine(l, in)
-	v, err := m.enterFunction(p.tree.Function(in.Function.Name), in.Args)
+	defer m.release()
+	m.isTraced = !in.SkipsLines
+	v, err := m.enterFunction(p.function(in.Function.Name), in.Args)
 	return v, m.steps, err
 }
 

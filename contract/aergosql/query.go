@@ -16,21 +16,36 @@ const maxSorted = 1 << 20
 
 // eachResult calls fn for the rows of an answer, until it returns false. want is how many columns there have
 // to be, 0 for any.
-func (m *machine) eachResult(q *syntax.Query, want int, fn func([]lang.Value) (bool, error)) error {
-	emit := func(values []lang.Value) (bool, error) {
-		if want > 0 && len(values) != want {
-			return false, lang.Refuse("a query has %d columns where %d are wanted", len(values), want)
-		}
-		return fn(values)
-	}
+func (m *machine) eachResult(q *query, want int, fn resultFunc) error {
 	first, count, err := m.evalLimits(q)
 	if err != nil {
 		return err
 	}
-	cut := func(values []lang.Value) (bool, error) {
-		if m.predicting {
-			return emit(values)
+	if !m.predicting && (first > 0 || count >= 0) {
+		return m.eachSortedResult(q, limitRows(first, count, wantColumns(want, fn)))
+	}
+	return m.unlessIgnored(m.eachSortedResult(q, wantColumns(want, fn)))
+}
+
+// resultFunc takes a row of an answer, and reports whether it wants more.
+type resultFunc = func([]lang.Value) (more bool, err error)
+
+// wantColumns returns fn behind a check of the number of columns, unless any will do.
+func wantColumns(want int, fn resultFunc) resultFunc {
+	if want == 0 {
+		return fn
+	}
+	return func(values []lang.Value) (bool, error) {
+		if len(values) != want {
+			return false, lang.Refuse("a query has %d columns where %d are wanted", len(values), want)
 		}
+		return fn(values)
+	}
+}
+
+// limitRows returns a function that skips the first rows, and passes count rows to fn: -1 for all.
+func limitRows(first, count int, fn resultFunc) resultFunc {
+	return func(values []lang.Value) (bool, error) {
 		if first > 0 {
 			first--
 			return true, nil
@@ -39,15 +54,14 @@ func (m *machine) eachResult(q *syntax.Query, want int, fn func([]lang.Value) (b
 			return false, nil
 		}
 		count--
-		more, err := emit(values)
+		more, err := fn(values)
 		return more && count != 0, err
 	}
-	return m.unlessIgnored(m.eachSortedResult(q, cut))
 }
 
 // eachSortedResult calls fn for all rows of an answer in their order, until it returns false.
-func (m *machine) eachSortedResult(q *syntax.Query, fn func([]lang.Value) (bool, error)) error {
-	order, err := m.searchOrder(q)
+func (m *machine) eachSortedResult(q *query, fn resultFunc) error {
+	order, err := m.searchOrder(q.Query)
 	if err != nil {
 		return err
 	}
@@ -68,12 +82,12 @@ func (m *machine) eachSortedResult(q *syntax.Query, fn func([]lang.Value) (bool,
 }
 
 // evalLimits returns how many rows of an answer are passed over, and how many follow: -1 for all.
-func (m *machine) evalLimits(q *syntax.Query) (first, count int, err error) {
+func (m *machine) evalLimits(q *query) (first, count int, err error) {
 	count = -1
 	for _, b := range [...]struct {
-		x  syntax.Expr
+		x  *routine
 		to *int
-	}{{q.Offset, &first}, {q.Limit, &count}} {
+	}{{q.offset, &first}, {q.limit, &count}} {
 		if b.x == nil {
 			continue
 		}
@@ -97,10 +111,10 @@ func (m *machine) evalLimits(q *syntax.Query) (first, count int, err error) {
 type sortedRow struct{ values, by []lang.Value }
 
 // collectSorted returns the rows of an answer, sorted.
-func (m *machine) collectSorted(q *syntax.Query, level int) ([]sortedRow, error) {
+func (m *machine) collectSorted(q *query, level int) ([]sortedRow, error) {
 	var rows []sortedRow
-	for part, last := q, (*syntax.Query)(nil); part != nil; part, last = part.Union, part {
-		err := m.runSelect(selectRun{Query: part, level: level}, func(values, by []lang.Value) (bool, error) {
+	for part, last := q, (*query)(nil); part != nil; part, last = part.union, part {
+		err := m.runSelect(selectRun{query: part, level: level}, func(values, by []lang.Value) (bool, error) {
 			if len(rows) > 0 && len(values) != len(rows[0].values) {
 				return false, lang.Refuse("UNION joins answers of %d and of %d columns", len(rows[0].values), len(values))
 			}
@@ -138,7 +152,7 @@ func (m *machine) collectSorted(q *syntax.Query, level int) ([]sortedRow, error)
 	return rows, nil
 }
 
-func (m *machine) orderOf(q *syntax.Query, values []lang.Value) []lang.Value {
+func (m *machine) orderOf(q *query, values []lang.Value) []lang.Value {
 	by := make([]lang.Value, len(q.Order))
 	for i, o := range q.Order {
 		by[i] = values[o.Item]
@@ -148,9 +162,9 @@ func (m *machine) orderOf(q *syntax.Query, values []lang.Value) []lang.Value {
 
 // selectRun is one SELECT that runs.
 type selectRun struct {
-	*syntax.Query
-	level int
-	order []lang.SortKey // in which the ledger gives the rows of its one table; nil for that of their keys
+	*query
+	level    int
+	sortKeys []lang.SortKey // in which the ledger gives the rows of its one table; nil for that of their keys
 }
 
 // runSelect calls fn for the rows of one SELECT, each with what it is to be sorted by.
@@ -158,11 +172,11 @@ func (m *machine) runSelect(q selectRun, fn func(values, by []lang.Value) (bool,
 	seen := len(m.scopes)
 	defer func() { m.scopes = m.scopes[:seen] }()
 	give := func() (bool, error) {
-		values, err := m.evalItems(q.Query)
+		values, err := m.evalItems(q.query)
 		if err != nil {
 			return false, err
 		}
-		if q.order != nil {
+		if q.sortKeys != nil {
 			return fn(values, nil)
 		}
 		var by []lang.Value
@@ -174,7 +188,7 @@ func (m *machine) runSelect(q selectRun, fn func(values, by []lang.Value) (bool,
 			if q.Union != nil {
 				break
 			}
-			v, err := m.evalSpeculative(q.Order[i].X, m.predicting)
+			v, err := m.evalSpeculative(&q.order[i], m.predicting)
 			if err != nil {
 				return false, err
 			}
@@ -185,24 +199,24 @@ func (m *machine) runSelect(q selectRun, fn func(values, by []lang.Value) (bool,
 	if len(q.Group)+len(q.Aggregates) > 0 {
 		return m.eachGroup(q, give)
 	}
-	_, err := m.join(q, 0, q.Where, give)
+	_, err := m.join(q, 0, q.where, give)
 	return err
 }
 
 // evalItems evaluates the columns of an answer at the present rows.
-func (m *machine) evalItems(q *syntax.Query) ([]lang.Value, error) {
+func (m *machine) evalItems(q *query) ([]lang.Value, error) {
 	values := make([]lang.Value, 0, len(q.Items))
 	for i := range q.Items {
 		it := &q.Items[i]
 		if it.X != nil {
-			v, err := m.evalSpeculative(it.X, m.predicting)
+			v, err := m.evalSpeculative(&q.items[i], m.predicting)
 			if err != nil {
 				return nil, err
 			}
 			values = append(values, v)
 			continue
 		}
-		for s := range m.expandStar(q, it) {
+		for s := range m.expandStar(q.Query, it) {
 			for c := range s.table.Columns {
 				v, err := m.field(s, c)
 				if err != nil {
@@ -251,33 +265,34 @@ func (m *machine) resultNames(q *syntax.Query) ([]lang.Column, error) {
 
 // join calls fn for each combination of rows of the tables from the i-th on that meets their ON, and what is
 // left of WHERE.
-func (m *machine) join(q selectRun, i int, where []syntax.Expr, fn func() (bool, error)) (more bool, err error) {
+func (m *machine) join(q selectRun, i int, where []*condition, fn func() (bool, error)) (more bool, err error) {
 	if i == len(q.From) {
-		fits, err := m.evalConjuncts(where)
-		if err != nil || fits.Kind() == lang.Bool && !fits.IsTrue() {
+		fits, err := m.mayMatch(where)
+		if err != nil || !fits {
 			return true, err
 		}
 		return fn()
 	}
-	r, err := m.prepareScan(q.From, i, where)
+	r, err := m.prepareScan(q.from, i, where)
 	if err != nil {
 		return false, err
 	}
-	r.search.Order = q.order
+	defer m.endScan(r)
+	r.search.Order = q.sortKeys
 
-	at, found := len(m.scopes), false
+	at := len(m.scopes)
 	err = m.scanRows(r, q.level, func() (bool, error) {
-		fits, err := m.evalConjuncts(r.on)
-		if err != nil || fits.Kind() == lang.Bool && !fits.IsTrue() {
+		fits, err := m.mayMatch(r.on)
+		if err != nil || !fits {
 			return true, err
 		}
-		found = true
-		more, err = m.join(q, i+1, r.where, fn)
+		more, err := m.join(q, i+1, r.where, fn)
+		r.isJoined, r.isStopped = true, !more
 		m.scopes = m.scopes[:at+1]
 		return more, err
 	})
-	if err != nil || found || !r.Left {
-		return found && more || !found, err
+	if err != nil || r.isJoined || !r.Left {
+		return !r.isStopped, err
 	}
 
 	m.scopes = append(m.scopes[:at], scope{name: r.Alias, table: r.table, level: q.level})

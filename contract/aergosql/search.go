@@ -20,14 +20,40 @@ type planner struct {
 	// unread are the tables whose rows are not known yet: this one, and for WHERE those behind it.
 	unread []scope
 	parts  int // of conditions, that it has looked at
+
+	isAlone     bool // the statement has no other table
+	opensTables bool // a condition has a subquery
 }
 
+// usage says how a search uses a condition.
+type usage struct {
+	kind     usageKind
+	column   int
+	relation lang.Relation
+	side     int // of the comparison, with the known value
+	parts    int // that the planner has looked at to decide this
+
+	table *lang.Table // for which it was decided
+}
+
+type usageKind uint8
+
+const (
+	testedOnRows usageKind = iota
+	decidedOnce
+	comparesColumn
+	boundsColumn
+)
+
 // planSearch moves what it can of the conditions of the i-th of some tables into its search.
-func (m *machine) planSearch(r *tableScan, from []syntax.Source, i int) error {
-	p := &planner{machine: m, tableScan: r, own: i}
-	tables, err := p.scopesOf(from)
-	if err != nil {
-		return err
+func (m *machine) planSearch(r *tableScan, from []source, i int) (err error) {
+	p := &r.planner
+	*p = planner{machine: m, tableScan: r, tables: p.tables[:0], own: i, parts: len(from), isAlone: len(from) == 1}
+	tables := p.tables
+	for _, s := range from {
+		if tables, err = m.appendScope(tables, s.Source); err != nil {
+			return err
+		}
 	}
 
 	p.tables, p.unread = tables[:i+1], tables[i:i+1]
@@ -45,62 +71,71 @@ func (m *machine) planSearch(r *tableScan, from []syntax.Source, i int) error {
 	return m.charge(p.parts / (4 * partsForAStep))
 }
 
-func (p *planner) scopesOf(from []syntax.Source) ([]scope, error) {
-	p.parts += len(from)
-	scopes := make([]scope, len(from))
-	for i := range from {
-		t, err := p.machine.openTable(from[i].Table)
-		if err != nil {
-			return nil, err
-		}
-		scopes[i] = scope{name: from[i].Alias, table: t}
-	}
-	return scopes, nil
+func (m *machine) appendScope(scopes []scope, s *syntax.Source) ([]scope, error) {
+	t, err := m.openTable(s.Table)
+	return append(scopes, scope{name: s.Alias, table: t}), err
 }
 
 // pushDownAll takes conditions in their order, and returns those that have to be asked of each row.
-func (p *planner) pushDownAll(conditions []syntax.Expr) (left []syntax.Expr, err error) {
-	for _, x := range conditions {
-		if p.isVain {
-			break
-		}
-		isTaken, err := p.pushDown(x)
-		if err != nil {
-			return nil, err
-		}
-		if !isTaken {
-			left = append(left, x)
+func (p *planner) pushDownAll(conditions []*condition) (left []*condition, err error) {
+	for i := 0; i < len(conditions) && !p.isVain && err == nil; i++ {
+		switch c, u := conditions[i], p.usageOf(conditions[i]); u.kind {
+		case testedOnRows:
+			left = append(left, c)
+		case decidedOnce:
+			var v lang.Value
+			v, err = p.evalCondition(&c.whole, p.predicting)
+			p.isVain = v.IsKnown() && !v.IsTrue()
+		case comparesColumn:
+			err = p.add(u.column, u.relation, &c.sides[u.side])
+		case boundsColumn:
+			if err = p.add(u.column, lang.AtLeast, &c.sides[0]); err == nil {
+				err = p.add(u.column, lang.AtMost, &c.sides[1])
+			}
 		}
 	}
-	return left, nil
+	return left, err
 }
 
-// pushDown sees to a condition if it can: it decides one that is known, and adds a comparison to the search.
-func (p *planner) pushDown(x syntax.Expr) (isTaken bool, err error) {
+// usageOf returns how the search uses a condition. Tables are immutable, so a decision that depends on one
+// table alone is kept for as long as the ledger returns that table. Its steps are charged each time.
+func (p *planner) usageOf(c *condition) usage {
+	if had := c.planned.Load(); had != nil && had.table == p.table {
+		p.parts += had.parts
+		return *had
+	}
+
+	before := p.parts
+	p.opensTables = false
+	u := p.decideUsage(c.tree)
+	if p.isAlone && !p.opensTables {
+		kept := u
+		kept.parts, kept.table = p.parts-before, p.table
+		c.planned.Store(&kept)
+	}
+	return u
+}
+
+func (p *planner) decideUsage(x syntax.Expr) usage {
 	if p.isKnown(x, nil) {
-		v, err := p.evalCondition(x, p.predicting)
-		p.isVain = v.IsKnown() && !v.IsTrue()
-		return true, err
+		return usage{kind: decidedOnce}
 	}
 
 	switch x := x.(type) {
 	case *syntax.Binary:
 		relation, mirrored, ok := relationOf(x.Op)
 		if column := p.columnOf(x.X); ok && column >= 0 && p.isKnown(x.Y, nil) {
-			return true, p.add(column, relation, x.Y)
+			return usage{kind: comparesColumn, column: column, relation: relation, side: 1}
 		}
 		if column := p.columnOf(x.Y); ok && column >= 0 && p.isKnown(x.X, nil) {
-			return true, p.add(column, mirrored, x.X)
+			return usage{kind: comparesColumn, column: column, relation: mirrored, side: 0}
 		}
 	case *syntax.Between:
 		if column := p.columnOf(x.X); !x.Not && column >= 0 && p.isKnown(x.Low, nil) && p.isKnown(x.High, nil) {
-			if err := p.add(column, lang.AtLeast, x.Low); err != nil {
-				return true, err
-			}
-			return true, p.add(column, lang.AtMost, x.High)
+			return usage{kind: boundsColumn, column: column}
 		}
 	}
-	return false, nil
+	return usage{kind: testedOnRows}
 }
 
 // relationOf returns the relation that an operator is, and the one that it is with its sides changed.
@@ -121,8 +156,8 @@ func relationOf(op string) (relation, mirrored lang.Relation, ok bool) {
 }
 
 // add adds a comparison to the search.
-func (p *planner) add(column int, relation lang.Relation, x syntax.Expr) error {
-	v, err := p.eval(x)
+func (p *planner) add(column int, relation lang.Relation, r *routine) error {
+	v, err := p.eval(r)
 	switch {
 	case err != nil:
 		return err
@@ -151,18 +186,25 @@ func (p *planner) extractKey() {
 	s, t := &p.search, p.tableScan.table
 	for _, name := range t.Key {
 		column := t.ColumnIndex(name)
-		at := slices.IndexFunc(s.Where, func(c lang.Condition) bool { return c.Column == column && c.Relation == lang.Equal })
-		if at < 0 || !s.Where[at].Value.IsKnown() {
+		at := 0
+		for at < len(s.Where) && (s.Where[at].Column != column || s.Where[at].Relation != lang.Equal) {
+			at++
+		}
+		if at == len(s.Where) || !s.Where[at].Value.IsKnown() {
 			break
 		}
 
 		v := s.Where[at].Value
-		if whole, ok := v.Whole(); ok && t.Columns[column].Type != "decimal" { // as the row has it
-			v = whole
+		if v.Kind() == lang.Number && t.Columns[column].Type != "decimal" {
+			if whole, ok := v.Whole(); ok { // as the row has it
+				v = whole
+			}
 		}
-		s.Key, s.Where = append(s.Key, v), slices.Delete(s.Where, at, at+1)
+		s.Key, s.Where = append(s.Key, v), append(s.Where[:at], s.Where[at+1:]...)
 	}
-	s.Where = slices.DeleteFunc(s.Where, func(c lang.Condition) bool { return !c.Value.IsKnown() })
+	if p.predicting {
+		s.Where = slices.DeleteFunc(s.Where, func(c lang.Condition) bool { return !c.Value.IsKnown() })
+	}
 }
 
 // columnOf returns the index of the column of this table that an expression is, and -1 if it is none, or may
@@ -206,9 +248,14 @@ func (p *planner) isKnown(x syntax.Expr, inner []scope) bool {
 
 // isKnownQuery is isKnown for one SELECT.
 func (p *planner) isKnownQuery(q *syntax.Query, inner []scope) bool {
-	own, err := p.scopesOf(q.From)
-	if err != nil {
-		return false // it comes again where the query runs
+	p.opensTables = true
+	p.parts += len(q.From)
+	var own []scope
+	for i := range q.From {
+		var err error
+		if own, err = p.appendScope(own, &q.From[i]); err != nil {
+			return false // it comes again where the query runs
+		}
 	}
 
 	known := true

@@ -4,7 +4,6 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"aergo/contract/aergosql/syntax"
 	"aergo/contract/lang"
 )
 
@@ -52,15 +51,8 @@ func (m *machine) chargeLongText(v lang.Value) (lang.Value, error) {
 // maxTextBytes is the length of the longest text that a program may make.
 const maxTextBytes = 256 << 10
 
-func (m *machine) evalLike(x *syntax.Like) (lang.Value, error) {
-	v, err := m.eval(x.X)
-	if err != nil {
-		return v, err
-	}
-	pattern, err := m.eval(x.Pattern)
+func (m *machine) like(v, pattern lang.Value) (lang.Value, error) {
 	switch {
-	case err != nil:
-		return v, err
 	case v.Kind() == lang.Unknown || pattern.Kind() == lang.Unknown:
 		return lang.OfUnknown(), nil
 	case v.Kind() == lang.Null || pattern.Kind() == lang.Null:
@@ -72,7 +64,7 @@ func (m *machine) evalLike(x *syntax.Like) (lang.Value, error) {
 		return v, err
 	}
 	fits, err := m.matchLike(lowerASCII(v.Text()), lowerASCII(pattern.Text()))
-	return lang.OfBool(fits != x.Not), err
+	return lang.OfBool(fits), err
 }
 
 // matchLike reports whether a text is of a pattern, in which % stands for any text and _ for one character.

@@ -4,30 +4,27 @@ import (
 	"cmp"
 	"slices"
 
-	"aergo/contract/aergosql/syntax"
 	"aergo/contract/lang"
 )
 
-func (m *machine) runInsert(s *syntax.Insert) error {
-	t, err := m.openTable(s.Table)
+func (m *machine) insert(w *write) error {
+	t, err := m.openTable(w.from[0].Table)
 	if err != nil {
 		return err
 	}
 	var rows [][]lang.Value
-	if s.Query != nil {
-		err = m.eachResult(s.Query, len(s.Columns), func(values []lang.Value) (bool, error) {
+	if w.query != nil {
+		err = m.eachResult(w.query, len(w.columns), func(values []lang.Value) (bool, error) {
 			if rows = append(rows, values); len(rows) > maxSorted {
 				return false, lang.Refuse("INSERT takes more than %d rows", maxSorted)
 			}
 			return len(rows) < maxSorted || m.isSecondEdition(), nil
 		})
 	}
-	for _, list := range s.Rows {
-		values := make([]lang.Value, len(list))
-		for i := range list {
-			if values[i], err = m.eval(list[i]); err != nil {
-				return err
-			}
+	for _, list := range w.rows {
+		values, err := m.evalAll(list)
+		if err != nil {
+			return err
 		}
 		rows = append(rows, values)
 	}
@@ -38,89 +35,74 @@ func (m *machine) runInsert(s *syntax.Insert) error {
 		if err := cmp.Or(m.charge(stepsWrite), m.chargeValues(values...)); err != nil {
 			return err
 		}
-		if err := m.ledger.Insert(t, s.Columns, values); err != nil && !m.ignoresRefusal(err) {
+		if err := m.ledger.Insert(t, w.columns, values); err != nil && !m.ignoresRefusal(err) {
 			return err
 		}
 	}
 	return nil
 }
 
-// eachMatchingRow calls fn at each row that a statement is about. What it changes comes behind that.
-func (m *machine) eachMatchingRow(s *syntax.Source, where []syntax.Expr, fn func(t *lang.Table, row lang.Row) error) error {
-	r, err := m.prepareScan([]syntax.Source{*s}, 0, where)
+// rowChange is a row that an UPDATE or a DELETE has found, with the new values of an UPDATE.
+type rowChange struct {
+	row    lang.Row
+	values []lang.Value
+}
+
+// change finds all changes of an UPDATE or a DELETE, and then makes them.
+func (m *machine) change(w *write, isDelete bool) error {
+	r, err := m.prepareScan(w.from, 0, w.where)
 	if err != nil {
 		return err
 	}
-	return m.scanRows(r, m.queryLevel(), func() (bool, error) {
-		fits, err := m.evalConjuncts(r.where)
-		if err != nil || fits.Kind() == lang.Bool && !fits.IsTrue() {
+	defer m.endScan(r)
+
+	r.changes = r.changes[:0]
+	err = m.scanRows(r, m.queryLevel(), func() (bool, error) {
+		fits, err := m.mayMatch(r.where)
+		if err != nil || !fits {
 			return true, err
 		}
-		return true, fn(r.table, m.scopes[len(m.scopes)-1].row)
+		values, err := m.evalAssignments(w, r.table)
+		if err == nil {
+			r.changes = append(r.changes, rowChange{m.scopes[len(m.scopes)-1].row, values})
+		}
+		return true, err
 	})
-}
 
-func (m *machine) runUpdate(s *syntax.Update) error {
-	type change struct {
-		row    lang.Row
-		values []lang.Value
-	}
-	var table *lang.Table
-	var changes []change
-	err := m.eachMatchingRow(&s.Source, s.Where, func(t *lang.Table, row lang.Row) error {
-		table = t
-		c := change{row, make([]lang.Value, len(s.Values))}
-		for i := range s.Values {
-			if t.ColumnIndex(s.Columns[i]) < 0 {
-				return lang.Refuse("table %s has no column %s", t.Name, s.Columns[i])
-			}
-			if slices.Contains(t.Key, s.Columns[i]) {
-				return lang.Refuse("column %s is in the key of %s: delete the row and insert another one", s.Columns[i], t.Name)
-			}
-			var err error
-			if c.values[i], err = m.eval(s.Values[i]); err != nil {
-				return err
-			}
-		}
-		changes = append(changes, c)
-		return nil
-	})
-	for _, c := range changes {
-		if err == nil {
-			err = cmp.Or(m.charge(stepsWrite), m.chargeValues(c.values...))
-		}
-		if err == nil {
-			err = m.ledger.Update(table, c.row, s.Columns, c.values)
+	for i := 0; i < len(r.changes) && err == nil; i++ {
+		c := &r.changes[i]
+		switch err = cmp.Or(m.charge(stepsWrite), m.chargeValues(c.values...)); {
+		case err != nil:
+		case isDelete:
+			err = m.ledger.Delete(r.table, c.row)
+		default:
+			err = m.ledger.Update(r.table, c.row, w.columns, c.values)
 		}
 	}
+	clear(r.changes)
 	return err
 }
 
-func (m *machine) runDelete(s *syntax.Delete) error {
-	var table *lang.Table
-	var rows []lang.Row
-	err := m.eachMatchingRow(&s.Source, s.Where, func(t *lang.Table, row lang.Row) error {
-		table, rows = t, append(rows, row)
-		return nil
-	})
-	for _, row := range rows {
-		if err == nil {
-			err = m.charge(stepsWrite)
+// evalAssignments returns the values that an UPDATE sets in the present row.
+func (m *machine) evalAssignments(w *write, t *lang.Table) (values []lang.Value, err error) {
+	values = make([]lang.Value, len(w.columns))
+	for i, column := range w.columns {
+		if t.ColumnIndex(column) < 0 {
+			return nil, lang.Refuse("table %s has no column %s", t.Name, column)
 		}
-		if err == nil {
-			err = m.ledger.Delete(table, row)
+		if slices.Contains(t.Key, column) {
+			return nil, lang.Refuse("column %s is in the key of %s: delete the row and insert another one", column, t.Name)
+		}
+		if values[i], err = m.eval(&w.rows[0][i]); err != nil {
+			return nil, err
 		}
 	}
-	return err
+	return values, nil
 }
 
-func (m *machine) runEmit(s *syntax.Emit) error {
-	args, err := m.evalList(s.Args)
-	if err == nil {
-		err = m.chargeValues(args...)
+func (m *machine) emit(event string, args []lang.Value) error {
+	if err := m.chargeValues(args...); err != nil {
+		return err
 	}
-	if err == nil {
-		err = m.ledger.Emit(s.Name, args)
-	}
-	return err
+	return m.ledger.Emit(event, args)
 }

@@ -70,6 +70,8 @@ type Invocation struct {
 	Depth    int // how many contracts wait for it
 	// Edition is the block's edition. It may change a prediction, but never the result of a run.
 	Edition uint64
+	// SkipsLines says that nobody traces the run, so that it need not call Ledger.Reach.
+	SkipsLines bool
 }
 
 // Bounds of the steps of a call.

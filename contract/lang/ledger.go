@@ -35,7 +35,7 @@ type Tables interface {
 	Table(name string) (*Table, error)
 	// Row returns the row of a key, nil if there is none.
 	Row(t *Table, key []Value) (Row, error)
-	// Rows calls fn for the rows that a search finds, until it returns false.
+	// Rows calls fn for the rows that a search finds, until it returns false. It must not keep s.Where.
 	Rows(t *Table, s Search, fn func(Row) (more bool, err error)) error
 	// Insert adds a row, which must not be there yet. Columns without a value get their default.
 	Insert(t *Table, columns []string, values []Value) error

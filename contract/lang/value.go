@@ -81,6 +81,31 @@ func (v Value) Text() string { return v.text }
 // Number returns the amount of a number; a bool is 0 or 1.
 func (v Value) Number() decimal.Number { return v.number }
 
+// The next five methods have pointer receivers, so that a loop over registers does not copy them.
+
+// AsNumber returns the amount of a number, and whether v is one.
+func (v *Value) AsNumber() (decimal.Number, bool) { return v.number, v.kind == Number }
+
+// AsSmallInt returns a number as decimal.Number.SmallInt does, and whether v is one.
+func (v *Value) AsSmallInt() (int64, bool) {
+	n, ok := v.number.SmallInt()
+	return n, ok && v.kind == Number
+}
+
+// AsBool returns a bool, and whether v is one.
+func (v *Value) AsBool() (b, ok bool) { return v.number != decimal.Number{}, v.kind == Bool }
+
+// SetNumber makes v a number, however many digits it has.
+func (v *Value) SetNumber(n decimal.Number) { v.kind, v.number, v.text = Number, n, "" }
+
+// SetBool makes v a bool.
+func (v *Value) SetBool(b bool) {
+	v.kind, v.number, v.text = Bool, decimal.Number{}, ""
+	if b {
+		v.number, _ = decimal.Small(1)
+	}
+}
+
 // Int returns an integer, and whether v is one within bounds.
 func (v Value) Int(least, most int) (int, bool) {
 	if v.kind != Number {
@@ -147,6 +172,9 @@ func (v Value) Append(dst []byte) ([]byte, error) {
 	case Bool:
 		return value.AppendBool(dst, v.IsTrue()), nil
 	case Number:
+		if n, ok := v.number.SmallInt(); ok {
+			return value.AppendInt(dst, n), nil
+		}
 		out, err := value.AppendDecimal(dst, v.number.Coefficient(), v.number.Scale())
 		if err != nil || v.number.Coefficient().BitLen() > value.OperandBits {
 			return dst, Refuse("%.40s is out of the range of stored numbers", v.Plain())

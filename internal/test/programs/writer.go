@@ -24,6 +24,7 @@ END;
 type Writer struct {
 	*rand.Rand
 	Edition int
+	IsWild  bool // half of the forms are those of wild.go
 
 	function int      // that is being written
 	numbers  []string // the variables and columns in sight
@@ -36,8 +37,15 @@ func (w *Writer) Program() string {
 	source := []string{tables}
 	for w.function = range Functions {
 		w.numbers, w.texts = []string{"x"}, []string{"y"}
-		source = append(source, fmt.Sprintf("CREATE FUNCTION f%d(x INTEGER, y TEXT) AS\n%sRETURN %s; END;\n",
-			w.function, w.statements(2), w.number(2)))
+		head := "(x INTEGER, y TEXT)"
+		if w.isWildNow() {
+			head = w.form(0, []string{head, "(x DECIMAL, y ANY)"}, head+" RETURNS INTEGER")
+		}
+		body := w.statements(2)
+		if !w.isWildNow() {
+			body += "RETURN " + w.number(2) + "; "
+		}
+		source = append(source, fmt.Sprintf("CREATE FUNCTION f%d%s AS\n%sEND;\n", w.function, head, body))
 	}
 	return strings.Join(source, "")
 }
@@ -64,6 +72,9 @@ func (w *Writer) form(depth int, first []string, second ...string) string {
 }
 
 func (w *Writer) fill(form string, depth int) string {
+	numbers, texts := w.numbers, w.texts
+	defer func() { w.numbers, w.texts = numbers, texts }()
+
 	parts := strings.Split(form, "$")
 	var out strings.Builder
 	out.WriteString(parts[0])
@@ -83,6 +94,8 @@ func (w *Writer) fill(form string, depth int) string {
 			out.WriteString(w.statements(depth - 1))
 		case 'O':
 			out.WriteString(w.pick("=", "=", "<", "<=", ">", ">=", "<>"))
+		default:
+			out.WriteString(w.fillWild(part[0], depth))
 		}
 		out.WriteString(part[1:])
 	}
@@ -92,6 +105,9 @@ func (w *Writer) fill(form string, depth int) string {
 func (w *Writer) number(depth int) string {
 	if depth <= 0 || w.IntN(3) == 0 {
 		return w.pick(w.pick(w.numbers...), w.pick(w.numbers...), "0", "1", "2", "3", w.pick("4", "1.5", "3.0", "NULL"))
+	}
+	if w.isWildNow() {
+		return w.wildExpr(depth, wildNumbers)
 	}
 	return w.form(depth, []string{
 		"($N + $N)", "($N - $N)", "($N * 9007199254740993 % 5)", "($N / $N)", "round($N / 7, 2)", "coalesce($N, $N)", "length($T)",
@@ -110,6 +126,9 @@ func (w *Writer) text(depth int) string {
 	if depth <= 0 || w.IntN(2) == 0 {
 		return w.pick(w.pick(w.texts...), "'p'", "'q'", "'é'")
 	}
+	if w.isWildNow() {
+		return w.wildExpr(depth, wildTexts)
+	}
 	return w.form(depth, []string{"($T || $N)", "substr($T, 1, 1)", "caller()", "(SELECT s FROM a WHERE id = $N)", "upper($T)"},
 		"substr(hex(sha256($T)), 1, 4)", "hex(keccak256($T))", "CAST(CAST($T AS BYTES) AS TEXT)")
 }
@@ -117,6 +136,9 @@ func (w *Writer) text(depth int) string {
 func (w *Writer) condition(depth int) string {
 	if depth <= 0 {
 		return w.fill("$N $O $N", 0)
+	}
+	if w.isWildNow() {
+		return w.wildExpr(depth, wildConditions)
 	}
 	return w.form(depth+1, []string{"$N $O $N",
 		"$T $O $T", "$N IS NULL", "$N IS NOT NULL", "$N IN (SELECT id FROM a WHERE id = $N)", "$N IN ($N, $N)",
@@ -137,6 +159,8 @@ func (w *Writer) statements(depth int) (out string) {
 
 func (w *Writer) statement(depth int) string {
 	switch n := w.IntN(10); {
+	case depth > 0 && w.isWildNow():
+		return w.form(depth, wildStatements.first, wildStatements.second...)
 	case n < 2:
 		return w.let()
 	case n < 5 && depth > 0:

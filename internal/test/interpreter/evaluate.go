@@ -1,4 +1,4 @@
-package aergosql
+package interpreter
 
 import (
 	"fmt"
@@ -42,8 +42,6 @@ func (m *machine) evalAny(x syntax.Expr) (lang.Value, error) {
 		return m.evalCast(x)
 	case *syntax.Builtin:
 		return m.evalBuiltin(x)
-	case *syntax.OwnFunction:
-		return m.evalFormulaFunction(x)
 	case *syntax.Aggregate:
 		return m.evalAggregate(x)
 	case *syntax.Scalar:

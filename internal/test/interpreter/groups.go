@@ -1,0 +1,183 @@
+package interpreter
+
+import (
+	"slices"
+
+	"aergo/contract/aergosql/syntax"
+	"aergo/contract/lang"
+	"aergo/table/decimal"
+)
+
+// group is rows of a query that have the same in GROUP BY.
+type group struct {
+	by     []lang.Value
+	scopes []scope       // at the first of its rows
+	sums   []accumulator // by aggregate
+}
+
+// accumulator holds the running state of an aggregate function.
+type accumulator struct {
+	rows   int64
+	number decimal.Number
+	best   lang.Value
+	seen   map[string]bool // with DISTINCT
+}
+
+// groupSet holds the groups that a query has found so far.
+type groupSet struct {
+	byKey map[string]*group
+	all   []*group
+}
+
+// groupFor returns the group of some values, which begins at the present rows if it is new.
+func (g *groupSet) groupFor(m *machine, q *syntax.Query, by []lang.Value) *group {
+	var key []byte
+	for _, v := range by {
+		key = v.Identity(key)
+	}
+	found := g.byKey[string(key)]
+	if found == nil {
+		found = &group{by: by, scopes: slices.Clone(m.scopes), sums: make([]accumulator, len(q.Aggregates))}
+		g.byKey[string(key)] = found
+		g.all = append(g.all, found)
+	}
+	return found
+}
+
+// collectGroups reads the rows of a query into groups, sorted by their values.
+func (m *machine) collectGroups(q selectRun) (_ []*group, err error) {
+	if q.order, err = m.extremeOrder(q.Query); err != nil {
+		return nil, err
+	}
+
+	g := groupSet{byKey: map[string]*group{}}
+	seen := len(m.scopes)
+	_, err = m.join(q, 0, q.Where, func() (bool, error) {
+		by := make([]lang.Value, len(q.Group))
+		for i := range q.Group {
+			var err error
+			if by[i], err = m.evalSpeculative(q.Group[i].X, m.predicting); err != nil {
+				return false, err
+			}
+		}
+		at := g.groupFor(m, q.Query, by)
+		if len(g.all) > maxSorted {
+			return false, lang.Refuse("a query has more than %d groups", maxSorted)
+		}
+		for i, a := range q.Aggregates {
+			if err := at.sums[i].add(m, a); err != nil {
+				return false, err
+			}
+		}
+		isAnswered := q.order != nil && at.sums[0].rows > 0
+		return !isAnswered, m.charge(len(q.Group) + len(q.Aggregates))
+	})
+	if err != nil {
+		return nil, err
+	}
+	if len(q.Group) == 0 && len(g.all) == 0 { // there is one group, without rows
+		for _, s := range q.From {
+			t, err := m.openTable(s.Table)
+			if err != nil {
+				return nil, err
+			}
+			m.scopes = append(m.scopes, scope{name: s.Alias, table: t, level: q.level})
+		}
+		g.groupFor(m, q.Query, nil)
+		m.scopes = m.scopes[:seen]
+	}
+	slices.SortStableFunc(g.all, func(a, b *group) int { return lang.CompareAll(a.by, b.by) })
+	return g.all, nil
+}
+
+// eachGroup calls fn for each group of a query, at the first of its rows.
+func (m *machine) eachGroup(q selectRun, fn func() (bool, error)) error {
+	all, err := m.collectGroups(q)
+	if err != nil {
+		return err
+	}
+	before, results := m.scopes, m.aggregates
+	defer func() { m.scopes, m.aggregates = before, results }()
+	for _, g := range all {
+		m.scopes, m.aggregates = g.scopes, make([]lang.Value, len(q.Aggregates))
+		for i, a := range q.Aggregates {
+			if m.aggregates[i], err = g.sums[i].result(m, a); err != nil {
+				return err
+			}
+		}
+		if q.Having != nil {
+			v, err := m.evalCondition(q.Having, m.predicting)
+			if err != nil {
+				return err
+			}
+			if v.Kind() != lang.Unknown && !v.IsTrue() {
+				continue
+			}
+		}
+		if more, err := fn(); err != nil || !more {
+			return err
+		}
+	}
+	return nil
+}
+
+// add takes a row into account.
+func (s *accumulator) add(m *machine, a *syntax.Aggregate) error {
+	if a.Arg == nil {
+		s.rows++
+		return nil
+	}
+	v, err := m.evalSpeculative(a.Arg, m.predicting)
+	if err != nil || v.Kind() == lang.Null || v.Kind() == lang.Unknown {
+		return err
+	}
+	if a.Distinct {
+		key := string(v.Identity(nil))
+		if s.seen[key] {
+			return nil
+		}
+		if s.seen == nil {
+			s.seen = map[string]bool{}
+		}
+		s.seen[key] = true
+	}
+	s.rows++
+	switch a.Name {
+	case "count":
+	case "min", "max":
+		if s.rows == 1 {
+			s.best = v
+			return checkOrdered(v)
+		}
+		sign := 1
+		if a.Name == "min" {
+			sign = -1
+		}
+		s.best, err = extreme([]lang.Value{s.best, v}, sign)
+		return err
+	default:
+		if v.Kind() != lang.Number {
+			return lang.Refuse("%s adds numbers, and %.40s is none", a.Name, v)
+		}
+		total, err := lang.OfNumber(s.number.Add(v.Number()))
+		s.number = total.Number()
+		return err
+	}
+	return nil
+}
+
+func (s *accumulator) result(m *machine, a *syntax.Aggregate) (lang.Value, error) {
+	switch {
+	case m.predicting:
+		return lang.OfUnknown(), nil
+	case a.Name == "count":
+		return lang.OfInt(s.rows), nil
+	case s.rows == 0:
+		return lang.Value{}, nil
+	case a.Name == "sum":
+		return lang.OfNumber(s.number)
+	case a.Name == "avg":
+		return lang.OfNumber(s.number.Quo(decimal.Int(s.rows)))
+	}
+	return s.best, nil
+}

@@ -1,0 +1,145 @@
+package interpreter
+
+import (
+	"aergo/contract/aergosql/syntax"
+	"aergo/contract/lang"
+)
+
+// Steps are what a run costs: one for each part of an expression, and more for what takes longer.
+// docs/reference/aergosql.md has all.
+const (
+	stepsRow      = 20 // to look at a row
+	stepsWrite    = 40
+	stepsTry      = 10
+	stepsCall     = 20 // of another contract, in the second edition
+	bytesForAStep = 64 // of a text that is made
+	partsForAStep = 8  // elements, variables or parts of a condition that are passed over
+)
+
+// maxCalls bounds how deep functions call each other.
+const maxCalls = 16
+
+// machine runs a function.
+type machine struct {
+	ledger  lang.Ledger
+	program *Program
+	edition syntax.Edition
+	steps   int
+	limit   int
+	// predicting is set if the run only predicts its accesses: rows, and values computed from them, are
+	// unknown.
+	predicting bool
+	cautious   bool // prediction does not assume that a search finds a row
+
+	frame
+	aggregates []lang.Value // of the group that is answered
+}
+
+// frame is what a function that runs has for itself.
+type frame struct {
+	function  *syntax.Function
+	calls     int // how deep it is
+	variables []lang.Value
+	scopes    []scope
+	result    lang.Value
+}
+
+// scope is a table that a query reads, at one of its rows.
+type scope struct {
+	name    string
+	table   *lang.Table
+	row     lang.Row
+	level   int  // of the query
+	partial bool // its columns are found by the scope's name alone
+}
+
+// isSecondEdition reports whether the machine runs by the rules of the second edition.
+func (m *machine) isSecondEdition() bool { return m.edition >= syntax.Second }
+
+// queryLevel returns that of a query that begins here.
+func (m *machine) queryLevel() int {
+	if n := len(m.scopes); n > 0 {
+		return m.scopes[n-1].level + 1
+	}
+	return 1
+}
+
+// charge counts steps.
+func (m *machine) charge(steps int) error {
+	if m.steps += steps; m.steps > m.limit {
+		return lang.Refuse(lang.TooManySteps+" %d steps", m.limit)
+	}
+	return nil
+}
+
+func (m *machine) evalColumn(x *syntax.Column) (lang.Value, error) {
+	if err := m.charge(1); err != nil {
+		return lang.Value{}, err
+	}
+	s, pos, err := m.findColumn(x)
+	if err != nil {
+		return lang.Value{}, err
+	}
+	return m.field(s, pos)
+}
+
+// field returns the content of a column, by its index, at the row of a scope.
+func (m *machine) field(s *scope, pos int) (lang.Value, error) {
+	if s.row == nil {
+		return lang.Value{}, nil // of a LEFT JOIN
+	}
+	v, err := s.row.Value(pos)
+	if err != nil {
+		return v, err
+	}
+	return v, m.chargeValues(v)
+}
+
+// findColumn returns the table that a column is of, and the column's index.
+func (m *machine) findColumn(x *syntax.Column) (*scope, int, error) {
+	var found *scope
+	pos := -1
+	for i := len(m.scopes) - 1; i >= 0; i-- {
+		s := &m.scopes[i]
+		if found != nil && s.level != found.level {
+			break
+		}
+		if x.Table == "" && s.partial || x.Table != "" && x.Table != s.name {
+			continue
+		}
+		at := s.table.ColumnIndex(x.Name)
+		switch {
+		case at < 0 && x.Table != "":
+			return nil, 0, lang.Refuse("table %s has no column %s", s.table.Name, x.Name)
+		case at < 0:
+		case found != nil:
+			return nil, 0, lang.Refuse("%s is a column of %s and of %s", x.Name, s.name, found.name)
+		default:
+			found, pos = s, at
+		}
+	}
+	if found == nil && x.Table != "" {
+		return nil, 0, lang.Refuse("there is no table or row %s here", x.Table)
+	}
+	if found == nil {
+		return nil, 0, lang.Refuse("there is no variable or column %s here", x.Name)
+	}
+	return found, pos, nil
+}
+
+// openTable returns a table that a statement names.
+func (m *machine) openTable(name string) (*lang.Table, error) {
+	t, err := m.ledger.Table(name)
+	if err == nil && t == nil {
+		err = lang.Refuse("there is no table %s", name)
+	}
+	return t, err
+}
+
+// resultRow is what a query is about to give, as a row for FOR and for what is found by its columns.
+type resultRow struct {
+	values []lang.Value
+}
+
+// Value implements Row.
+func (a resultRow) Value(column int) (lang.Value, error) { return a.values[column], nil }
