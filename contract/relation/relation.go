@@ -71,7 +71,8 @@ func (t *Table) InKey(column int) bool { return t.inKey[column] >= 0 }
 
 // Tuple returns the encoded components for the first columns of the key, and false if no row can have them.
 func (t *Table) Tuple(values []lang.Value) ([]byte, bool, error) {
-	comps := make([]key.Component, len(values))
+	var few [4]key.Component
+	comps := few[:0]
 	for i, v := range values {
 		typ := value.TypeAny
 		if at := slices.IndexFunc(t.inKey, func(pos int) bool { return pos == i }); at >= 0 {
@@ -81,7 +82,7 @@ func (t *Table) Tuple(values []lang.Value) ([]byte, bool, error) {
 		if err != nil || !ok {
 			return nil, false, err
 		}
-		comps[i] = c
+		comps = append(comps, c)
 	}
 	tuple, err := key.Encode(comps...)
 	if err != nil {
@@ -129,6 +130,30 @@ func (t *Table) Bounds(prefix []byte, s lang.Search) (from, to []byte) {
 	return from, to
 }
 
+// OrderedKeyColumn returns the column at a position of the key, if it is of integers or texts, and otherwise
+// -1.
+func (t *Table) OrderedKeyColumn(position int) int {
+	column := slices.Index(t.inKey, position)
+	if column < 0 || t.types[column] != value.TypeInteger && t.types[column] != value.TypeText {
+		return -1
+	}
+	return column
+}
+
+// SortsByValue reports whether the rest of an encoded key, from such a column on, has the column's own form.
+// Keys of that form are sorted by their values in the column.
+func (t *Table) SortsByValue(column int, rest []byte) bool {
+	comps, err := key.Decode(rest)
+	if err != nil || len(comps) == 0 {
+		return false
+	}
+	if t.types[column] == value.TypeText {
+		return comps[0].Type() == key.TypeText
+	}
+	_, ok := comps[0].Int()
+	return ok
+}
+
 // keyComponent returns a value as a key column of a type has it.
 func keyComponent(typ value.Type, v lang.Value) (key.Component, bool, error) {
 	text, isText := v.AsText()
@@ -137,6 +162,9 @@ func keyComponent(typ value.Type, v lang.Value) (key.Component, bool, error) {
 	}
 	if isText {
 		return key.Text(text), typ != value.TypeInteger && typ != value.TypeBytes, nil
+	}
+	if n, ok := v.AsSmallInt(); ok && (typ == value.TypeInteger || typ == value.TypeAny) {
+		return key.Int(n), true, nil
 	}
 	enc, err := v.Append(nil)
 	if err != nil || v.Kind() == lang.Null || !v.IsKnown() {
@@ -168,6 +196,9 @@ func componentValue(typ value.Type, c key.Component) (lang.Value, error) {
 	}
 	if b, ok := c.Bytes(); ok {
 		return lang.Of(value.AppendBytes(nil, b))
+	}
+	if n, ok := c.Int(); ok && typ != value.TypeText {
+		return lang.OfInt(n), nil
 	}
 	n, ok := c.BigInt()
 	if !ok {
@@ -234,7 +265,7 @@ func (t *Table) Field(column int, v lang.Value) (value.Field, error) {
 		f.Enc = value.AppendAbsent(nil)
 		return f, nil
 	}
-	if v.Kind() == lang.Number && t.types[column] == value.TypeInteger {
+	if _, isSmall := v.AsSmallInt(); !isSmall && v.Kind() == lang.Number && t.types[column] == value.TypeInteger {
 		if c, ok, err := keyComponent(value.TypeInteger, v); err == nil && ok {
 			n, _ := c.BigInt()
 			f.Enc, err = value.AppendBigInt(nil, n)

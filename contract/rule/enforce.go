@@ -88,6 +88,7 @@ type checker struct {
 	by       string
 	changes  []rowChange
 	schemas  map[string]*rowChange
+	last     *Set // the latest rules that were read of a table whose schema does not change
 	broken   *Violation
 
 	taken  map[string]*uniqueClaim // unique entries, by their keys
@@ -120,9 +121,7 @@ type refCountDelta struct {
 // entries to it. by names the contract that made the outcome, and is empty if none did. Enforce returns the
 // violation, or nil.
 func (b *Enforcer) Enforce(view execution.View, out *execution.Outcome, by string) (*Violation, error) {
-	h := &checker{
-		enforcer: b, view: view, by: by, schemas: map[string]*rowChange{}, taken: map[string]*uniqueClaim{}, refers: map[string]*refCountDelta{},
-	}
+	h := &checker{enforcer: b, view: view, by: by, changes: make([]rowChange, 0, len(out.Effects))}
 	if err := h.collectChanges(out); err != nil {
 		return nil, err
 	}
@@ -187,10 +186,18 @@ func (h *checker) collectChanges(out *execution.Outcome) error {
 	}
 	for i := range h.changes {
 		if c := &h.changes[i]; c.tuple == nil {
-			h.schemas[c.table] = c
+			store(&h.schemas, c.table, c)
 		}
 	}
 	return nil
+}
+
+// store sets an entry of a map, which it makes if it is nil. Most outcomes need none of the checker's maps.
+func store[V any](m *map[string]V, k string, v V) {
+	if *m == nil {
+		*m = map[string]V{}
+	}
+	(*m)[k] = v
 }
 
 // ruleSets returns the rules of a table before and after the transaction, nil for none.
@@ -198,6 +205,9 @@ func (h *checker) ruleSets(name string) (before, after *Set, err error) {
 	c := h.schemas[name]
 	if c != nil && c.sets != nil {
 		return c.sets[0], c.sets[1], nil
+	}
+	if c == nil && h.last != nil && h.last.Name == name {
+		return h.last, h.last, nil
 	}
 
 	k, err := key.Schema(name)
@@ -215,6 +225,7 @@ func (h *checker) ruleSets(name string) (before, after *Set, err error) {
 	}
 	switch {
 	case c == nil:
+		h.last = before
 		return before, before, nil
 	case c.after == nil:
 		return before, nil, nil
@@ -271,6 +282,9 @@ func (h *checker) checkRow(c *rowChange) error {
 			return err
 		}
 	}
+	if (before == nil || !before.AffectsEntries(nil)) && (after == nil || !after.AffectsEntries(nil) && c.after != nil) {
+		return nil // no rule keeps entries beside this row
+	}
 	old, err := h.entriesOf(before, rowOf(before, c, c.before), c, nil)
 	if err != nil {
 		return err
@@ -318,7 +332,7 @@ func (h *checker) checkRowRules(set *Set, rules []*Rule, c *rowChange, row *rela
 		case lang.RuleRequired:
 			for _, id := range r.Columns {
 				v, err := look(id)
-				if refused := new(lang.Refusal); errors.As(err, &refused) {
+				if _, ok := errors.AsType[*lang.Refusal](err); ok {
 					continue // it is there, and long
 				}
 				if err != nil {
@@ -331,7 +345,7 @@ func (h *checker) checkRowRules(set *Set, rules []*Rule, c *rowChange, row *rela
 			}
 		case lang.RuleCheck:
 			holds, err := r.Check.Holds(look)
-			if refused := new(lang.Refusal); errors.As(err, &refused) {
+			if refused, ok := errors.AsType[*lang.Refusal](err); ok {
 				h.reportViolation(c, r.Columns, "%s: %s", r.label(set.Schema), refused.Words)
 				return nil
 			}

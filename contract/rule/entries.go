@@ -20,7 +20,7 @@ func (h *checker) entriesOf(set *Set, row *relation.Row, c *rowChange, only func
 		return list, nil
 	}
 	list, err = set.entriesOf(row, only)
-	if refused := new(lang.Refusal); errors.As(err, &refused) {
+	if refused, ok := errors.AsType[*lang.Refusal](err); ok {
 		h.reportViolation(c, nil, "%s", refused.Words)
 		return list, nil
 	}
@@ -46,7 +46,8 @@ func (h *checker) recordEntries(set *Set, list ruleEntries, c *rowChange, goes b
 		at := h.taken[string(e.key)]
 		if at == nil {
 			at = &uniqueClaim{}
-			h.taken[string(e.key)], h.order = at, append(h.order, string(e.key))
+			store(&h.taken, string(e.key), at)
+			h.order = append(h.order, string(e.key))
 		}
 		switch {
 		case goes:
@@ -82,7 +83,8 @@ func (h *checker) adjustRefCount(k []byte, by int64, about *refCountDelta) {
 	at := h.refers[string(k)]
 	if at == nil {
 		at = about
-		h.refers[string(k)], h.order = at, append(h.order, string(k))
+		store(&h.refers, string(k), at)
+		h.order = append(h.order, string(k))
 	}
 	at.by += by
 	if about.rule != nil {

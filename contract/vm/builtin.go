@@ -2,7 +2,6 @@ package vm
 
 import (
 	"bytes"
-	"cmp"
 	"fmt"
 	"slices"
 
@@ -221,14 +220,7 @@ func (w *callState) Tuple(of *lang.Table, k []lang.Value) ([]byte, error) {
 func (w *callState) RowsBetween(of *lang.Table, from, to []byte, fn func(lang.Row) (bool, error)) error {
 	t := w.tables[of]
 	s := keyRange{from: key.RowFromEncoded(t.Name, from), to: key.RowFromEncoded(t.Name, to)}
-	stored := func(visit func(k, row []byte) (bool, error)) (err error) {
-		failed := s.each(w.view, func(k, row []byte) (more bool) {
-			more, err = visit(k, row)
-			return more && err == nil
-		})
-		return cmp.Or(failed, err)
-	}
-	return w.mergeRows(t, w.changes.within(s), stored, func(r *relation.Row) (bool, error) { return fn(r) })
+	return w.eachInRange(t, s.commonPrefix(), s, func(r *relation.Row) (bool, error) { return fn(r) })
 }
 
 // SourceRow implements builtin.Host.

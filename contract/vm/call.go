@@ -72,10 +72,10 @@ func ReadCall(tx *object.Transaction, dict any) (*Call, error) {
 	}
 	c := &Call{Contract: name(), Function: name()}
 	for _, to := range [...][]byte{c.Digest[:], c.Caller[:]} {
-		if b, err := hex.DecodeString(name()); err != nil || len(b) != len(to) {
+		var digits [64]byte
+		text := name()
+		if _, err := hex.Decode(to, digits[:copy(digits[:], text)]); err != nil || len(text) != len(digits) {
 			r.Fail("a name is no hash")
-		} else {
-			copy(to, b)
 		}
 	}
 	c.TimeMillis = r.Uint()

@@ -121,7 +121,7 @@ func (w *callState) row(t *openTable, tuple, data []byte) *relation.Row {
 // stagedRowOf returns what the call has made of a row, or the row as it is.
 func (w *callState) stagedRowOf(t *openTable, tuple []byte) (*stagedRow, error) {
 	k := key.RowFromEncoded(t.Name, tuple)
-	if r, ok := w.changes.rows.Get(string(k)); ok {
+	if r := w.changes.get(k); r != nil {
 		return r, nil
 	}
 	row, ok, err := w.view.Row(k)
@@ -184,7 +184,7 @@ func (t *openTable) newRow(columns []string, values []lang.Value) (tuple, data [
 	if err != nil {
 		return nil, nil, err
 	}
-	data, err = table.AppendRow([]byte{}, fields)
+	data, err = table.AppendRow(make([]byte, 0, 32), fields)
 	if err != nil {
 		return nil, nil, refuse("a row of %s: %s", t.Name, err)
 	}
@@ -232,7 +232,7 @@ func (w *callState) Update(of *lang.Table, row lang.Row, columns []string, value
 			fields = slices.Insert(fields, pos, f)
 		}
 	}
-	data, err := table.AppendRow([]byte{}, fields)
+	data, err := table.AppendRow(make([]byte, 0, len(r.now)+8), fields)
 	if err != nil {
 		return refuse("a row of %s: %s", t.Name, err)
 	}
@@ -252,8 +252,9 @@ func (w *callState) Delete(of *lang.Table, row lang.Row) error {
 // Emit implements lang.Ledger.
 func (w *callState) Emit(name string, args []lang.Value) error {
 	e := execution.Event{Contract: w.top().Name, Name: name}
+	e.Values = slices.Grow(e.Values, len(args))
 	for _, a := range args {
-		enc, err := a.Append(nil)
+		enc, err := a.Append(make([]byte, 0, len(a.Text())+8))
 		if err != nil {
 			return err
 		}
@@ -290,7 +291,7 @@ func (w *callState) callAs(caller lang.Value, name, fn string, args []lang.Value
 		return lang.Value{}, 0, err
 	}
 	answer, steps, err := w.run(f, args, limit)
-	if refused := new(lang.Refusal); errors.As(err, &refused) && refused.Contract == "" {
+	if refused, ok := errors.AsType[*lang.Refusal](err); ok && refused.Contract == "" {
 		refused.Contract = name
 	}
 	if err == nil {
@@ -302,7 +303,9 @@ func (w *callState) callAs(caller lang.Value, name, fn string, args []lang.Value
 // run runs a function of the topmost contract.
 func (w *callState) run(f *lang.Function, args []lang.Value, limit int) (lang.Value, int, error) {
 	w.tracer.traceCall(&w.callStack, f, args)
-	answer, steps, err := w.top().program.Run(w, w.invocation(f, args, limit))
+	in := w.invocation(f, args, limit)
+	in.SkipsLines = w.tracer == nil
+	answer, steps, err := w.top().program.Run(w, in)
 	w.tracer.traceReturn(&w.callStack, answer, steps, err)
 	return answer, steps, err
 }

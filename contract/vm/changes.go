@@ -8,8 +8,8 @@ import (
 
 	"github.com/tidwall/btree"
 
-	"aergo/table"
 	"aergo/table/execution"
+	"aergo/table/rowcodec"
 	"aergo/table/value"
 )
 
@@ -37,7 +37,7 @@ type undoEntry struct {
 
 // set gives a row other fields, or with nil ends it.
 func (c *changeSet) set(r *stagedRow, now []byte) {
-	_, had := c.rows.Get(string(r.key))
+	had := c.has(r.key)
 	if !had {
 		c.rows.Set(string(r.key), r)
 		c.order = append(c.order, r)
@@ -58,11 +58,22 @@ func (c *changeSet) revert(kept int) {
 	c.log = c.log[:kept]
 }
 
-// has reports whether the row of a state key is changed.
-func (c *changeSet) has(k []byte) bool {
-	_, ok := c.rows.Get(string(k))
-	return ok
+// get returns the changed row of a state key, or nil.
+func (c *changeSet) get(k []byte) *stagedRow {
+	if len(c.order) <= 8 { // most calls change few rows, and the tree needs a copy of the key
+		for _, r := range c.order {
+			if bytes.Equal(r.key, k) {
+				return r
+			}
+		}
+		return nil
+	}
+	r, _ := c.rows.Get(string(k))
+	return r
 }
+
+// has reports whether the row of a state key is changed.
+func (c *changeSet) has(k []byte) bool { return c.get(k) != nil }
 
 // hasChanged reports whether the row of a state key is among the changes behind the first ones.
 func (c *changeSet) hasChanged(k []byte, first int) bool {
@@ -119,15 +130,38 @@ func addEffects(out *execution.Outcome, rows []*stagedRow) {
 		case !r.existed:
 			out.Add(r.key, execution.EffectPut).Row = r.now
 		default:
-			op, _ := table.DiffRows("", nil, r.before, r.now)
 			e := out.Add(r.key, execution.EffectFields)
-			for _, a := range op.Fields {
-				kind := execution.FieldSet
-				if value.Absent(a.Value) {
-					kind, a.Value = execution.FieldUnset, nil
-				}
-				e.Fields = append(e.Fields, execution.FieldEffect{Name: a.Name, Kind: kind, Value: a.Value})
-			}
+			e.Fields = appendFieldEffects(e.Fields, r.before, r.now)
 		}
 	}
+}
+
+// appendFieldEffects appends the effects that turn the fields of one row into those of another. Unlike
+// table.DiffRows, it does not hash the old values.
+func appendFieldEffects(effects []execution.FieldEffect, before, now []byte) []execution.FieldEffect {
+	add := func(name, enc []byte) {
+		e := execution.FieldEffect{Name: string(name), Kind: execution.FieldUnset}
+		if enc != nil && !value.Absent(enc) {
+			e.Kind, e.Value = execution.FieldSet, enc
+		}
+		effects = append(effects, e)
+	}
+
+	a, b := rowcodec.CursorOf(before), rowcodec.CursorOf(now)
+	for inA, inB := a.Next(), b.Next(); inA || inB; {
+		switch order := bytes.Compare(a.Name, b.Name); {
+		case !inB || inA && order < 0:
+			add(a.Name, nil)
+			inA = a.Next()
+		case !inA || order > 0:
+			add(b.Name, b.Value)
+			inB = b.Next()
+		default:
+			if !value.Equal(a.Value, b.Value) {
+				add(b.Name, b.Value)
+			}
+			inA, inB = a.Next(), b.Next()
+		}
+	}
+	return effects
 }

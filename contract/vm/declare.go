@@ -191,7 +191,7 @@ func (d *declarer) declareCall(tx *object.Transaction, dict any, add func(execut
 		limit = lang.PredictionSteps
 	}
 	err = d.predict(c, limit, add)
-	if refused := new(lang.Refusal); errors.As(err, &refused) {
+	if _, ok := errors.AsType[*lang.Refusal](err); ok {
 		return nil
 	}
 	if errors.Is(err, errAnything) {

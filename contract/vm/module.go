@@ -76,14 +76,14 @@ func (w *callState) First(of *lang.Table, from, to string, last bool) (_ lang.Ro
 	}
 
 	var k, data []byte
-	err = s.each(w.view, func(stored, row []byte) bool {
+	err = s.eachBelow(w.view, s.commonPrefix(), func(stored, row []byte) (bool, error) {
 		own, isChanged := w.changes.rows.Get(string(stored))
 		if isChanged && !own.exists {
 			passed++
-			return true
+			return true, nil
 		}
 		k, data = bytes.Clone(stored), row
-		return false
+		return false, nil
 	})
 	if err != nil {
 		return nil, 0, err
@@ -133,24 +133,32 @@ func (s keyRange) isBefore(a, b []byte) bool {
 	return bytes.Compare(a, b) < 0
 }
 
-// each calls fn for the rows of a view in the span, until it returns false. It reads the prefix that both
-// ends have, so that the call waits for no other one which changes rows outside of that.
-func (s keyRange) each(view execution.View, fn func(k, row []byte) bool) error {
+// commonPrefix returns the prefix that both ends have. A call that reads no more than that waits for no other
+// call which changes rows outside of it.
+func (s keyRange) commonPrefix() []byte {
 	common := 0
 	for s.from[common] == s.to[common] && common+1 < len(s.from) {
 		common++
 	}
+	return s.from[:common]
+}
+
+// eachBelow calls fn for the rows of a view in the range, until it returns false. prefix is declared as read.
+func (s keyRange) eachBelow(view execution.View, prefix []byte, fn func(k, row []byte) (bool, error)) error {
 	seek := &execution.Seek{Key: s.from}
 	if s.isDescending {
 		seek = &execution.Seek{Key: s.to, Back: true}
 	}
 
 	hasSought := false
-	return view.Rows(s.from[:common], func(k, row []byte) (bool, error) {
+	return view.Rows(prefix, func(k, row []byte) (bool, error) {
 		if !hasSought {
 			hasSought = true
 			return false, seek
 		}
-		return s.has(k) && fn(k, row), nil
+		if !s.has(k) {
+			return false, nil
+		}
+		return fn(k, row)
 	})
 }

@@ -18,6 +18,7 @@ type accessRecorder struct {
 	add    func(execution.Access)
 	steps  int // that are left
 	tables map[*lang.Table]*openTable
+	last   *lang.Table // that Table has returned
 }
 
 // dependencyReader reads the state before the block, and declares each row that it reads as a dependency of
@@ -98,6 +99,10 @@ func (f *accessRecorder) declareWrite(k []byte, grows int) {
 
 // Table implements lang.Ledger.
 func (f *accessRecorder) Table(name string) (*lang.Table, error) {
+	if f.last != nil && f.last.Name == name { // its schema is declared already
+		return f.last, nil
+	}
+
 	t, err := f.rt.open(f.reader, name)
 	if err != nil || t == nil {
 		return nil, err
@@ -108,7 +113,7 @@ func (f *accessRecorder) Table(name string) (*lang.Table, error) {
 	if refers, err := f.rt.refersToGuarded(f.reader, t.set); refers || err != nil {
 		return nil, cmp.Or(err, errAnything)
 	}
-	f.tables[t.Table.Table] = t
+	f.tables[t.Table.Table], f.last = t, t.Table.Table
 	return t.Table.Table, nil
 }
 
@@ -168,7 +173,8 @@ func (t *openTable) maxGrowth(columns []string, values []lang.Value) int {
 	total := slack
 	for i, name := range columns {
 		at := slices.IndexFunc(t.Columns, func(c lang.Column) bool { return c.Name == name })
-		enc, err := values[i].Append(nil)
+		var memory [16]byte
+		enc, err := values[i].Append(memory[:0])
 		switch {
 		case at < 0 || err != nil:
 		case values[i].IsKnown():

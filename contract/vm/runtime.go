@@ -118,7 +118,7 @@ func (w *callState) decide(tx *object.Transaction, dict any, out *execution.Outc
 // decideCall runs a call in at most so many steps, and excludes it if it is refused.
 func (w *callState) decideCall(c *Call, limit int, out *execution.Outcome) error {
 	err := w.call(c, limit, out)
-	if refused := new(lang.Refusal); errors.As(err, &refused) {
+	if refused, ok := errors.AsType[*lang.Refusal](err); ok {
 		out.Exclude(object.Exclusion{Reason: object.ReasonContract, Found: []byte(refusalText(c, refused.Words))})
 		out.Place = execution.SourceLine{Contract: cmp.Or(refused.Contract, c.Contract), Line: refused.Line}
 		return nil

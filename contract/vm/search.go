@@ -10,13 +10,16 @@ import (
 	"aergo/repo/state/key"
 )
 
-// What a search finds, and in which order, is fixed by lang.Search. How it is found is not: here rows are
-// read by the beginning of their keys, and a call that sorts, or asks in one way again and again, makes an
-// index for itself.
+// What a search finds, and in which order, is fixed by lang.Search. How it is found is not: rows are read by
+// the table's key where that helps (keysearch.go), and a call that sorts by other columns, or asks in one way
+// again and again, makes an index for itself.
 
 // scansBeforeIndex is how often a call reads all rows for searches of one form before it makes an index for
-// them.
-const scansBeforeIndex = 2
+// them. A search by keys that reads wastedRows in vain counts as such a scan.
+const (
+	scansBeforeIndex = 2
+	wastedRows       = 64
+)
 
 // Rows implements lang.Ledger.
 func (w *callState) Rows(of *lang.Table, s lang.Search, fn func(lang.Row) (bool, error)) error {
@@ -30,11 +33,26 @@ func (w *callState) Rows(of *lang.Table, s lang.Search, fn func(lang.Row) (bool,
 	}
 	below := key.RowFromEncoded(t.Name, tuple)
 
-	if len(s.Where)+len(s.Order) > 0 {
-		x := w.indexes.get(below, s)
-		if x.asked++; x.asked > scansBeforeIndex || len(s.Order) > 0 {
-			return w.searchIndex(t, below, x, s, fn)
+	if len(s.Where)+len(s.Order) == 0 {
+		return w.scan(t, below, func(r *relation.Row) (bool, error) { return fn(r) })
+	}
+
+	x, isByKeys := w.indexes.get(below, s), false
+	if column := keyColumnOf(t, s); column >= 0 && x.asked < scansBeforeIndex {
+		if isByKeys, err = w.isInKeyOrder(t, below, column); err != nil {
+			return err
 		}
+	}
+	if isByKeys {
+		wasted, err := w.searchKeys(t, tuple, s, fn)
+		if wasted >= wastedRows {
+			x.asked++
+		}
+		return err
+	}
+
+	if x.asked++; x.asked > scansBeforeIndex || len(s.Order) > 0 {
+		return w.searchIndex(t, below, x, s, fn)
 	}
 	return w.scan(t, below, func(r *relation.Row) (bool, error) {
 		if meets, err := meetsAll(r, s.Where); err != nil || !meets {
@@ -127,16 +145,18 @@ func (w *callState) ownEntries(t *openTable, below []byte, x *index, s lang.Sear
 // keys.
 func (w *callState) scan(t *openTable, below []byte, fn func(*relation.Row) (bool, error)) error {
 	stored := func(visit func(k, row []byte) (bool, error)) error { return w.view.Rows(below, visit) }
-	return w.mergeRows(t, w.changes.withPrefix(below), stored, fn)
+	return w.mergeRows(t, w.changes.withPrefix(below), keyRange{}.isBefore, stored, fn)
 }
 
-// mergeRows calls fn in the order of keys for the rows that stored visits, with the call's own on top.
+// mergeRows calls fn for the rows that stored visits, with the call's own on top. Both are sorted by
+// isBefore.
 func (w *callState) mergeRows(
-	t *openTable, own []*stagedRow, stored func(visit func(k, row []byte) (bool, error)) error, fn func(*relation.Row) (bool, error),
+	t *openTable, own []*stagedRow, isBefore func(a, b []byte) bool,
+	stored func(visit func(k, row []byte) (bool, error)) error, fn func(*relation.Row) (bool, error),
 ) error {
 	// ownUntil gives the call's own rows that come before a key; nil is behind all.
 	ownUntil := func(k []byte) (bool, error) {
-		for len(own) > 0 && (k == nil || bytes.Compare(own[0].key, k) < 0) {
+		for len(own) > 0 && (k == nil || isBefore(own[0].key, k)) {
 			r := own[0]
 			own = own[1:]
 			if !r.exists {

@@ -2,6 +2,7 @@ package vm
 
 import (
 	"crypto/sha256"
+	"errors"
 	"maps"
 	"math"
 	"slices"
@@ -21,7 +22,7 @@ import (
 type world struct {
 	execution.View // what no test here asks
 
-	t       *testing.T
+	t       testing.TB
 	rt      *Runtime
 	natives native
 	rows    map[string][]byte
@@ -29,9 +30,10 @@ type world struct {
 	isAdmin bool
 	steps   uint64
 	scans   int
+	visited int // rows, in all scans
 }
 
-func newWorld(t *testing.T) *world {
+func newWorld(t testing.TB) *world {
 	w := &world{t: t, rt: New(), natives: native{}, rows: map[string][]byte{}}
 	w.rt.languages = append(w.rt.languages, languages.Language{Language: w.natives, Number: nativeNumber})
 	return w
@@ -50,15 +52,28 @@ func (w *world) Field(k []byte, name string) ([]byte, bool, error) {
 
 func (w *world) Rows(prefix []byte, fn func(k, row []byte) (bool, error)) error {
 	w.scans++
-	for _, k := range slices.Sorted(maps.Keys(w.rows)) {
-		if !strings.HasPrefix(k, string(prefix)) {
-			continue
+	keys := slices.DeleteFunc(slices.Sorted(maps.Keys(w.rows)), func(k string) bool { return !strings.HasPrefix(k, string(prefix)) })
+	each := func(keys []string) error {
+		for _, k := range keys {
+			w.visited++
+			if more, err := fn([]byte(k), w.rows[k]); err != nil || !more {
+				return err
+			}
 		}
-		if more, err := fn([]byte(k), w.rows[k]); err != nil || !more {
-			return err
-		}
+		return nil
 	}
-	return nil
+
+	err := each(keys)
+	seek, ok := errors.AsType[*execution.Seek](err)
+	if !ok {
+		return err
+	}
+	at, _ := slices.BinarySearch(keys, string(seek.Key))
+	if seek.Back {
+		slices.Reverse(keys)
+		at = len(keys) - at
+	}
+	return each(keys[at:])
 }
 
 func (w *world) Identity([object.PublicSize]byte) (string, bool, error) { return "ada", true, nil }

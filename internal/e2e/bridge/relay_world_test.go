@@ -3,6 +3,7 @@ package bridge_test
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"math"
@@ -83,12 +84,24 @@ func (b *mockBlock) Field(k []byte, name string) ([]byte, bool, error) {
 }
 
 func (b *mockBlock) Rows(prefix []byte, fn func(k, row []byte) (bool, error)) (err error) {
-	b.rows.Ascend(string(prefix), func(k string, row []byte) (more bool) {
+	visit := func(k string, row []byte) (more bool) {
 		if strings.HasPrefix(k, string(prefix)) {
 			more, err = fn([]byte(k), row)
 		}
 		return more && err == nil
-	})
+	}
+	b.rows.Ascend(string(prefix), visit)
+	seek, ok := errors.AsType[*execution.Seek](err)
+	if !ok {
+		return err
+	}
+
+	err = nil
+	if from := string(seek.Key); seek.Back {
+		b.rows.Descend(from, func(k string, row []byte) bool { return k == from || visit(k, row) })
+	} else {
+		b.rows.Ascend(from, visit)
+	}
 	return err
 }
 
