@@ -40,6 +40,7 @@ func (l *Ledger) SignPending(w store.Writer, p *PendingBatch, c CommitRequest, s
 	if c.IsByMerge {
 		record.Extensions = append(record.Extensions, object.Extension{ID: object.ExtensionMerge, Critical: true})
 	}
+	record.Extensions = c.Offer.AddTo(record.Extensions)
 	return PutBatch(w, record, c.Author)
 }
 

@@ -90,6 +90,14 @@ func (l *Ledger) CachedVerdicts(b Block) VerdictTree {
 	return VerdictTree{Tree: state.New(l.Nodes.Over(l.Objects), b.Header.Account)}
 }
 
+// CachedState is like State, but reads through the ledger's node cache.
+func (l *Ledger) CachedState(b Block) state.Tree {
+	if l.Nodes == nil {
+		return l.State(b)
+	}
+	return state.New(l.Nodes.Over(l.Objects), b.Header.State)
+}
+
 // load looks up the earlier verdicts of the block's batches, and the transactions that each order covers.
 func (a *admission) load(ctx context.Context) error {
 	have, err := a.verdicts.RunsOf(ctx, a.batches, a.Workers.Workers())

@@ -374,7 +374,7 @@ func (x *Executor) runTree(ctx context.Context, spans []Span, tree dtt.Tree, fro
 
 // recordResults appends the stage's verdicts to the entries and receipts, and its tree to the earlier stages.
 func (x *Executor) recordResults(spans []Span, tree dtt.Tree) error {
-	s := x.stage
+	s, isMetered := x.stage, x.isMetered()
 	for i := range s.txs {
 		it, d := &s.txs[i], &s.results[i]
 		if it.list != nil && x.hasDisputes() {
@@ -384,6 +384,9 @@ func (x *Executor) recordResults(spans []Span, tree dtt.Tree) error {
 		receipt := object.Receipt{Verdict: d.verdict, Cost: d.cost}
 		if d.resultHash != nil {
 			receipt.Result = *d.resultHash
+		}
+		if isMetered {
+			receipt.Written = d.written
 		}
 		x.receipts.Add(1, receipt)
 		span := &spans[it.span]

@@ -118,6 +118,7 @@ func (s *stage) setResult(span *Span, i int, out *execution.Outcome) {
 		verdict:   out.Verdict,
 		exclusion: out.Exclusion,
 		cost:      out.CostUnits,
+		written:   writtenBytes(s.txs[i].tx, out),
 		hasDeltas: out.HasDeltas,
 		isTimed:   out.Timed,
 		watched:   watchedEffects(s.conflicts, out.Effects),

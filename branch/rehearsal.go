@@ -26,6 +26,7 @@ type Rehearsal struct {
 	decided map[object.Hash][]object.Run // verdicts at the head, from LookUp
 	isTimed bool
 	steps   uint64                           // steps of the calls in the last batch
+	receipt object.Receipt                   // see Total
 	traces  map[object.Hash]*dirtyrows.Trace // for batches that were run completely
 }
 
@@ -35,11 +36,7 @@ const maxKnownMarks = 1 << 10
 // Rehearse starts a rehearsal of the next block of a branch, or of the Directory if branch is zero. ctx
 // applies to all later reads of the state.
 func (l *Ledger) Rehearse(ctx context.Context, branch object.Hash, head Block) *Rehearsal {
-	tree := l.State(head)
-	if l.Nodes != nil {
-		tree = state.New(l.Nodes.Over(l.Objects), head.Header.State)
-	}
-	overlay := NewOverlay(ctx, l.Runtime, tree)
+	overlay := NewOverlay(ctx, l.Runtime, l.CachedState(head))
 	overlay.changed = &dirtyrows.Rows{}
 	return &Rehearsal{
 		ledger: l, branch: branch, head: head, heights: chain.NewHeightIndex(l.Chain, head), overlay: overlay,
@@ -55,6 +52,12 @@ func (r *Rehearsal) CheckSteps() error {
 	}
 	return nil
 }
+
+// Total returns the sums of Cost and Written over the receipts of the last batch that has run.
+func (r *Rehearsal) Total() object.Receipt { return r.receipt }
+
+// Base returns the state that the rehearsal began on.
+func (r *Rehearsal) Base() state.Tree { return r.overlay.tree }
 
 // Changes returns a snapshot of the rows that the batches have changed so far.
 func (r *Rehearsal) Changes() *dirtyrows.Rows { return r.overlay.changed.Copy() }
@@ -177,7 +180,7 @@ func (r *Rehearsal) Run(
 		r.traces[batch.ID] = trace
 	}
 
-	r.steps = 0
+	r.steps, r.receipt = 0, object.Receipt{}
 	r.overlay.trace = trace
 	defer func() { r.overlay.trace = nil }()
 
@@ -198,6 +201,8 @@ func (r *Rehearsal) Run(
 				if chunk.Transactions[i-first].Kind == object.TransactionCall {
 					r.steps += r.overlay.out.CostUnits
 				}
+				r.receipt.Cost += r.overlay.out.CostUnits
+				r.receipt.Written += writtenBytes(&chunk.Transactions[i-first], &r.overlay.out)
 				verdicts = append(verdicts, object.Run{First: i, Count: 1, Verdict: verdict})
 				if exclusion != nil {
 					exclusion.Index = i

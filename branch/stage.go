@@ -36,6 +36,7 @@ type txResult struct {
 	hasDeltas  bool
 	isTimed    bool
 	cost       uint64
+	written    uint64       // see writtenBytes
 	resultHash *object.Hash // hash of a call's result and events; nil if it has none
 	// watched holds the transaction's effects on rows with open conflicts.
 	watched []execution.Effect

@@ -4,8 +4,10 @@ import (
 	"fmt"
 
 	"aergo/internal/hint"
+	"aergo/repo/editions"
 	"aergo/repo/object"
 	"aergo/repo/store"
+	"aergo/table/execution"
 )
 
 // A system batch holds the calls that a network makes to its governor. This package only checks that such a
@@ -35,4 +37,30 @@ func (p *preparedBlock) checkSystemEntry(e *object.Entry) error {
 		return fmt.Errorf("%w: only a branch of a network has system calls", FaultSystem)
 	}
 	return nil
+}
+
+// isMetered reports whether the block's receipts record the bytes that calls write.
+func (x *Executor) isMetered() bool {
+	if x.directory == nil || !editions.Of(x.edition).SystemCalls {
+		return false
+	}
+	n := x.directory.Network()
+	return n != nil && n.Governor != ""
+}
+
+// writtenBytes returns the size of the keys, names and values that a call has written. It is 0 for
+// operations, whose size anybody can read from their batch.
+func writtenBytes(tx *object.Transaction, out *execution.Outcome) uint64 {
+	if tx.Kind != object.TransactionCall {
+		return 0
+	}
+	size := 0
+	for i := range out.Effects {
+		e := &out.Effects[i]
+		size += len(e.Key) + len(e.Row)
+		for _, f := range e.Fields {
+			size += len(f.Name) + len(f.Value)
+		}
+	}
+	return uint64(size)
 }

@@ -149,12 +149,23 @@ func (j Checker) checkUnderRule(ctx context.Context, b chain.Block, d *directory
 	if err != nil {
 		return err
 	}
-	if cited.Genesis != d.Genesis || !rule.Equal(cited.ProtectionOf(b.Branch)) {
-		return hint.With(
-			fmt.Errorf("%w: block %s does not satisfy the protection rule of branch %s", chain.FaultProtected, b.ID.Short(), rule.Branch),
-			hintBypassed)
+	if cited.Genesis == d.Genesis && rule.Equal(cited.ProtectionOf(b.Branch)) {
+		return nil
 	}
-	return nil
+
+	// A network charges for a new rule in the same turn, so that block still cites the earlier Directory.
+	if b.Parent == rule.Head && cited.Genesis == d.Genesis {
+		body, err := j.Chain.Body(ctx, b)
+		if err != nil {
+			return err
+		}
+		if only, err := j.hasOnlySystemCalls(ctx, body); only || err != nil {
+			return err
+		}
+	}
+	return hint.With(
+		fmt.Errorf("%w: block %s does not satisfy the protection rule of branch %s", chain.FaultProtected, b.ID.Short(), rule.Branch),
+		hintBypassed)
 }
 
 // CheckAdvertised is CheckHead for a branch that a remote has advertised after its Directory d, which may

@@ -66,6 +66,14 @@ func (s *Set) With(more ...SignedRecord) *Set {
 	return out
 }
 
+// Len returns the number of records in the set.
+func (s *Set) Len() int {
+	if s == nil {
+		return 0
+	}
+	return len(s.tags)
+}
+
 // Replaced returns the replacement of each replaced object. The caller must not change the map.
 func (s *Set) Replaced() map[object.Hash]object.Hash {
 	if s == nil {

@@ -298,3 +298,10 @@ func (d *Directory) checkEnactment(old, now *Amendment, after *View) error {
 	}
 	return nil
 }
+
+// MayAmend reports whether the holder of a key is an administrator or a candidate. Nobody else proposes
+// amendments or votes on them.
+func (d *Directory) MayAmend(k Key) bool {
+	who, known := d.Record(k)
+	return known && (d.Administers(k) || d.candidates[who.Identity] != nil)
+}

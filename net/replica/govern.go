@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"time"
 
+	"aergo/ops/fees"
 	"aergo/ops/governance"
 	"aergo/repo"
 )
@@ -35,7 +36,7 @@ func (n *Node) Govern(ctx context.Context, by *repo.Repo, req repo.DirectoryChan
 				return repo.DirectoryChangeResult{}, err
 			}
 			// Other failures of the check are races with another change, after which the loop signs again.
-			if err := n.opts.Repo.CheckDirectoryChange(ctx, s); errors.Is(err, governance.ErrOpenGovernor) {
+			if err := n.opts.Repo.CheckDirectoryChange(ctx, s); errors.Is(err, governance.ErrOpenGovernor) || fees.IsRefusal(err) {
 				return repo.DirectoryChangeResult{}, err
 			}
 			signed = append(signed, s)

@@ -28,10 +28,15 @@ import (
 // only if another program has moved one of them in between.
 //
 // Values that have been erased by the final tree are gone afterwards.
-func (m Machine) FinalizeBlock(ctx context.Context, accepted, final *directorytree.Tree) error {
+func (m Machine) FinalizeBlock(ctx context.Context, accepted, final *directorytree.Tree) (err error) {
 	defer pipeline.Of(m.Inside()).Begin(pipeline.Commit)()
 
 	r := m.Inside()
+	defer func() {
+		if err == nil {
+			mempool.Of(r).SetTree(accepted)
+		}
+	}()
 	if now := knownRefs(r).Swap(nil); now != nil {
 		if err := moveRefs(ctx, r, now, accepted, final); err == nil || !isOutdated(err) {
 			return err

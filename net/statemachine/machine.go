@@ -138,7 +138,10 @@ func (m Machine) CheckDirectoryChange(ctx context.Context, s repo.Submission) er
 	if mayEnact(s) {
 		return errEnacts
 	}
-	return admin.CheckSigned(ctx, m.Inside(), s)
+	if err := admin.CheckSigned(ctx, m.Inside(), s); err != nil {
+		return err
+	}
+	return mempool.CheckDirectoryFee(ctx, m.Inside(), s)
 }
 
 // StoreEvidence stores verified evidence against a delegate, once.

@@ -11,6 +11,7 @@ import (
 	"aergo/branch"
 	"aergo/consensus/directorytree"
 	"aergo/ops/admin"
+	"aergo/ops/fees"
 	"aergo/ops/governance"
 	"aergo/ops/mempool"
 	"aergo/ops/pipeline"
@@ -26,8 +27,9 @@ import (
 // Execute runs an operation of the repository in the sandbox, with the keys, the identity and the checked out
 // branch of a caller. The next PrepareProposal proposes what the operation has changed.
 //
-// refusal is the operation's own error or governance.ErrGovernorInput, or wraps repo.ErrDelegated if other
-// delegates would refuse its change, and with it the whole proposal. Then the sandbox is as it was before.
+// refusal is the operation's own error, governance.ErrGovernorInput or an error of package fees, or wraps
+// repo.ErrDelegated if other delegates would refuse its change, and with it the whole proposal. Then the
+// sandbox is as it was before.
 // ctx is the node's, not the caller's: if a caller cancels, only the operation stops, and its change is still
 // taken back.
 func (s *Sandbox) Execute(ctx context.Context, caller *repo.Repo, verb func(r *repo.Repo) error) (refusal, err error) {
@@ -47,21 +49,25 @@ func (s *Sandbox) Execute(ctx context.Context, caller *repo.Repo, verb func(r *r
 		refusal = s.checkGovernorInputs(ctx, before, after)
 	}
 	if refusal == nil {
-		if refusal = s.checkProposal(ctx, before, after); refusal == nil {
-			walk.Retain(s.home, after)
-			return nil, nil
-		}
-		if !errors.Is(refusal, governance.ErrDenied) {
+		refusal = s.checkProposal(ctx, before, after)
+		if refusal != nil && !errors.Is(refusal, governance.ErrDenied) {
 			refusal = fmt.Errorf("%w, who would refuse the change: %w", plumbing.ErrDelegated, refusal)
 		}
+	}
+	if refusal == nil {
+		refusal = s.chargeCaller(ctx, caller.Inside(), after)
+	}
+	if refusal == nil {
+		walk.Retain(s.home, after)
+		return nil, nil
 	}
 	if change := directorytree.Diff(before, after); change.IsEmpty() {
 		return refusal, nil
 	}
-	parent, due := s.at, s.due
+	parent, due, payments := s.at, s.due, s.payments
 	s.repo = nil // has MoveTo make new files: the operation may have changed more than the difference of trees shows
 	err = s.MoveTo(ctx, before)
-	s.at, s.due = parent, due
+	s.at, s.due, s.payments = parent, due, payments
 	return refusal, err
 }
 
@@ -141,11 +147,7 @@ func (s *Sandbox) PrepareProposal(ctx context.Context, changes []repo.Submission
 	if len(erased) > 0 { // which come alone
 		return s.commit(ctx)
 	}
-	if _, err := s.sealBatches(ctx, within); err != nil {
-		return nil, err
-	}
-	// Blocks of branches would cite a new block of the Directory if it were made before them.
-	if err := s.sealDirectory(ctx, changes); err != nil {
+	if err := s.sealWaiting(ctx, changes, within); err != nil {
 		return nil, err
 	}
 	parent := s.at
@@ -157,27 +159,67 @@ func (s *Sandbox) PrepareProposal(ctx context.Context, changes []repo.Submission
 	return next, err
 }
 
-// sealBatches makes a block on each branch of the batches that this node and others have accepted for it, and
-// the system block. It returns how many batches are in blocks.
-func (s *Sandbox) sealBatches(ctx context.Context, within time.Duration) (batches uint64, err error) {
+// sealWaiting makes the blocks of the submissions and of the Directory's changes.
+func (s *Sandbox) sealWaiting(ctx context.Context, changes []repo.Submission, within time.Duration) error {
+	tariff, err := fees.At(ctx, s.home, s.at)
+	if err != nil {
+		return err
+	}
+	if tariff != nil {
+		return s.sealWithFees(ctx, tariff, changes, within)
+	}
+
+	if _, err := s.sealBatches(ctx, within); err != nil {
+		return err
+	}
+	// Blocks of branches would cite a new block of the Directory if it were made before them.
+	return s.sealDirectory(ctx, changes)
+}
+
+// waitingBatches returns the batches that this node and others have accepted, by branch and in the order in
+// which blocks take them.
+func (s *Sandbox) waitingBatches(ctx context.Context, c *governance.Charter) (map[ref.Name][]*branch.AcceptedBatch, error) {
 	open, err := mempool.Of(s.home).Open(ctx)
 	if err != nil {
-		return 0, err
+		return nil, err
 	}
 	mempool.Of(s.home).RelayNow()
 
 	l, err := s.repo.Ledger(ctx)
 	if err != nil {
-		return 0, err
+		return nil, err
 	}
 	relayed, err := mempool.RelayedTo(s.home).Open(ctx, l)
 	if err != nil {
-		return 0, err
+		return nil, err
 	}
 	for name, all := range relayed {
 		open[name] = mergeByArrival(open[name], all)
 	}
+
+	for _, batches := range open {
+		if c.ChargesFees() {
+			sortByTips(batches)
+		}
+		if err := prioritise(ctx, c, batches); err != nil {
+			return nil, err
+		}
+	}
+	return open, nil
+}
+
+// sealBatches makes a block on each branch of the batches that wait for it, and the system block, in a network
+// without fees. It returns how many batches are in blocks.
+func (s *Sandbox) sealBatches(ctx context.Context, within time.Duration) (batches uint64, err error) {
 	c, err := charterOf(ctx, s.home, s.at)
+	if err != nil {
+		return 0, err
+	}
+	open, err := s.waitingBatches(ctx, c)
+	if err != nil {
+		return 0, err
+	}
+	l, err := s.repo.Ledger(ctx)
 	if err != nil {
 		return 0, err
 	}
@@ -189,7 +231,7 @@ func (s *Sandbox) sealBatches(ctx context.Context, within time.Duration) (batche
 	}
 	for _, name := range slices.Sorted(maps.Keys(open)) {
 		may, err := s.mayContinue(ctx, c, l, name)
-		if err = errors.Join(err, prioritise(ctx, c, open[name])); err != nil {
+		if err != nil {
 			return batches, err
 		}
 		if !may {

@@ -10,6 +10,7 @@ import (
 	"aergo/branch"
 	"aergo/consensus/directorytree"
 	"aergo/ops/exchange"
+	"aergo/ops/fees"
 	"aergo/ops/governance"
 	"aergo/ops/mempool"
 	"aergo/ops/pipeline"
@@ -160,5 +161,5 @@ func sourceError(err error) error { return errors.New("source: " + err.Error()) 
 func isInvalid(err error) bool {
 	return errors.Is(err, directorytree.ErrInvalid) || errors.Is(err, branch.ErrInvalid) ||
 		branch.FaultOf(err) != "" || errors.Is(err, object.ErrMalformed) ||
-		errors.Is(err, governance.ErrDenied)
+		errors.Is(err, governance.ErrDenied) || fees.IsRefusal(err)
 }

@@ -32,8 +32,9 @@ type Sandbox struct {
 	at   *directorytree.Tree
 	uses int // calls of MoveTo since the files in memory were made
 
-	erasing []ref.Tag               // that may hold erasures which are not final here, see IsErasing
-	due     []governance.SystemCall // see SetDue
+	erasing  []ref.Tag               // that may hold erasures which are not final here, see IsErasing
+	due      []governance.SystemCall // see SetDue
+	payments []payment               // for the operations of this turn
 
 	refs      *directorytree.Tree // the refs when current has last read them
 	edited    []ref.Name          // refs that may have changed since then
@@ -57,7 +58,7 @@ func (s *Sandbox) MoveTo(ctx context.Context, to *directorytree.Tree) error {
 		}
 	}
 	s.uses++
-	s.due = nil
+	s.due, s.payments = nil, nil
 	if s.at == to {
 		return nil
 	}
@@ -146,7 +147,7 @@ func (s *Sandbox) commit(ctx context.Context) (*directorytree.Tree, error) {
 		return nil, err
 	}
 	if change := directorytree.Diff(s.at, next); !change.IsEmpty() {
-		s.at = next
+		s.at, s.payments = next, nil
 		walk.Retain(s.home, next)
 		s.home.ForgetOverlayRefs()
 	}

@@ -7,8 +7,8 @@ import (
 
 	"aergo/branch"
 	"aergo/consensus/directorytree"
+	"aergo/ops/fees"
 	"aergo/ops/governance"
-	"aergo/ops/mempool"
 	"aergo/repo/object"
 	"aergo/repo/state"
 	"aergo/repo/store"
@@ -27,32 +27,6 @@ import (
 // makes none, so the calls stay due.
 func (s *Sandbox) SetDue(calls []governance.SystemCall) { s.due = calls }
 
-// systemFrame adds the system batches to the system block. It implements mempool.Frame.
-type systemFrame struct {
-	charter *governance.Charter
-	due     []governance.SystemCall
-}
-
-// Open implements mempool.Frame.
-func (f *systemFrame) Open(ctx context.Context, b *mempool.Draft) ([]branch.Span, error) {
-	return f.putCalls(ctx, b, b.Ledger.State(b.Parent), f.due)
-}
-
-// Close implements mempool.Frame.
-func (f *systemFrame) Close(context.Context, *mempool.Draft, *branch.Executor) ([]branch.Span, error) {
-	return nil, nil
-}
-
-// putCalls writes a system batch with the calls whose functions exist in a state, and returns its span.
-func (f *systemFrame) putCalls(ctx context.Context, b *mempool.Draft, in state.Tree, calls []governance.SystemCall) ([]branch.Span, error) {
-	p, err := f.charter.DraftSystemCalls(ctx, b.Writer, in, b.Parent, calls)
-	if err != nil || p.Count() == 0 {
-		return nil, err
-	}
-	batch, err := b.Ledger.PutSystemBatch(b.Writer, p, b.Parent, nil, b.Sealer)
-	return []branch.Span{{Batch: batch, Count: batch.Count}}, err
-}
-
 // newBlock is a block of a turn, with the batch of each entry.
 type newBlock struct {
 	branch.Block
@@ -60,16 +34,21 @@ type newBlock struct {
 	batches []branch.Batch
 }
 
-// readBatches sets b.batches.
-func (b *newBlock) readBatches(ctx context.Context, l *branch.Ledger) (err error) {
-	b.batches = make([]branch.Batch, len(b.body.Entries))
+func readNewBlock(ctx context.Context, l *branch.Ledger, block branch.Block) (*newBlock, error) {
+	body, err := l.Body(ctx, block)
+	if err != nil {
+		return nil, err
+	}
+	b := &newBlock{Block: block, body: body, batches: make([]branch.Batch, len(body.Entries))}
 	for i := range b.batches {
-		if b.batches[i], err = l.Batch(ctx, b.body.Entries[i].Batch); err != nil {
-			return err
+		if b.batches[i], err = l.Batch(ctx, body.Entries[i].Batch); err != nil {
+			return nil, err
 		}
 	}
-	return nil
+	return b, nil
 }
+
+func isSystem(batch branch.Batch) bool { return batch.IsSystem() }
 
 // isOnlySystem reports whether the block has system batches, and nothing else.
 func (b *newBlock) isOnlySystem() bool {
@@ -104,10 +83,11 @@ func (t *transition) checkSystemEntries(ctx context.Context, b *newBlock) error 
 // check, and needs the records of the change's tags.
 func (t *transition) checkSystemCalls(ctx context.Context, change *directorytree.Change) error {
 	governed, _ := t.to.Branch(t.from.Default)
-	last := &newBlock{}
+	var system *newBlock
 	for _, b := range t.blocks {
-		if b.ID == governed.Head && b.Branch == governed.ID && b.Absorbed.IsZero() && !t.isUnfinished {
-			last = b
+		isLast := b.ID == governed.Head && b.Branch == governed.ID && b.Absorbed.IsZero() && !t.isUnfinished
+		if isLast && slices.ContainsFunc(b.batches, isSystem) {
+			system = b
 		} else if err := t.checkSystemEntries(ctx, b); err != nil {
 			return err
 		}
@@ -120,45 +100,147 @@ func (t *transition) checkSystemCalls(ctx context.Context, change *directorytree
 	if err != nil {
 		return err
 	}
-	due := t.due
 	erased, err := erasuresIn(ctx, t.ledger.Objects, change.Tags)
 	if err != nil {
 		return err
 	}
+	check := systemCheck{transition: t, charter: c, block: system}
 	if c.Due != nil || len(erased) > 0 {
-		due = nil
+		return check.run(ctx, nil, fees.Bill{})
 	}
-	return t.checkSystemBlock(ctx, c, last, due)
+	if check.tariff, err = fees.At(ctx, t.repo, t.from); err != nil {
+		return err
+	}
+	if check.tariff == nil {
+		return check.run(ctx, t.due, fees.Bill{})
+	}
+
+	err = check.runWithFees(ctx, change)
+	if isInvalid(err) && t.isBeforeErasure() {
+		return nil
+	}
+	return err
 }
 
-// checkSystemBlock checks the system batches of the system block, which has no header if the turn lacks it.
-func (t *transition) checkSystemBlock(ctx context.Context, c *governance.Charter, b *newBlock, due []governance.SystemCall) error {
-	governed, _ := t.to.Branch(t.from.Default)
-	if b.Header != nil {
+// isBeforeErasure reports whether this node has applied an erasure that comes after the turn, as a node does
+// that catches up. The erasure has changed the sizes of batches, so the turn's bill cannot be recomputed. It
+// need not be: the erasure is final, so the turn is final too, or never will be.
+func (t *transition) isBeforeErasure() bool {
+	applied, earlier := t.repo.Erasures(), 0
+	for tag := range t.from.Tags() {
+		if applied.Contains(tag.Object) {
+			earlier++
+		}
+	}
+	return earlier < applied.Len()
+}
+
+// systemCheck recomputes the system batches of a turn.
+type systemCheck struct {
+	*transition
+	charter *governance.Charter
+	tariff  *fees.Tariff // nil without fees
+	block   *newBlock    // nil if the turn has no system block
+}
+
+// runWithFees is run with the bill of a change.
+func (c systemCheck) runWithFees(ctx context.Context, change *directorytree.Change) error {
+	payments, err := c.readPayments(c.block)
+	if err != nil {
+		return err
+	}
+	m, err := c.measure(ctx, c.tariff, change, c.block, payments)
+	if err != nil {
+		return err
+	}
+	return c.run(ctx, c.due, fees.MakeBill(m.items))
+}
+
+// run checks that the system block opens with the reserves of a bill and the due calls, closes with the rest
+// of the bill, and has no other system batch.
+func (c systemCheck) run(ctx context.Context, due []governance.SystemCall, bill fees.Bill) error {
+	governed, _ := c.to.Branch(c.from.Default)
+	b := &newBlock{}
+	if c.block != nil {
+		b = c.block
 		governed.Head = b.Parent
 	}
-	parent, err := t.ledger.Block(ctx, governed.Head)
+	parent, err := c.ledger.Block(ctx, governed.Head)
 	if err != nil {
 		return err
 	}
-	scratch, err := store.NewScratch(ctx, t.ledger.Objects)
-	if err != nil {
-		return err
-	}
-	want, err := c.DraftSystemCalls(ctx, scratch, t.ledger.State(parent), parent, due)
-	if err != nil {
+	before := c.ledger.CachedState(parent)
+	if bill, err = c.filterChargeable(ctx, before, bill); err != nil {
 		return err
 	}
 
-	rest := b.batches
-	if want.Count() > 0 {
-		if len(rest) == 0 || !b.hasSystemBatch(0, want) {
-			return fmt.Errorf("%w: it lacks the system calls that are due", directorytree.ErrInvalid)
-		}
-		rest = rest[1:]
+	first, err := c.checkBatch(ctx, 0, before, parent, append(bill.Opening(), due...))
+	if err != nil || c.block == nil {
+		return err
 	}
-	if slices.ContainsFunc(rest, func(batch branch.Batch) bool { return batch.IsSystem() }) {
+	bill.ReadOpening(b.body.Entries[0].Runs)
+	if err := c.checkReserves(ctx, before, bill.Held); err != nil {
+		return err
+	}
+
+	after, last := c.ledger.CachedState(b.Block), len(b.batches)-1
+	if bill, err = c.filterChargeable(ctx, after, bill); err != nil {
+		return err
+	}
+	bill.ReadClosing(b.body.Entries[last].Runs)
+	closing, err := c.checkBatch(ctx, last, after, parent, bill.Closing())
+	if err != nil {
+		return err
+	}
+	if first+closing > len(b.batches) || slices.ContainsFunc(b.batches[first:len(b.batches)-closing], isSystem) {
 		return fmt.Errorf("%w: it has system calls that are not due", directorytree.ErrInvalid)
+	}
+	return c.checkReserves(ctx, after, bill.Late)
+}
+
+// filterChargeable returns a bill, or an empty one if the governor lacks its hooks in a state.
+func (c systemCheck) filterChargeable(ctx context.Context, in state.Tree, bill fees.Bill) (fees.Bill, error) {
+	if len(bill.Held)+len(bill.Late) == 0 {
+		return bill, nil
+	}
+	if can, err := c.charter.CanChargeIn(ctx, in); err != nil || !can {
+		return fees.Bill{}, err
+	}
+	return bill, nil
+}
+
+// checkBatch checks that an entry of the system block has those of some calls whose functions exist in a
+// state. It returns 1, or 0 if there are none and so no entry.
+func (c systemCheck) checkBatch(
+	ctx context.Context, entry int, in state.Tree, parent branch.Block, calls []governance.SystemCall,
+) (entries int, err error) {
+	if len(calls) == 0 {
+		return 0, nil
+	}
+	scratch, err := store.NewScratch(ctx, c.ledger.Objects)
+	if err != nil {
+		return 0, err
+	}
+	want, err := c.charter.DraftSystemCalls(ctx, scratch, in, parent, calls)
+	if err != nil || want.Count() == 0 {
+		return 0, err
+	}
+	if c.block == nil || !c.block.hasSystemBatch(entry, want) {
+		return 0, fmt.Errorf("%w: it lacks the system calls that are due", directorytree.ErrInvalid)
+	}
+	return 1, nil
+}
+
+// checkReserves checks that no reserve was refused for lack of funds in a state.
+func (c systemCheck) checkReserves(ctx context.Context, in state.Tree, lines []fees.Line) error {
+	for _, l := range lines {
+		funds, isShort, err := isShortOfFunds(ctx, c.tariff, in, l)
+		if err != nil {
+			return err
+		}
+		if isShort {
+			return fees.NewFundsError(l.Payer, l.Reserved, funds)
+		}
 	}
 	return nil
 }

@@ -42,10 +42,8 @@ func (t *transition) check(ctx context.Context, change *directorytree.Change) er
 			"nothing was changed; a network keeps the default branch that it started with; "+
 				"to work on another one, run aergo checkout BRANCH")
 	}
-	for _, b := range change.Branches {
-		if err := t.checkBranch(ctx, b); err != nil {
-			return fmt.Errorf("branch %s: %w", b.Name, err)
-		}
+	if err := t.checkChains(ctx, change); err != nil {
+		return err
 	}
 	for _, tag := range change.Tags {
 		if old, known := t.from.Tag(tag.Name); known {
@@ -58,17 +56,25 @@ func (t *transition) check(ctx context.Context, change *directorytree.Change) er
 			return fmt.Errorf("%s: %w", name, err)
 		}
 	}
-	if !change.Service.IsZero() {
-		if err := t.checkBlocks(ctx, change.Service, t.from.Service, object.Hash{}); err != nil {
-			return err
-		}
-	}
 	if !change.Service.IsZero() || len(change.Removed) > 0 {
 		if err := t.checkProtected(ctx); err != nil {
 			return err
 		}
 	}
 	return t.checkCharter(ctx, change)
+}
+
+// checkChains checks the new blocks of the branches and of the Directory, and collects them.
+func (t *transition) checkChains(ctx context.Context, change *directorytree.Change) error {
+	for _, b := range change.Branches {
+		if err := t.checkBranch(ctx, b); err != nil {
+			return fmt.Errorf("branch %s: %w", b.Name, err)
+		}
+	}
+	if change.Service.IsZero() {
+		return nil
+	}
+	return t.checkBlocks(ctx, change.Service, t.from.Service, object.Hash{})
 }
 
 // checkProtected checks that protected branches stay, and that a new rule begins at the head of its branch.
@@ -192,16 +198,15 @@ func (t *transition) checkBlocks(ctx context.Context, head, after, id object.Has
 
 // addBlock notes a new block.
 func (t *transition) addBlock(ctx context.Context, b branch.Block) error {
-	body, err := t.ledger.Body(ctx, b)
+	added, err := readNewBlock(ctx, t.ledger, b)
 	if err != nil {
 		return err
 	}
-	for i := range body.Entries {
-		t.transactions += runset.Count(body.Entries[i].Runs)
+	for i := range added.body.Entries {
+		t.transactions += runset.Count(added.body.Entries[i].Runs)
 	}
-	added := &newBlock{Block: b, body: body}
 	t.blocks = append(t.blocks, added)
-	return added.readBatches(ctx, t.ledger)
+	return nil
 }
 
 // checkRemoved checks that a branch is only deleted if another branch or a tag keeps its blocks.

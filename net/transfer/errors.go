@@ -11,6 +11,7 @@ import (
 	"aergo/ops/blobstore"
 	"aergo/ops/edit"
 	"aergo/ops/erase"
+	"aergo/ops/fees"
 	"aergo/ops/governance"
 	"aergo/ops/mempool"
 	"aergo/ops/plumbing"
@@ -67,6 +68,9 @@ const (
 	CodeProposal     Code = "proposal"   // does not allow the act as it stands
 	CodeUnmerged     Code = "unmerged"   // the deletion of a branch would lose work
 	CodeInUse        Code = "in-use"     // others rely on the branch or the repository that is to be deleted or renamed
+	CodeNoFunds      Code = "no-funds"   // for the fee of a network
+	CodeOverLimit    Code = "over-limit" // of the offer that a batch's author has signed
+	CodeNoPayer      Code = "no-payer"   // nobody has signed for the fee
 )
 
 var (
@@ -101,6 +105,9 @@ type codeMapping struct {
 func codeMappings() []codeMapping {
 	return []codeMapping{
 		{CodeNoTurn, governance.ErrDenied, "push to that delegate's node; aergo network status shows its address"},
+		{CodeNoFunds, fees.ErrFunds, ""},
+		{CodeOverLimit, fees.ErrLimit, ""},
+		{CodeNoPayer, fees.ErrUnsigned, ""},
 		{CodeLacking, repo.ErrRemotePartial, "use the full repository that it was cloned from"},
 		{CodeLacking, repo.ErrBeyond, ""},
 		{CodeLacking, repo.ErrLeftOut, ""},

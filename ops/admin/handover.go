@@ -73,7 +73,7 @@ func signPending(
 		authored = uint64(max(req.Date.UnixMilli(), 0))
 	}
 	batch, err := l.SignPending(scratch, p, branch.CommitRequest{
-		Head: head, Author: author, Message: req.Message, Authored: authored, Now: now,
+		Head: head, Author: author, Message: req.Message, Authored: authored, Now: now, Offer: req.Offer,
 	}, object.Hash{}) // merges take it to other branches
 	if err != nil {
 		return mempool.Submission{}, err

@@ -23,6 +23,7 @@ type CommitRequest struct {
 	Author     string    // name of the real author, if that is not the signer; only the signer vouches for it
 	Date       time.Time // author date; zero for now
 	AllowEmpty bool
+	Offer      object.Offer `json:",omitzero"` // for a network with fees
 }
 
 // TimeMillis returns Date in Unix milliseconds, or now if Date is zero.
@@ -138,6 +139,7 @@ func commit(ctx context.Context, c *plumbing.Change, on Current, req CommitReque
 	l := c.Repo.WithProgress(c.Ledger, "committing", left)
 	return l.Commit(ctx, c.Writer, on.Pending, branch.CommitRequest{
 		Branch: on.Branch.ID, Head: on.Head, Author: author, Sealer: sealer, Message: req.Message, Authored: req.TimeMillis(now), Now: now,
+		Offer: req.Offer,
 	})
 }
 

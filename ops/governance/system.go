@@ -7,7 +7,6 @@ import (
 
 	"aergo/branch"
 	"aergo/contract/lang"
-	"aergo/contract/vm"
 	"aergo/repo/editions"
 	"aergo/repo/object"
 	"aergo/repo/state"
@@ -38,7 +37,7 @@ func (c *Charter) DraftSystemCalls(
 	if len(calls) == 0 || c.governor == nil {
 		return p, nil
 	}
-	runtime := c.governor.state.Ledger.Runtime.(*vm.Runtime) // no other has contracts
+	runtime := c.governor.runtime()
 	view := branch.NewOverlay(ctx, runtime, in)
 
 	for _, call := range calls {

@@ -309,6 +309,14 @@ func accept(
 		return nil, err
 	}
 
+	tariff, err := Of(r).tariff(ctx)
+	if err == nil && tariff != nil {
+		err = checkUnknown(ctx, tariff, b.ID, a.Batch)
+	}
+	if err != nil {
+		return nil, err
+	}
+
 	guard, err := tip{q.ledger, b, re.Head()}.findCharter(ctx, r)
 	if err != nil {
 		return nil, err
@@ -331,8 +339,20 @@ func accept(
 			return nil, fmt.Errorf("batch %s: %w", a.Batch.ID.Short(), err)
 		}
 	}
+	if tariff != nil {
+		if err := checkFee(ctx, tariff, re, a, runs); err != nil {
+			return nil, err
+		}
+	}
+	return q.signReceipt(re, producer, a, object.PoolReceipt{Runs: runs, Excluded: excluded, TimeMillis: now})
+}
 
-	head := re.Head()
+// signReceipt completes and signs the receipt of the batch that a rehearsal has run last, and keeps the
+// rehearsal. outcome has the verdicts and the time.
+func (q *queue) signReceipt(
+	re *branch.Rehearsal, producer branch.Signer, a *branch.AcceptedBatch, outcome object.PoolReceipt,
+) (*branch.AcceptedBatch, error) {
+	head, now := re.Head(), outcome.TimeMillis
 	var extensions []object.Extension
 	if re.IsTimed() {
 		if err := branch.After(head, now).CheckClock(); err != nil {
@@ -343,7 +363,7 @@ func accept(
 	receipt, err := branch.SignPoolReceipt(&object.PoolReceipt{
 		Lineage: q.ledger.Directory.Lineage, Branch: re.Branch(), Base: object.Mark{Block: head.ID, Height: head.Height},
 		Position: q.rehearsed, Previous: q.last,
-		Batch: a.Batch.ID, Runs: runs, Excluded: excluded, TimeMillis: now, Extensions: extensions,
+		Batch: a.Batch.ID, Runs: outcome.Runs, Excluded: outcome.Excluded, TimeMillis: now, Extensions: extensions,
 	}, producer)
 	if err != nil {
 		return nil, fmt.Errorf("batch %s: %w: %w", a.Batch.ID.Short(), plumbing.ErrTooLarge, err)

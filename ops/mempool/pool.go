@@ -9,6 +9,7 @@ import (
 
 	"aergo/branch"
 	"aergo/branch/inbox"
+	"aergo/consensus/directorytree"
 	"aergo/ops/pipeline"
 	"aergo/ops/plumbing"
 	"aergo/repo/lock"
@@ -28,6 +29,7 @@ type Pool struct {
 	home     *plumbing.Repository // signs receipts: the callers who submit may lack its key
 	maxGroup int                  // submissions that share one write
 	gate     Gate
+	tree     atomic.Pointer[directorytree.Tree] // see SetTree
 
 	mu          sync.Mutex
 	queues      map[ref.Name]*queue

@@ -421,12 +421,21 @@ func (p *Pool) RelayNow() {
 	}
 }
 
-// OpenSubmissions returns the batches that were accepted here and are in no final block.
+// OpenSubmissions returns the batches that were accepted here and are in no final block. It first refuses
+// those that cannot be paid for any more.
 func OpenSubmissions(ctx context.Context, r *plumbing.Repository) ([]Submission, error) {
 	open, err := Of(r).Open(ctx)
 	if err != nil {
 		return nil, err
 	}
+	hasRefused, err := Of(r).refuseUnpaid(ctx, open)
+	if err == nil && hasRefused {
+		open, err = Of(r).Open(ctx)
+	}
+	if err != nil {
+		return nil, err
+	}
+
 	var all []Submission
 	for _, name := range slices.Sorted(maps.Keys(open)) {
 		for _, a := range open[name] {

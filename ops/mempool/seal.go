@@ -72,17 +72,20 @@ func SealSubmissions(ctx context.Context, r *plumbing.Repository, name ref.Name)
 type Frame interface {
 	// Open returns the spans that run before the submissions.
 	Open(ctx context.Context, b *Draft) ([]branch.Span, error)
-	// Close returns the spans that run after the submissions, which x has run.
-	Close(ctx context.Context, b *Draft, x *branch.Executor) ([]branch.Span, error)
+	// Close follows when x has run the submissions, and may run more. It can return a *RetryError.
+	Close(ctx context.Context, b *Draft, x *branch.Executor) error
 }
 
 // Draft is a block of submissions that is being made.
 type Draft struct {
-	Ledger *branch.Ledger
-	Writer store.Writer
-	Parent branch.Block
-	Sealer branch.Signer
-	Spans  []branch.Span // of the submissions
+	Ledger  *branch.Ledger
+	Writer  store.Writer
+	Parent  branch.Block
+	Sealer  branch.Signer
+	Branch  object.Hash
+	Orders  []object.Hash
+	Opening []branch.Span // from Frame.Open
+	Spans   []branch.Span // of the submissions
 }
 
 // RetryError makes Seal run a block again, without the batches that it refuses.
@@ -170,7 +173,7 @@ func sealAllOf(
 	if err != nil {
 		return out, nil, err
 	}
-	draft := &Draft{Ledger: l, Writer: w, Parent: head, Sealer: sealer, Spans: spans}
+	draft := &Draft{Ledger: l, Writer: w, Parent: head, Sealer: sealer, Branch: b.ID, Orders: orders, Spans: spans}
 	x, err := draft.execute(ctx, now, frame)
 	if errors.Is(err, execution.ErrUndeclared) {
 		err = findUndeclared(ctx, l, branch.After(head, now), spans, open)
@@ -251,18 +254,14 @@ func (b *Draft) execute(ctx context.Context, now uint64, frame Frame) (*branch.E
 		return x, x.Propose(ctx, b.Spans)
 	}
 
-	opening, err := frame.Open(ctx, b)
-	if err == nil {
-		err = x.Propose(ctx, append(opening, b.Spans...))
-	}
-	if err != nil {
+	var err error
+	if b.Opening, err = frame.Open(ctx, b); err != nil {
 		return nil, err
 	}
-	closing, err := frame.Close(ctx, b, x)
-	if err != nil || len(closing) == 0 {
-		return x, err
+	if err := x.Propose(ctx, slices.Concat(b.Opening, b.Spans)); err != nil {
+		return nil, err
 	}
-	return x, x.Propose(ctx, closing)
+	return x, frame.Close(ctx, b, x)
 }
 
 // findUndeclared returns a *RetryError for the batches with a transaction that reads or writes more than it

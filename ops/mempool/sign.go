@@ -31,6 +31,8 @@ type SubmitRequest struct {
 	Author string    `json:",omitempty"`
 	Date   time.Time // time that the author states; zero for now
 	Wait   Until     // how long to wait after the receipt
+	// Offer has the terms of payment, for a network with fees.
+	Offer object.Offer `json:",omitzero"`
 	// Transactions come before those of the lines.
 	Transactions [][]table.Spec `json:",omitempty"`
 	// Patience is how long the batch is submitted again while a network is busy; 0 for not at all.
@@ -139,7 +141,7 @@ func (w *lineWriter) sign(
 	p := w.pending
 	_, record, seal, err := branch.SignBatch(&object.Batch{
 		Lineage: w.ledger.Directory.Lineage, Message: req.Message, TimeMillis: atMillis, Mark: object.Mark{Block: mark.ID, Height: mark.Height},
-		Count: p.Count(), Chunks: p.Closed, Extensions: p.Extensions(),
+		Count: p.Count(), Chunks: p.Closed, Extensions: req.Offer.AddTo(p.Extensions()),
 	}, by)
 	if err != nil {
 		return Submission{}, err

@@ -142,9 +142,12 @@ type Submitter interface {
 //
 // The error wraps ErrNotPermitted if the author may not write on the branch, ErrFull if too many batches
 // wait, a BusyError if a network has no time for more, branch.ErrAhead if a call is signed too far ahead of
-// the clock, ErrTooLarge, branch.ErrInvalid or object.ErrMalformed.
+// the clock, ErrTooLarge, branch.ErrInvalid, object.ErrMalformed, or an error of package fees.
 func Submit(ctx context.Context, r *plumbing.Repository, s Submission) (SubmitResult, error) {
 	a, err := readSubmission(ctx, r, s)
+	if err == nil {
+		err = checkLeastFee(ctx, r, a)
+	}
 	if err == nil {
 		err = checkFiles(ctx, r, a)
 	}

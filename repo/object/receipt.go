@@ -7,6 +7,9 @@ type Receipt struct {
 	Cost    uint64 // in cost units
 	Events  Hash   // always zero: Result covers the events
 	Result  Hash   // hash of a call's return value and events; zero if it has neither
+	// Written counts the bytes that a call has written to rows. Only a network with a governor records it, to
+	// charge for them.
+	Written uint64
 }
 
 // ReceiptRun is the receipt that Count consecutive transactions of a block share.
@@ -36,12 +39,15 @@ func (rs *Receipts) Encode() []byte {
 	out = AppendArray(out, len(rs.Runs))
 	for i := range rs.Runs {
 		run := &rs.Runs[i]
-		out = AppendArray(out, 5)
+		out = AppendArray(out, 5+int(min(run.Receipt.Written, 1)))
 		out = AppendUint(out, run.Count)
 		out = AppendUint(out, uint64(run.Receipt.Verdict))
 		out = AppendUint(out, run.Receipt.Cost)
 		out = appendOptionalHash(out, run.Receipt.Events)
 		out = appendOptionalHash(out, run.Receipt.Result)
+		if run.Receipt.Written > 0 {
+			out = AppendUint(out, run.Receipt.Written)
+		}
 	}
 	return out
 }
@@ -60,10 +66,19 @@ func DecodeReceipts(data []byte) (*Receipts, error) {
 	}
 	var total uint64
 	for i := 0; i < n && r.err == nil; i++ {
-		r.ArrayOf(5)
+		fields := r.Array(6)
+		if fields < 5 {
+			r.Fail("run %d has %d elements", i, fields)
+		}
 		run := ReceiptRun{Count: r.UintMax(MaxBatchItems), Receipt: Receipt{
 			Verdict: Verdict(r.UintMax(verdictCount - 1)), Cost: r.Uint(), Events: r.optionalHash(), Result: r.optionalHash(),
 		}}
+		if fields == 6 {
+			run.Receipt.Written = r.Uint()
+			if run.Receipt.Written == 0 {
+				r.Fail("run %d states that it has written nothing", i)
+			}
+		}
 		if run.Count == 0 || i > 0 && rs.Runs[i-1].Receipt == run.Receipt {
 			r.Fail("run %d is empty or continues the one before it", i)
 		}

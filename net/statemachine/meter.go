@@ -1,0 +1,384 @@
+package statemachine
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"aergo/branch"
+	"aergo/branch/runset"
+	"aergo/consensus/directorytree"
+	"aergo/internal/hint"
+	"aergo/ops/fees"
+	"aergo/repo/key"
+	"aergo/repo/object"
+	"aergo/repo/ref"
+)
+
+// meter lists the items of a turn, and finds who pays for each.
+//
+// The invariant is that a payer has signed something for each item, and that no signature pays twice. So a
+// delegate cannot invent a fee, and a stranger cannot drain an author by merging one batch again and again:
+//
+//   - The author of a batch pays when the network first gets it, and the signer of a tag pays for that.
+//   - The overhead of a block is everything else: batches that run again, orders, and pushed history. The
+//     signer of a payment for the block pays it, or else the signer of a merge's source if that is new.
+//   - The delegate pays whatever is left. So an honest delegate refuses a change that leaves something.
+type meter struct {
+	*transition
+	tariff *fees.Tariff
+	payers map[object.Hash]key.Public // from the payments, by subject
+
+	items    []fees.Item
+	seen     map[object.Hash]bool // batches and blocks that the turn has brought so far
+	overhead map[object.Hash]int  // index in items of the item that has the overhead of a block
+	unsigned []object.Hash        // subjects without a payment, for which the delegate may have to pay
+}
+
+// refBytes is the size that counts for a branch or tag, besides its name.
+const refBytes = 128
+
+// measure returns a meter with the priced items of a change that has passed check. system is its system block,
+// or nil. The error wraps fees.ErrLimit or directorytree.ErrInvalid if the change breaks a rule.
+func (t *transition) measure(
+	ctx context.Context, tariff *fees.Tariff, change *directorytree.Change, system *newBlock, payments []payment,
+) (*meter, error) {
+	m := &meter{
+		transition: t, tariff: tariff,
+		payers: map[object.Hash]key.Public{}, seen: map[object.Hash]bool{}, overhead: map[object.Hash]int{},
+	}
+	for _, p := range payments {
+		m.payers[p.subject] = p.payer
+	}
+	for _, b := range t.blocks {
+		m.seen[b.ID] = true
+	}
+	if err := m.checkTargets(ctx, change); err != nil {
+		return nil, err
+	}
+
+	for _, b := range t.blocks {
+		if b == system {
+			continue
+		}
+		if err := m.addBlock(ctx, b); err != nil {
+			return nil, err
+		}
+	}
+	if err := m.addRefs(ctx, change); err != nil {
+		return nil, err
+	}
+	if system != nil {
+		before := len(m.items)
+		if err := m.addBlock(ctx, system); err != nil {
+			return nil, err
+		}
+		for i := before; i < len(m.items); i++ {
+			m.items[i].IsInSystemBlock = true
+		}
+	}
+
+	for i := range m.items {
+		if err := tariff.SetFee(ctx, &m.items[i]); err != nil {
+			return nil, err
+		}
+	}
+	return m, nil
+}
+
+// checkTargets refuses a new branch or tag that would keep blocks for which nobody pays.
+func (m *meter) checkTargets(ctx context.Context, change *directorytree.Change) error {
+	var targets []object.Hash
+	for _, b := range change.Branches {
+		if _, known := m.from.Branch(b.Name); !known && !m.seen[b.Root] {
+			targets = append(targets, b.Root)
+		}
+	}
+	roots := len(targets)
+	for _, tag := range change.Tags {
+		targets = append(targets, tag.Block)
+	}
+
+	branches := directorytree.NewTree(m.to.Service, m.to.Default, slices.Collect(m.to.Branches()), nil)
+	for i, id := range targets {
+		target, err := m.ledger.Block(ctx, id)
+		if err != nil {
+			return err
+		}
+		isPaid, err := m.isReachable(ctx, m.from, target)
+		if err == nil && !isPaid && i >= roots { // a tag may come with the merge of its block
+			isPaid, err = m.isReachable(ctx, branches, target)
+		}
+		if err != nil {
+			return err
+		}
+		if !isPaid {
+			return hint.With(fmt.Errorf("%w: block %s is on no branch, so nobody pays for it", directorytree.ErrInvalid, id.Short()),
+				"nothing was changed; push the commit to a branch first")
+		}
+	}
+	return nil
+}
+
+// addBlock adds the items of a stored block.
+func (m *meter) addBlock(ctx context.Context, b *newBlock) error {
+	receipts, err := m.ledger.Receipts(ctx, b.Block)
+	if err != nil {
+		return err
+	}
+	entries, err := m.readEntries(ctx, b, receipts)
+	if err != nil {
+		return err
+	}
+
+	_, hasPayment := m.payers[b.ID]
+	isRepeated := func(e blockEntry) bool { return !e.IsNew }
+	isPlain := !hasPayment && b.Absorbed.IsZero() && len(b.batches) > 0 && !slices.ContainsFunc(entries, isRepeated)
+	hasOverhead := !isPlain && !b.Branch.IsZero()
+
+	first := len(m.items)
+	var overhead fees.Usage
+	for _, e := range entries {
+		m.seen[e.Batch.ID] = true
+		usage, err := fees.Measure(ctx, m.ledger.Objects, e.Entry)
+		if err != nil {
+			return err
+		}
+		// The delegate signs the batches that a merge or a decision makes for somebody else.
+		if !e.IsNew || hasOverhead && e.Batch.Author.Key == m.producer && !e.isMerged {
+			overhead.Add(usage)
+		} else if err := m.addBatch(e.Batch, usage); err != nil {
+			return err
+		}
+	}
+	if b.Branch.IsZero() {
+		return nil
+	}
+	if !hasOverhead {
+		m.unsigned = append(m.unsigned, b.ID)
+		return nil
+	}
+	return m.addOverhead(ctx, b, overhead, first)
+}
+
+func (m *meter) addBatch(b branch.Batch, usage fees.Usage) error {
+	it, err := m.tariff.NewItem(b)
+	it.Usage = usage
+	m.items = append(m.items, it)
+	return err
+}
+
+// blockEntry is all that a block has of one batch.
+type blockEntry struct {
+	fees.Entry
+	isMerged bool // it comes from the source of a merge
+}
+
+// readEntries returns the entries of a block, one for each batch. It leaves out the network's own calls,
+// and the free changes of the Directory.
+func (m *meter) readEntries(ctx context.Context, b *newBlock, receipts *object.Receipts) ([]blockEntry, error) {
+	var entries []blockEntry
+	var batches []branch.Batch
+	places, left := map[object.Hash]int{}, receiptReader{runs: receipts.Runs}
+	for i, batch := range b.batches {
+		e := &b.body.Entries[i]
+		total := left.sumNext(runset.Count(e.Runs))
+		if batch.IsSystem() && e.Order == 0 {
+			continue
+		}
+		if b.Branch.IsZero() {
+			isFree, err := fees.IsFree(ctx, m.ledger.Objects, m.ledger.Runtime, m.tariff.Charter.Directory, batch)
+			if err != nil {
+				return nil, err
+			}
+			if isFree {
+				continue
+			}
+		}
+
+		if _, found := places[batch.ID]; !found {
+			places[batch.ID] = len(entries)
+			entries = append(entries, blockEntry{Entry: fees.Entry{Batch: batch}, isMerged: e.Order > 0 && !b.Absorbed.IsZero()})
+			batches = append(batches, batch)
+		}
+
+		joined := &entries[places[batch.ID]]
+		joined.Runs = append(joined.Runs, e.Runs...)
+		joined.Total.Cost += total.Cost
+		joined.Total.Written += total.Written
+	}
+
+	except := b.Branch // which cannot have a batch that enters without an order
+	if len(b.body.Orders) > 0 {
+		except = object.Hash{}
+	}
+	if b.Branch.IsZero() {
+		batches = nil
+	}
+	known, err := m.tariff.FindKnown(ctx, batches, except)
+	for i := range entries {
+		id := entries[i].Batch.ID
+		entries[i].IsNew = !known[id] && !m.seen[id]
+	}
+	return entries, err
+}
+
+// receiptReader reads the receipts of a block in order.
+type receiptReader struct {
+	runs []object.ReceiptRun
+	used uint64 // of runs[0]
+}
+
+// sumNext returns the sums of Cost and Written over the next receipts.
+func (r *receiptReader) sumNext(count uint64) (total object.Receipt) {
+	for count > 0 && len(r.runs) > 0 {
+		run := &r.runs[0]
+		n := min(count, run.Count-r.used)
+		total.Cost += n * run.Receipt.Cost
+		total.Written += n * run.Receipt.Written
+		count -= n
+		r.used += n
+		if r.used == run.Count {
+			r.runs, r.used = r.runs[1:], 0
+		}
+	}
+	return total
+}
+
+// addOverhead adds the overhead of a block, whose items begin at first. usage is that of its batches.
+func (m *meter) addOverhead(ctx context.Context, b *newBlock, usage fees.Usage, first int) error {
+	own, err := m.blockBytes(ctx, b.Block)
+	if err != nil {
+		return err
+	}
+	pushed, err := m.pushedBytes(ctx, b.Absorbed)
+	if err != nil {
+		return err
+	}
+	usage.Add(fees.Usage{Sent: own + pushed})
+
+	if _, hasPayment := m.payers[b.ID]; hasPayment || pushed == 0 {
+		m.overhead[b.ID] = m.addSubject(b.ID, usage)
+		return nil
+	}
+	source, err := m.ledger.Block(ctx, b.Absorbed)
+	if err != nil {
+		return err
+	}
+
+	// The overhead joins the pusher's last batch, so that the limits which were signed there cover it.
+	payer, at := m.tariff.PayerOf(source.Producer.Key), len(m.items)-1
+	for at >= first && m.items[at].Payer != payer {
+		at--
+	}
+	if at < first {
+		at = len(m.items)
+		m.items = append(m.items, fees.Item{Payer: payer})
+	}
+	m.items[at].Usage.Add(usage)
+	m.overhead[b.ID] = at
+	return nil
+}
+
+// addSubject adds an item for the signer of a subject's payment, or for the delegate, and returns its index.
+func (m *meter) addSubject(subject object.Hash, usage fees.Usage) int {
+	payer, hasPayment := m.payers[subject]
+	if !hasPayment {
+		payer = m.producer
+		m.unsigned = append(m.unsigned, subject)
+	}
+	m.items = append(m.items, fees.Item{Payer: m.tariff.PayerOf(payer), Usage: usage})
+	return len(m.items) - 1
+}
+
+// blockBytes returns the size of a block's header, body and orders.
+func (m *meter) blockBytes(ctx context.Context, b branch.Block) (uint64, error) {
+	body, err := m.ledger.Body(ctx, b)
+	if err != nil {
+		return 0, err
+	}
+	size := fees.SignedBytes(b.Header.Encode()) + uint64(len(body.Encode()))
+	for _, id := range body.Orders {
+		order, err := m.ledger.Objects.Get(ctx, id)
+		if err != nil {
+			return 0, err
+		}
+		size += fees.SignedBytes(order)
+	}
+	return size, nil
+}
+
+// pushedBytes returns the size of those blocks up to the source of a merge that the network did not have. It
+// is 0 if source is zero.
+func (m *meter) pushedBytes(ctx context.Context, source object.Hash) (uint64, error) {
+	total := uint64(0)
+	for left := []object.Hash{source}; len(left) > 0; {
+		id := left[len(left)-1]
+		left = left[:len(left)-1]
+		if id.IsZero() || m.seen[id] {
+			continue
+		}
+		m.seen[id] = true
+
+		b, err := m.ledger.Block(ctx, id)
+		if err != nil {
+			return 0, err
+		}
+		isKnown, err := m.isReachable(ctx, m.from, b)
+		if err != nil {
+			return 0, err
+		}
+		if isKnown {
+			continue
+		}
+		size, err := m.blockBytes(ctx, b)
+		if err != nil {
+			return 0, err
+		}
+		total += size
+		left = append(left, b.Parent, b.Absorbed)
+	}
+	return total, nil
+}
+
+// addRefs adds the new branches and tags. A branch that comes with a merge is part of its overhead.
+func (m *meter) addRefs(ctx context.Context, change *directorytree.Change) error {
+	for _, b := range change.Branches {
+		if _, known := m.from.Branch(b.Name); known {
+			continue
+		}
+		if at, found := m.overhead[b.Head]; found && b.Head != b.Root {
+			m.items[at].Usage.Add(refUsage(b.Name))
+		} else {
+			m.addSubject(b.ID, refUsage(b.Name))
+		}
+	}
+
+	for _, tag := range change.Tags {
+		usage, signer := refUsage(tag.Name), m.producer
+		if !tag.Object.IsZero() {
+			data, err := m.ledger.Objects.Get(ctx, tag.Object)
+			if err != nil {
+				return err
+			}
+			record, err := object.DecodeTag(data)
+			if err != nil {
+				return err
+			}
+			usage.Add(fees.Usage{Sent: fees.SignedBytes(data)})
+			signer = record.Tagger.Key
+		}
+
+		if signer == m.producer {
+			m.addSubject(object.Sum([]byte(tag.Name)), usage)
+		} else {
+			m.items = append(m.items, fees.Item{Payer: m.tariff.PayerOf(signer), Usage: usage})
+		}
+	}
+	return nil
+}
+
+func refUsage(name ref.Name) fees.Usage {
+	size := uint64(len(name)) + refBytes
+	return fees.Usage{Stored: size, Sent: size}
+}

@@ -1,0 +1,266 @@
+package fees
+
+import (
+	"context"
+	"encoding/hex"
+	"errors"
+	"fmt"
+	"sync"
+
+	lru "github.com/hashicorp/golang-lru/v2"
+
+	"aergo/branch"
+	"aergo/branch/dirtyrows"
+	"aergo/branch/erasure"
+	"aergo/consensus/directory"
+	"aergo/consensus/directorytree"
+	"aergo/ops/governance"
+	"aergo/ops/plumbing"
+	"aergo/repo/object"
+	"aergo/repo/state"
+	"aergo/repo/store"
+	"aergo/table/value"
+)
+
+// Tariff holds the prices and funds for the turn after a tree. It is safe for concurrent use.
+type Tariff struct {
+	Charter *governance.Charter
+	Tree    *directorytree.Tree
+
+	ledger *branch.Ledger
+	state  state.Tree // of the default branch
+	prices memo[Usage]
+	funds  memo[string]
+
+	headsMu sync.Mutex
+	heads   []head // nil until they are needed
+}
+
+// head is the block of a branch or tag.
+type head struct {
+	branch.Block
+	branch object.Hash // zero for a tag
+}
+
+// At returns the tariff of the turn after a tree, or nil if that turn charges no fees.
+func At(ctx context.Context, r *plumbing.Repository, tree *directorytree.Tree) (*Tariff, error) {
+	kept, at := plumbing.Shared(r, newCache), tariffKey{tree, r.Erasures()}
+	if t, ok := kept.Get(at); ok {
+		return t, nil
+	}
+	t, err := readTariff(ctx, r, tree)
+	if err == nil {
+		kept.Add(at, t)
+	}
+	return t, err
+}
+
+func readTariff(ctx context.Context, r *plumbing.Repository, tree *directorytree.Tree) (*Tariff, error) {
+	d, err := r.Directories.At(ctx, r.Store, tree.Service)
+	if err != nil || d.Network() == nil || d.Network().Governor == "" {
+		return nil, err
+	}
+	governed, _ := tree.Branch(tree.Default)
+	c, err := governance.At(ctx, r, tree.Service, governed.Head)
+	if err != nil || !c.ChargesFees() {
+		return nil, err
+	}
+
+	t := &Tariff{Charter: c, Tree: tree, ledger: r.NewLedger(r.Store, d)}
+	top, err := t.ledger.Block(ctx, governed.Head)
+	if err != nil {
+		return nil, err
+	}
+	t.state = t.ledger.CachedState(top)
+	return t, nil
+}
+
+// tariffKey is all that a tariff depends on.
+type tariffKey struct {
+	tree   *directorytree.Tree
+	erased *erasure.Set
+}
+
+// keptTariffs is enough for the trees on which a node accepts, makes and checks blocks at one time.
+const keptTariffs = 8
+
+func newCache(*plumbing.Repository) *lru.Cache[tariffKey, *Tariff] {
+	cache, _ := lru.New[tariffKey, *Tariff](keptTariffs) // fails only for a size below 1
+	return cache
+}
+
+// PayerOf returns the name by which contracts know the holder of a key.
+func (t *Tariff) PayerOf(k directory.Key) string {
+	if name := t.Charter.Directory.Bearer(k).Name; name != "" {
+		return name
+	}
+	return "key:" + hex.EncodeToString(k[:])
+}
+
+// NewItem returns the item of a batch, without its usage. The error wraps ErrLimit if its offer is malformed.
+func (t *Tariff) NewItem(b branch.Batch) (Item, error) {
+	offer, err := b.Offer()
+	if err != nil {
+		err = fmt.Errorf("%w: the offer of batch %s cannot be read", ErrLimit, b.ID.Short())
+	}
+	return Item{Payer: t.PayerOf(b.Author.Key), Batch: b.ID, Offer: offer}, err
+}
+
+// Price returns the price of a usage. It is 0 if the governor gives no answer.
+func (t *Tariff) Price(ctx context.Context, u Usage) (uint64, error) {
+	return t.prices.get(u, func() (uint64, error) {
+		price, err := t.Charter.AskAmount(ctx, t.state, nil, governance.AskPrice, u.encode()...)
+		return price, plumbing.Ignore(err, governance.ErrNoAnswer)
+	})
+}
+
+// SetFee sets the fee of an item; see Item.SetPrice.
+func (t *Tariff) SetFee(ctx context.Context, it *Item) error {
+	price, err := t.Price(ctx, it.Usage)
+	if err != nil {
+		return err
+	}
+	return it.SetPrice(price)
+}
+
+// MeasureItem returns the priced item of an entry, whose chunks are in objects. The error wraps ErrLimit if
+// the batch's offer does not allow it.
+func (t *Tariff) MeasureItem(ctx context.Context, objects object.Getter, e Entry) (Item, error) {
+	it, err := t.NewItem(e.Batch)
+	if err != nil {
+		return it, err
+	}
+	if it.Usage, err = Measure(ctx, objects, e); err != nil {
+		return it, err
+	}
+	err = t.SetFee(ctx, &it)
+	return it, err
+}
+
+// Funds returns the most that a payer can reserve at the tariff's tree.
+func (t *Tariff) Funds(ctx context.Context, payer string) (uint64, error) {
+	return t.funds.get(payer, func() (uint64, error) { return t.FundsIn(ctx, t.state, nil, payer) })
+}
+
+// FundsIn is Funds in a later state with some changed rows, which may be nil. Funds have no limit if the
+// governor gives no answer.
+func (t *Tariff) FundsIn(ctx context.Context, in state.Tree, changes *dirtyrows.Rows, payer string) (uint64, error) {
+	funds, err := t.Charter.AskAmount(ctx, in, changes, governance.AskFunds, value.AppendText(nil, payer))
+	if errors.Is(err, governance.ErrNoAnswer) {
+		return object.MaxAmount, nil
+	}
+	return funds, err
+}
+
+// FindKnown returns those of some batches that have a verdict on a branch or tag of the tariff's tree. Their
+// authors have paid for them, and must not be made to pay again by anybody who has a copy. It leaves out the
+// branch with the ID except, unless that is zero.
+func (t *Tariff) FindKnown(ctx context.Context, batches []branch.Batch, except object.Hash) (map[object.Hash]bool, error) {
+	heads, err := t.readHeads(ctx)
+	if err != nil {
+		return nil, err
+	}
+
+	known, markTimes := map[object.Hash]bool{}, map[object.Hash]uint64{}
+	for _, h := range heads {
+		if h.branch == except && !except.IsZero() {
+			continue
+		}
+		older, err := t.filterOlder(ctx, batches, h.TimeMillis, markTimes)
+		if err != nil {
+			return nil, err
+		}
+		if len(older) == 0 {
+			continue
+		}
+
+		runs, err := t.ledger.CachedVerdicts(h.Block).RunsOf(ctx, older, t.ledger.Workers.Workers())
+		if err != nil {
+			return nil, err
+		}
+		for i := range runs {
+			if len(runs[i]) > 0 {
+				known[older[i].ID] = true
+			}
+		}
+	}
+	return known, nil
+}
+
+// filterOlder returns the batches that were signed on a block from before a time. So the many tags and
+// branches that have not moved lately cost no lookups. markTimes remembers the times of those blocks.
+func (t *Tariff) filterOlder(
+	ctx context.Context, batches []branch.Batch, timeMillis uint64, markTimes map[object.Hash]uint64,
+) (older []branch.Batch, err error) {
+	for _, b := range batches {
+		at, found := markTimes[b.Mark.Block]
+		if !found {
+			mark, err := t.ledger.Block(ctx, b.Mark.Block)
+			if err == nil {
+				at = mark.TimeMillis
+			} else if !errors.Is(err, store.ErrNotFound) { // a push may still be on its way to the store
+				return nil, err
+			}
+			markTimes[b.Mark.Block] = at
+		}
+		if at < timeMillis {
+			older = append(older, b)
+		}
+	}
+	return older, nil
+}
+
+// readHeads returns the blocks of the tree's branches and tags.
+func (t *Tariff) readHeads(ctx context.Context) ([]head, error) {
+	t.headsMu.Lock()
+	defer t.headsMu.Unlock()
+	if t.heads != nil {
+		return t.heads, nil
+	}
+
+	var heads []head
+	for b := range t.Tree.Branches() {
+		heads = append(heads, head{Block: branch.Block{ID: b.Head}, branch: b.ID})
+	}
+	for tag := range t.Tree.Tags() {
+		heads = append(heads, head{Block: branch.Block{ID: tag.Block}})
+	}
+	for i := range heads {
+		var err error
+		if heads[i].Block, err = t.ledger.Block(ctx, heads[i].ID); err != nil {
+			return nil, err
+		}
+	}
+	t.heads = heads
+	return heads, nil
+}
+
+// memo remembers the governor's answers to one question.
+type memo[K comparable] struct {
+	mu      sync.Mutex
+	answers map[K]uint64
+}
+
+// maxAnswers bounds a memo, whose keys strangers choose.
+const maxAnswers = 1 << 14
+
+func (m *memo[K]) get(k K, ask func() (uint64, error)) (uint64, error) {
+	m.mu.Lock()
+	answer, found := m.answers[k]
+	m.mu.Unlock()
+	if found {
+		return answer, nil
+	}
+
+	answer, err := ask()
+	if err != nil {
+		return 0, err
+	}
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if m.answers == nil || len(m.answers) == maxAnswers {
+		m.answers = map[K]uint64{}
+	}
+	m.answers[k] = answer
+	return answer, nil
+}

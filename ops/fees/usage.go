@@ -1,0 +1,131 @@
+package fees
+
+import (
+	"context"
+
+	"aergo/branch"
+	"aergo/branch/runset"
+	"aergo/consensus/directory"
+	"aergo/repo/key"
+	"aergo/repo/object"
+	rowkey "aergo/repo/state/key"
+	"aergo/table/execution"
+	"aergo/table/value"
+)
+
+// Usage is the part of a network's resources that a change takes.
+type Usage struct {
+	Steps  uint64 // of calls and operations, also refused ones
+	Stored uint64 // bytes that are written to rows, with long values and files
+	Sent   uint64 // bytes that every node has to receive
+}
+
+// Add adds another usage to u.
+func (u *Usage) Add(more Usage) {
+	*u = Usage{Steps: Add(u.Steps, more.Steps), Stored: Add(u.Stored, more.Stored), Sent: Add(u.Sent, more.Sent)}
+}
+
+func (u Usage) encode() [][]byte {
+	return [][]byte{value.AppendUint(nil, u.Steps), value.AppendUint(nil, u.Stored), value.AppendUint(nil, u.Sent)}
+}
+
+// sealBytes is the size of a signature.
+const sealBytes = uint64(len(key.Signature{}))
+
+// SignedBytes returns the bytes that are sent for a signed record.
+func SignedBytes(record []byte) uint64 { return uint64(len(record)) + sealBytes }
+
+// Entry is the part of a batch that a block has decided.
+type Entry struct {
+	Batch branch.Batch
+	Runs  []object.Run
+	Total object.Receipt // the sums of Cost and Written over their receipts
+	IsNew bool           // no node had the batch before, so all of it is sent
+}
+
+// Measure returns the usage of an entry. objects has its batch's chunks.
+func Measure(ctx context.Context, objects object.Getter, e Entry) (Usage, error) {
+	u := Usage{Steps: e.Total.Cost, Stored: e.Total.Written}
+	if e.IsNew {
+		u.Sent = SignedBytes(e.Batch.Encode())
+	}
+
+	runs, within := runset.Sorted(e.Runs), object.Run{}
+	for _, ref := range e.Batch.Chunks {
+		within = object.Run{First: runset.End(within), Count: ref.Count}
+		decided := runset.Clip(runs, within)
+		if len(decided) == 0 && !e.IsNew {
+			continue
+		}
+		size, chunk, err := readChunk(ctx, objects, ref)
+		if err != nil {
+			return u, err
+		}
+
+		u.Add(Usage{Stored: operationBytes(chunk, within.First, decided)})
+		if e.IsNew {
+			contents := contentBytes(e.Batch, chunk)
+			u.Add(Usage{Stored: contents, Sent: Add(contents, size)})
+		}
+	}
+	return u, nil
+}
+
+// operationBytes returns the size of the operations that runs apply. first is the index of the chunk's first
+// transaction.
+func operationBytes(chunk *object.Chunk, first uint64, runs []object.Run) (size uint64) {
+	for _, run := range runs {
+		if run.Verdict == object.VerdictExcluded || run.Verdict == object.VerdictDropped {
+			continue
+		}
+		for i := run.First - first; i < min(runset.End(run)-first, uint64(len(chunk.Transactions))); i++ {
+			if tx := &chunk.Transactions[i]; tx.Kind != object.TransactionCall {
+				size += uint64(len(tx.Payload))
+			}
+		}
+	}
+	return size
+}
+
+// contentBytes returns the size of the long values and files that a chunk names.
+func contentBytes(b branch.Batch, chunk *object.Chunk) (size uint64) {
+	if !b.NamesValues() {
+		return 0
+	}
+	for _, ref := range object.ValuesIn(chunk.Names) {
+		size = Add(size, ref.SizeBytes)
+	}
+	for _, ref := range object.FilesIn(chunk.Names) {
+		size = Add(size, ref.SizeBytes)
+	}
+	return size
+}
+
+// IsFree reports whether a change of the Directory d only proposes amendments or votes on them, and its
+// author may do that. Such a change costs nothing, or a governor could price its own removal out of reach.
+func IsFree(ctx context.Context, objects object.Getter, runtime branch.Runtime, d *directory.Directory, b branch.Batch) (bool, error) {
+	isFree := d.MayAmend(b.Author.Key)
+	for i := 0; isFree && i < len(b.Chunks); i++ {
+		_, chunk, err := readChunk(ctx, objects, b.Chunks[i])
+		if err != nil {
+			return false, err
+		}
+		dict := runtime.Prepare(chunk.Names)
+		for j := range chunk.Transactions {
+			runtime.Declare(&chunk.Transactions[j], dict, nil, func(a execution.Access) {
+				_, table, _, _ := rowkey.Split(a.Key) // no table if it is malformed
+				isFree = isFree && (table == directory.TableAmendments || table == directory.TableBallots)
+			})
+		}
+	}
+	return isFree, nil
+}
+
+func readChunk(ctx context.Context, objects object.Getter, ref object.ChunkRef) (size uint64, chunk *object.Chunk, err error) {
+	data, err := objects.Get(ctx, ref.Hash)
+	if err != nil {
+		return 0, nil, err
+	}
+	chunk, err = object.DecodeChunk(data)
+	return uint64(len(data)), chunk, err
+}

@@ -1,0 +1,78 @@
+package governance
+
+import (
+	"context"
+	"errors"
+	"math"
+	"slices"
+
+	"aergo/branch"
+	"aergo/branch/dirtyrows"
+	"aergo/contract/lang"
+	"aergo/contract/vm"
+	"aergo/repo/object"
+	"aergo/repo/state"
+	"aergo/table"
+	"aergo/table/execution"
+	"aergo/table/value"
+)
+
+// The functions by which a governor charges fees. Package fees calls them.
+const (
+	AskPrice    = "price"   // (steps INTEGER, stored INTEGER, sent INTEGER) RETURNS INTEGER
+	AskFunds    = "funds"   // (author TEXT) RETURNS INTEGER
+	HookReserve = "reserve" // (author TEXT, amount INTEGER)
+	HookCharge  = "charge"  // (author TEXT, reserved INTEGER, usage LIST, fee INTEGER)
+)
+
+func feeFunctions() []string { return []string{AskPrice, AskFunds, HookReserve, HookCharge} }
+
+// ChargesFees reports whether the governor has all the functions for fees.
+func (c *Charter) ChargesFees() bool {
+	return !slices.ContainsFunc(feeFunctions(), func(function string) bool { return !c.HasHook(function) })
+}
+
+// CanChargeIn reports whether the governor still has the hooks for fees in a later state, in which an
+// administrator may have replaced it. It needs a governor.
+func (c *Charter) CanChargeIn(ctx context.Context, in state.Tree) (bool, error) {
+	runtime := c.governor.runtime()
+	found, err := runtime.Find(branch.NewOverlay(ctx, runtime, in), c.governor.name)
+	return found != nil && found.Function(HookReserve) != nil && found.Function(HookCharge) != nil, err
+}
+
+// AskAmount returns the answer of a function of the governor in a state with some changed rows, which may be
+// nil. It needs a governor. An amount above math.MaxInt64 counts as that. The error wraps ErrNoAnswer if the
+// function fails, or returns anything but an integer from 0 up.
+func (c *Charter) AskAmount(ctx context.Context, in state.Tree, changes *dirtyrows.Rows, function string, args ...[]byte) (uint64, error) {
+	g, names := c.governor, object.NewChunkBuilder()
+	runtime := g.runtime()
+	view := branch.NewOverlay(ctx, runtime, in).WithRows(changes).WithBlock(g.state.Next).WithAuthor(nobody, c.Directory)
+	question := &table.Call{Contract: g.name, Function: function, Args: args, Steps: QuestionSteps}
+	tx, err := runtime.Draft(view, question, nobody, g.state.Next.Now, names)
+	if missing := new(lang.Refusal); errors.As(err, &missing) {
+		return 0, noAnswerError{missing.Words}
+	}
+	if err != nil {
+		return 0, err
+	}
+
+	var out execution.Outcome
+	if err := runtime.Run(&tx, runtime.Prepare(names.Names()), view, nil, &out); err != nil {
+		return 0, err
+	}
+	if len(out.Result) > 0 {
+		if n, ok := value.AsNumber(out.Result); ok && n.Scale == 0 && n.Coefficient.Sign() >= 0 {
+			if !n.Coefficient.IsInt64() {
+				return math.MaxInt64, nil
+			}
+			return n.Coefficient.Uint64(), nil
+		}
+	}
+	return 0, noAnswerError{function + " did not return an amount"}
+}
+
+// nobody is the caller of a question.
+var nobody [object.PublicSize]byte
+
+// runtime returns the runtime of the governor's ledger. Only that kind has contracts.
+func (g *governor) runtime() *vm.Runtime { return g.state.Ledger.Runtime.(*vm.Runtime) }

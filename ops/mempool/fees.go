@@ -1,0 +1,278 @@
+package mempool
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+
+	"aergo/branch"
+	"aergo/branch/inbox"
+	"aergo/consensus/directorytree"
+	"aergo/ops/fees"
+	"aergo/ops/plumbing"
+	"aergo/repo/object"
+	"aergo/repo/ref"
+	"aergo/repo/store"
+)
+
+// The checks in this file give a submitter an early answer, and keep batches that nobody pays for away from
+// the delegates. They bind nobody: package statemachine decides the fees of a block.
+
+// SetTree tells the pool the newest tree that the delegates have accepted, which has the prices and funds.
+func (p *Pool) SetTree(t *directorytree.Tree) { p.tree.Store(t) }
+
+// tariff returns the tariff of the next turn, or nil if there are no fees or no node runs here.
+func (p *Pool) tariff(ctx context.Context) (*fees.Tariff, error) {
+	tree := p.tree.Load()
+	if tree == nil {
+		return nil, nil
+	}
+	return fees.At(ctx, p.home, tree)
+}
+
+// checkLeastFee refuses a batch whose author cannot even pay for sending it. It takes no lock and verifies no
+// signature, so a flood from an account without funds holds up nobody.
+func checkLeastFee(ctx context.Context, r *plumbing.Repository, a *branch.AcceptedBatch) error {
+	tariff, err := Of(r).tariff(ctx)
+	if err != nil || tariff == nil {
+		return err
+	}
+	it, err := tariff.NewItem(a.Batch)
+	if err != nil {
+		return err
+	}
+	if it.Usage, err = fees.Measure(ctx, chunksOf{a}, fees.Entry{Batch: a.Batch, IsNew: true}); err != nil {
+		return err
+	}
+	price, err := tariff.Price(ctx, it.Usage)
+	if err != nil {
+		return err
+	}
+	funds, err := tariff.Funds(ctx, it.Payer)
+	least := max(fees.Add(price, it.Offer.Tip), it.Offer.MaxFee)
+	if err != nil || funds >= least {
+		return err
+	}
+
+	// A client that repeats a submission must not be told that it was refused.
+	if known, err := tariff.FindKnown(ctx, []branch.Batch{a.Batch}, object.Hash{}); err != nil || known[a.Batch.ID] {
+		return err
+	}
+	return fmt.Errorf("%w: %s needs at least %d, but has %d", fees.ErrFunds, it.Payer, least, funds)
+}
+
+// chunksOf serves the chunks of a batch.
+type chunksOf struct{ *branch.AcceptedBatch }
+
+// Get implements object.Getter.
+func (c chunksOf) Get(_ context.Context, id object.Hash) ([]byte, error) {
+	at := slices.IndexFunc(c.Batch.Chunks, func(ref object.ChunkRef) bool { return ref.Hash == id })
+	if at < 0 {
+		return nil, store.ErrNotFound
+	}
+	return c.Data[at], nil
+}
+
+// measureRehearsed returns the priced item of the batch that a rehearsal has run last, with these verdicts.
+func measureRehearsed(
+	ctx context.Context, tariff *fees.Tariff, re *branch.Rehearsal, a *branch.AcceptedBatch, runs []object.Run,
+) (fees.Item, error) {
+	return tariff.MeasureItem(ctx, chunksOf{a}, fees.Entry{Batch: a.Batch, Runs: runs, Total: re.Total(), IsNew: true})
+}
+
+// checkFee refuses the batch that a rehearsal has run last if a delegate would leave it out for its fee.
+func checkFee(ctx context.Context, tariff *fees.Tariff, re *branch.Rehearsal, a *branch.AcceptedBatch, runs []object.Run) error {
+	it, err := measureRehearsed(ctx, tariff, re, a, runs)
+	if err != nil {
+		return err
+	}
+	governed, _ := tariff.Tree.Branch(tariff.Tree.Default)
+	it.IsInSystemBlock = re.Branch() == governed.ID
+
+	var funds uint64
+	if it.IsLate() && re.Total().Written > 0 { // its calls may have spent them
+		funds, err = tariff.FundsIn(ctx, re.Base(), re.Changes(), it.Payer)
+	} else {
+		funds, err = tariff.Funds(ctx, it.Payer)
+	}
+	if err == nil && funds < it.Reserved() {
+		err = fees.NewFundsError(it.Payer, it.Reserved(), funds)
+	}
+	return err
+}
+
+// checkUnknown refuses a batch for a branch if another branch has it.
+func checkUnknown(ctx context.Context, tariff *fees.Tariff, to object.Hash, batch branch.Batch) error {
+	known, err := tariff.FindKnown(ctx, []branch.Batch{batch}, to)
+	if err == nil && known[batch.ID] {
+		err = fees.ErrKnown
+	}
+	return err
+}
+
+// checkAlone is checkFee for a batch that runs by itself after a block of a branch, or of the Directory.
+func checkAlone(ctx context.Context, tariff *fees.Tariff, on tip, a *branch.AcceptedBatch, now uint64) error {
+	re, runs, err := on.runAlone(ctx, a, now)
+	if err != nil {
+		return err
+	}
+	return checkFee(ctx, tariff, re, a, runs)
+}
+
+func (t tip) runAlone(ctx context.Context, a *branch.AcceptedBatch, now uint64) (*branch.Rehearsal, []object.Run, error) {
+	re := t.ledger.Rehearse(ctx, t.branch.ID, t.head)
+	runs, _, err := re.Run(a.Batch, a.Chunks, []object.Run{{Count: a.Batch.Count}}, max(now, SignedAt(t.ledger, a)))
+	return re, runs, err
+}
+
+// CheckDirectoryFee returns why the author of a change of the Directory could not pay for it, or nil.
+func CheckDirectoryFee(ctx context.Context, r *plumbing.Repository, s Submission) error {
+	tariff, err := Of(r).tariff(ctx)
+	if err != nil || tariff == nil {
+		return err
+	}
+	a, l, err := readUnverified(ctx, r, s)
+	if err != nil {
+		return err
+	}
+	if isFree, err := fees.IsFree(ctx, chunksOf{a}, l.Runtime, l.Directory, a.Batch); err != nil || isFree {
+		return err
+	}
+	head, err := l.Block(ctx, l.Directory.ID)
+	if err != nil {
+		return err
+	}
+	return checkAlone(ctx, tariff, tip{ledger: l, head: head}, a, r.Now())
+}
+
+// feePatienceMillis is how long an accepted batch waits for a block before its fee is checked again.
+const feePatienceMillis = 1000
+
+// refuseUnpaid records the refusal of the oldest open batches, as long as they cannot be paid for any more.
+// Delegates leave such a batch out without a word, so it would wait for ever. It reports whether it has
+// refused any.
+func (p *Pool) refuseUnpaid(ctx context.Context, open map[ref.Name][]*branch.AcceptedBatch) (bool, error) {
+	tariff, err := p.tariff(ctx)
+	if err != nil || tariff == nil {
+		return false, err
+	}
+
+	hasRefused := false
+	for _, name := range slices.Sorted(maps.Keys(open)) {
+		refused, err := findUnpaid(ctx, p.home, tariff, name, open[name])
+		if err != nil {
+			return false, err
+		}
+		if len(refused) == 0 {
+			continue
+		}
+		if err := p.recordOutcomes(ctx, p.lookupQueue(name), refused); err != nil {
+			return false, err
+		}
+		p.notifyOutcomes()
+		hasRefused = true
+	}
+	return hasRefused, nil
+}
+
+func findUnpaid(
+	ctx context.Context, r *plumbing.Repository, tariff *fees.Tariff, name ref.Name, open []*branch.AcceptedBatch,
+) (refused []inbox.Outcome, err error) {
+	now := r.Now()
+	young := slices.IndexFunc(open, func(a *branch.AcceptedBatch) bool { return a.Receipt.TimeMillis+feePatienceMillis > now })
+	if young >= 0 {
+		open = open[:young]
+	}
+	b, exists := tariff.Tree.Branch(name)
+	if len(open) == 0 || !exists {
+		return nil, nil
+	}
+
+	on := tip{ledger: r.NewLedger(r.Store, tariff.Charter.Directory), branch: b}
+	if on.head, err = on.ledger.Block(ctx, b.Head); err != nil {
+		return nil, err
+	}
+	if open, err = Undecided(ctx, on.ledger, on.head, open); err != nil {
+		return nil, err
+	}
+	for _, a := range open {
+		err := checkUnknown(ctx, tariff, b.ID, a.Batch)
+		if err == nil {
+			err = checkAlone(ctx, tariff, on, a, now)
+		}
+		if !fees.IsRefusal(err) {
+			return refused, err
+		}
+		refused = append(refused, inbox.Outcome{Receipt: a.Receipt, Refusal: err.Error()})
+	}
+	return refused, nil
+}
+
+// Quote is the fee that a batch would cost now.
+type Quote struct {
+	IsCharged bool // false if the repository charges no fees; then all else is zero
+	Payer     string
+	Usage     fees.Usage
+	Fee       uint64 // the tip included
+	Funds     uint64 // that the payer has for fees
+	Refusal   string // why the network would refuse the batch for its fee; empty if it would not
+}
+
+// QuoteOf runs a signed batch on the block that it was signed on, and returns its fee. A node answers by its
+// newest prices and funds, and a clone by those in that block.
+func QuoteOf(ctx context.Context, r *plumbing.Repository, s Submission) (Quote, error) {
+	a, err := branch.ReadAcceptedBatch(s.Batch, s.Seal, s.Chunks)
+	if err != nil {
+		return Quote{}, err
+	}
+	var on tip
+	if on.ledger, err = r.Ledger(ctx); err != nil {
+		return Quote{}, err
+	}
+	if on.head, err = on.ledger.Block(ctx, a.Batch.Mark.Block); err != nil {
+		return Quote{}, err
+	}
+	tariff, err := tariffFor(ctx, r, on)
+	if err != nil || tariff == nil {
+		return Quote{}, err
+	}
+
+	re, runs, err := on.runAlone(ctx, a, r.Now())
+	if err != nil {
+		return Quote{}, err
+	}
+	it, refusal := measureRehearsed(ctx, tariff, re, a, runs)
+	if refusal != nil && !errors.Is(refusal, fees.ErrLimit) {
+		return Quote{}, refusal
+	}
+	out := Quote{IsCharged: true, Payer: it.Payer, Usage: it.Usage, Fee: it.Fee}
+	if out.Funds, err = tariff.Funds(ctx, it.Payer); err != nil {
+		return Quote{}, err
+	}
+
+	if needs := max(it.Fee, it.Offer.MaxFee); refusal == nil && needs > out.Funds {
+		refusal = fees.NewFundsError(it.Payer, needs, out.Funds)
+	}
+	if refusal != nil {
+		out.Refusal = refusal.Error()
+	}
+	return out, nil
+}
+
+// tariffFor returns the tariff of the node that runs here, or else that in a block.
+func tariffFor(ctx context.Context, r *plumbing.Repository, on tip) (*fees.Tariff, error) {
+	if Of(r).tree.Load() != nil {
+		return Of(r).tariff(ctx)
+	}
+	d := on.ledger.Directory
+	for d != nil && d.Network() == nil {
+		d = d.Source()
+	}
+	if d == nil {
+		return nil, nil
+	}
+	only := ref.Branch{Name: plumbing.DefaultBranch, Head: on.head.ID}
+	return fees.At(ctx, r, directorytree.NewTree(d.ID, only.Name, []ref.Branch{only}, nil))
+}
