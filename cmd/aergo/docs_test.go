@@ -179,14 +179,15 @@ func shapes() map[string]any {
 		"people, people list, people show": &people.PersonJSON{},
 		"people teams":                     &people.TeamJSON{},
 		"people log, and the commands of people that change something": &people.Result{},
-		"link witness":          &ledgers.StatementJSON{},
-		"link witness in a hub": &ledgers.VoteJSON{},
-		"link check":            &linkcheck.Finding{},
-		"split":                 &ledgers.SplitJSON{},
-		"split --follow":        &ledgers.FollowedJSON{},
-		"link ticket":           &ledgers.TicketJSON{},
-		"people revoke":         &peoplecmd.RevokedJSON{},
-		"people prove":          &peoplecmd.ProofJSON{},
+		"link witness":                   &ledgers.StatementJSON{},
+		"link witness in a hub":          &ledgers.VoteJSON{},
+		"link check":                     &linkcheck.Finding{},
+		"split":                          &ledgers.SplitJSON{},
+		"split --follow":                 &ledgers.FollowedJSON{},
+		"commit --price, submit --price": &cli.PriceJSON{},
+		"link ticket":                    &ledgers.TicketJSON{},
+		"people revoke":                  &peoplecmd.RevokedJSON{},
+		"people prove":                   &peoplecmd.ProofJSON{},
 	}
 }
 

@@ -406,6 +406,12 @@ func (c *Client) Query(ctx context.Context, req repo.QueryRequest, fn func(repo.
 	return c.do(ctx, request{verb: "Query", items: itemsFor(fn), args: []any{req}})
 }
 
+// Quote implements repo.API.
+func (c *Client) Quote(ctx context.Context, req repo.QuoteRequest) (out repo.Quote, err error) {
+	err = c.do(ctx, request{verb: "Quote", args: []any{req}, out: []any{&out}})
+	return out, err
+}
+
 // ReadFile implements repo.API.
 func (c *Client) ReadFile(ctx context.Context, req filetable.ReadRequest, fn func(part []byte) error) error {
 	return c.do(ctx, request{verb: "ReadFile", items: itemsFor(fn), args: []any{req}})

@@ -27,10 +27,18 @@ import (
 // whose governor has a source.
 func newGovernedLeague(t *testing.T, source string) *league {
 	t.Helper()
+	return newLeagueOf(t, func(r *repo.Repo) {
+		_, err := r.SetContract(t.Context(), "governor", []byte(source))
+		must.Do(t, err)
+	})
+}
+
+// newLeagueOf is newGovernedLeague with a function that sets the contracts.
+func newLeagueOf(t *testing.T, setContracts func(r *repo.Repo)) *league {
+	t.Helper()
 	w := repotest.NewWorld(t)
 	x := &league{t: t, w: w, ada: w.Init("ada", "ada")}
-	_, err := x.ada.SetContract(t.Context(), "governor", []byte(source))
-	must.Do(t, err)
+	setContracts(x.ada)
 	repotest.Commit(t, x.ada, "A governor")
 	w.Change(x.ada, repotest.Added("bob"), repotest.Added("mallory"),
 		repotest.Granted("bob", "*", directory.Write), repotest.Granted("mallory", "*", directory.Write))

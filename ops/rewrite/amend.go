@@ -144,7 +144,7 @@ func amendKeepingBatches(
 	now := c.Repo.Now()
 	batches := old.batches
 	if on.Pending != nil {
-		signed := branch.CommitRequest{Head: on.Head, Author: author, Message: req.Message, Authored: req.TimeMillis(now)}
+		signed := branch.CommitRequest{Head: on.Head, Author: author, Message: req.Message, Authored: req.TimeMillis(now), Offer: req.Offer}
 		added, err := c.Ledger.SignPending(c.Writer, on.Pending, signed, object.Hash{})
 		if err != nil {
 			return edit.CommitResult{}, err

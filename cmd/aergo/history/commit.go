@@ -14,15 +14,7 @@ import (
 	"aergo/repo"
 )
 
-// Commit returns the command aergo commit.
-func (a Commands) Commit() *cobra.Command {
-	var req repo.CommitRequest
-	var date string
-	var all, amend, force, skipEmpty bool
-	c := &cobra.Command{
-		Use:   "commit [-m MESSAGE]",
-		Short: "Sign and record your changes",
-		Long: `Sign all uncommitted changes and record them as a commit on the current branch.
+const aboutCommit = `Sign all uncommitted changes and record them as a commit on the current branch.
 With -a, your edits to working files are included. Without -m, an editor asks
 for the message.
 
@@ -35,11 +27,27 @@ commit: one that was pushed, cloned or followed by a linked ledger, or that
 sends a message to another ledger.
 
 Undoing commit -a removes the commit, and leaves the edits from files
-uncommitted.`,
+uncommitted.`
+
+// Commit returns the command aergo commit.
+func (a Commands) Commit() *cobra.Command {
+	var req repo.CommitRequest
+	var date string
+	var all, amend, force, skipEmpty, showsPrice bool
+	c := &cobra.Command{
+		Use:   "commit [-m MESSAGE]",
+		Short: "Sign and record your changes",
+		Long: aboutCommit,
 		Example: `  aergo commit -m "Import the accounts of March"
   aergo commit --amend`,
 		Args: cli.ExpectArgs(0, 0),
 		RunE: func(c *cobra.Command, _ []string) error {
+			if err := cli.CheckOffer(req.Offer); err != nil {
+				return err
+			}
+			if showsPrice {
+				return a.WithRepository(c.Context(), func(r repo.API) error { return a.PrintPrice(c.Context(), r, repo.QuoteRequest{Commit: req}) })
+			}
 			if !c.Flags().Changed("message") && !amend {
 				if !a.AsksMessage() {
 					return cli.Usagef(`run aergo commit -m MESSAGE`, "commit: the message is missing")
@@ -73,6 +81,9 @@ uncommitted.`,
 	f.BoolVar(&skipEmpty, "skip-empty", false, "exit with 0 and make no commit if nothing has changed")
 	f.StringVar(&req.As, "as", "", "sign as `NAME`, an identity whose key you have")
 	f.StringVar(&date, "date", "", "use `TIME` as the author date (default: now)")
+	cli.AddOfferFlags(c, &req.Offer, &showsPrice)
+	c.MarkFlagsMutuallyExclusive("price", "all")
+	c.MarkFlagsMutuallyExclusive("price", "amend")
 	c.MarkFlagsMutuallyExclusive("skip-empty", "allow-empty")
 	c.MarkFlagsMutuallyExclusive("skip-empty", "amend")
 	return c

@@ -29,6 +29,7 @@ type submitFlags struct {
 	status string // the batch to ask after
 	strict bool
 	each   bool
+	price  bool
 }
 
 // What submit waits for.
@@ -49,7 +50,10 @@ func (f *submitFlags) add(c *cobra.Command) {
 	flags.BoolVar(&f.strict, "strict", false, "exit with 1 if any transaction is excluded")
 	flags.StringVar(&f.status, "status", "", "show the outcome of `BATCH`")
 	flags.BoolVar(&f.each, "each", false, "submit each line as it arrives, and answer it separately")
+	cli.AddOfferFlags(c, &f.Offer, &f.price)
 	c.MarkFlagsMutuallyExclusive("each", "status")
+	c.MarkFlagsMutuallyExclusive("price", "each")
+	c.MarkFlagsMutuallyExclusive("price", "status")
 }
 
 // complete checks the options, and fills in the request from them.
@@ -67,6 +71,10 @@ func (f *submitFlags) complete() (err error) {
 	if f.Patience < 0 {
 		return cli.Usagef("use a duration such as --retry 1m, or --retry 0 not to retry", "--retry must not be negative")
 	}
+	if err := cli.CheckOffer(f.Offer); err != nil {
+		return err
+	}
+	f.Hold = f.price
 	if f.branch != "" {
 		f.Branch, err = ref.ParseName(f.branch)
 	}
@@ -151,6 +159,9 @@ func (a Commands) submitAll(ctx context.Context, r repo.API, in io.Reader, file 
 	}
 	if err != nil {
 		return withFetchHint(f, cli.InFile(file, err))
+	}
+	if f.price {
+		return a.PrintPrice(ctx, r, repo.QuoteRequest{Signed: out.Signed})
 	}
 
 	if a.UI.JSON {

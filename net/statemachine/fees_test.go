@@ -1,0 +1,516 @@
+package statemachine_test
+
+import (
+	"errors"
+	"fmt"
+	"math"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+
+	"aergo/branch"
+	"aergo/consensus/directory"
+	"aergo/consensus/directorytree"
+	"aergo/contract/templates"
+	"aergo/internal/test/must"
+	"aergo/internal/test/repotest"
+	"aergo/ops/admin"
+	"aergo/ops/proposal"
+	"aergo/repo"
+	"aergo/repo/object"
+	"aergo/repo/store"
+)
+
+// setTreasury sets the templates that charge fees, and gives some holders a million each.
+func setTreasury(t testing.TB, r *repo.Repo, holders ...string) {
+	for _, name := range []string{"treasury", "stake", "governor"} {
+		source, _ := templates.Source(name, name)
+		_, err := r.SetContract(t.Context(), name, []byte(source))
+		must.Do(t, err)
+	}
+	for _, name := range holders {
+		repotest.Apply(t, r, fmt.Sprintf(`{"call":"treasury.mint","args":[%q,1000000]}`, name))
+	}
+}
+
+// newPaidLeague returns a league with the templates' fees, in which ada and bob have a million each, and
+// mallory has nothing.
+func newPaidLeague(t *testing.T) *league {
+	return newLeagueOf(t, func(r *repo.Repo) { setTreasury(t, r, "ada", "bob") })
+}
+
+func (x *league) balance(holder string) uint64 {
+	x.t.Helper()
+	n, _ := strconv.ParseUint(repotest.Field(x.t, x.node, "treasury_balances", holder, "balance"), 10, 64) // 0 without a row
+	return n
+}
+
+// paidBy finalizes a turn, and returns the amount by which a holder's balance has fallen.
+func (x *league) paidBy(holder string, next *directorytree.Tree) uint64 {
+	x.t.Helper()
+	before := x.balance(holder)
+	x.finalize(next)
+	return before - x.balance(holder)
+}
+
+// sign returns a batch of an author for master.
+func (x *league) sign(author string, offer repo.Offer, lines ...string) repo.Submission {
+	x.t.Helper()
+	out, err := x.ada.SubmitLines(x.t.Context(), repotest.Lines(lines...), repo.SubmitRequest{As: author, Offer: offer, Hold: true})
+	must.Do(x.t, err)
+	return *out.Signed
+}
+
+func (x *league) quote(s repo.Submission) repo.Quote {
+	x.t.Helper()
+	q, err := x.ada.Quote(x.t.Context(), repo.QuoteRequest{Signed: &s})
+	must.Do(x.t, err)
+	return q
+}
+
+// execute runs an operation of a caller in a turn, and returns the proposal and the refusal. A peer is known
+// by name, but its key is not on the node.
+func (x *league) execute(caller string, isPeer bool, op func(r *repo.Repo) error) (*directorytree.Tree, error) {
+	x.t.Helper()
+	ctx, opts := x.t.Context(), x.w.Options(caller, "ada")
+	if isPeer {
+		opts.Identity = "ada"
+	}
+	by, err := x.ada.As(ctx, opts)
+	must.Do(x.t, err)
+
+	sandbox := x.sandbox()
+	refusal, err := sandbox.Execute(ctx, by, op)
+	must.Do(x.t, err)
+	next, err := sandbox.PrepareProposal(ctx, nil, time.Minute)
+	must.Do(x.t, err)
+	return next, refusal
+}
+
+// charged returns what bob pays for an operation in the node's folder, which must cost the delegate nothing.
+func (x *league) charged(op func(r *repo.Repo) error) uint64 {
+	x.t.Helper()
+	next, err := x.execute("bob", false, op)
+	must.Do(x.t, err)
+	before := x.balance("ada")
+	paid := x.paidBy("bob", next)
+	if after := x.balance("ada"); after != before {
+		x.t.Errorf("the delegate has paid %d", before-after)
+	}
+	return paid
+}
+
+// batchesIn returns the batches in the last block of master, without the system batches.
+func (x *league) batchesIn(t *directorytree.Tree) (ids []object.Hash) {
+	x.t.Helper()
+	ctx, chain := x.t.Context(), repotest.Chain(x.ada)
+	b, err := chain.Block(ctx, x.head(t, "master"))
+	must.Do(x.t, err)
+	body, err := chain.Body(ctx, b)
+	must.Do(x.t, err)
+	for _, e := range body.Entries {
+		if batch, err := chain.Batch(ctx, e.Batch); err != nil || !batch.IsSystem() {
+			ids = append(ids, e.Batch)
+		}
+	}
+	return ids
+}
+
+func transferLine(to string, amount int) string {
+	return fmt.Sprintf(`{"call":"treasury.transfer","args":[%q,%d]}`, to, amount)
+}
+
+func TestAuthorsPayTheQuotedFee(t *testing.T) {
+	t.Parallel()
+	x := newPaidLeague(t)
+	for i, offer := range []repo.Offer{{}, {Tip: 7}, {MaxFee: 900_000, Tip: 7}} {
+		s := x.sign("bob", offer, repotest.PutLine("a", i), transferLine("bob", 1))
+		q := x.quote(s)
+		if u := q.Usage; q.Fee != (10*u.Steps+999)/1000+2*u.Stored+u.Sent+offer.Tip || u.Sent != uint64(s.SizeBytes()+len(s.Seal)) {
+			t.Errorf("the quote is %+v", q)
+		}
+		repotest.Submit(t, x.ada, s)
+		if paid := x.paidBy("bob", x.prepare()); paid != q.Fee {
+			t.Errorf("%+v: bob has paid %d, want %d", offer, paid, q.Fee)
+		}
+	}
+	repotest.Verify(t, x.node)
+}
+
+func TestCallsPayForWhatTheyStoreAndAlsoIfRefused(t *testing.T) {
+	t.Parallel()
+	x := newPaidLeague(t)
+	if q := x.quote(x.sign("ada", repo.Offer{}, transferLine(strings.Repeat("n", 150), 1))); q.Usage.Stored < 150 {
+		t.Errorf("a new row with a long key: %+v", q)
+	}
+
+	refused := repotest.DraftCalls(t, x.ada, "master", transferLine("bob", 2_000_000))
+	q := x.quote(refused)
+	if out := repotest.Submit(t, x.ada, refused); len(out.Exclusions()) != 1 || q.Usage.Steps == 0 || q.Usage.Stored != 0 {
+		t.Fatalf("%+v, %+v", out, q)
+	}
+	if paid := x.paidBy("ada", x.prepare()); paid != q.Fee || x.balance("bob") != 1_000_000 {
+		t.Errorf("ada has paid %d, want %d", paid, q.Fee)
+	}
+}
+
+// TestUnpaidBatchesEnterNoBlock submits each batch, and also has a node relay it that checks nothing.
+func TestUnpaidBatchesEnterNoBlock(t *testing.T) {
+	t.Parallel()
+	x := newPaidLeague(t)
+	x.charged(func(r *repo.Repo) error { return errorOf(r.CreateBranch(t.Context(), "side", "")) })
+	line := repotest.PutLine("a", 1)
+	onSide := x.sign("mallory", repo.Offer{}, line)
+	onSide.Branch = "side"
+	malformed := repotest.Resign(t, "bob", x.sign("bob", repo.Offer{}, line), func(b *object.Batch) {
+		b.Extensions = []object.Extension{{ID: object.ExtensionOffer}}
+	})
+
+	for name, c := range map[string]struct {
+		batch repo.Submission
+		want  error
+	}{
+		"no funds":              {x.sign("mallory", repo.Offer{}, line), repo.ErrFunds},
+		"on another branch":     {onSide, repo.ErrFunds},
+		"a maximum above funds": {x.sign("bob", repo.Offer{MaxFee: 1_000_000}, line), repo.ErrFunds},
+		"it spends all funds":   {x.sign("bob", repo.Offer{}, transferLine("mallory", int(x.balance("bob")))), repo.ErrFunds},
+		"a low maximum":         {x.sign("bob", repo.Offer{MaxFee: 1}, line), repo.ErrLimit},
+		"few steps":             {x.sign("bob", repo.Offer{MaxSteps: 1}, transferLine("ada", 1)), repo.ErrLimit},
+		"a malformed offer":     {malformed, repo.ErrLimit},
+	} {
+		if _, err := x.ada.Submit(t.Context(), c.batch); !errors.Is(err, c.want) {
+			t.Errorf("%s: %v", name, err)
+		}
+		machine(x.ada).AddRelayed([]repo.Submission{c.batch})
+		if x.prepare() != x.at {
+			t.Errorf("%s: it has made a block", name)
+		}
+	}
+}
+
+func errorOf[T any](_ T, err error) error { return err }
+
+func TestAMaximumIsHeldWhileTheBatchRuns(t *testing.T) {
+	t.Parallel()
+	x := newPaidLeague(t)
+	repotest.Submit(t, x.ada, x.sign("bob", repo.Offer{MaxFee: 5000}, transferLine("mallory", 1_000_000)))
+	if paid := x.paidBy("bob", x.prepare()); paid == 0 || paid >= 5000 || x.balance("mallory") != 0 {
+		t.Errorf("bob has paid %d, and mallory has %d", paid, x.balance("mallory"))
+	}
+}
+
+func TestABatchThatCannotBePaidAnyMoreIsRefused(t *testing.T) {
+	t.Parallel()
+	x := newPaidLeague(t)
+	offer := repo.Offer{Tip: 600_000}
+	first, second := x.sign("bob", offer, repotest.PutLine("a", 1)), x.sign("bob", offer, repotest.PutLine("b", 1))
+	repotest.Submit(t, x.ada, first)
+	accepted := repotest.Submit(t, x.ada, second)
+	x.finalize(x.prepare())
+	repotest.WantField(t, x.node, "a", "n", "1")
+
+	if open, err := machine(x.ada).OpenSubmissions(t.Context()); err != nil || len(open) > 0 {
+		t.Errorf("%d batches still wait: %v", len(open), err)
+	}
+	status, err := x.ada.Submission(t.Context(), "master", accepted.Batch, repo.UntilNow)
+	if err != nil || status.State != repo.SubmissionRefused || !strings.Contains(status.Refusal, "not enough funds") {
+		t.Errorf("%+v, %v", status, err)
+	}
+	if again, err := x.ada.Submit(t.Context(), first); err != nil || !again.Held() {
+		t.Errorf("the paid batch is submitted again: %+v, %v", again, err)
+	}
+}
+
+func TestHigherTipsGoFirst(t *testing.T) {
+	t.Parallel()
+	x := newPaidLeague(t)
+	var ids []object.Hash
+	for i, c := range []struct {
+		author string
+		tip    uint64
+	}{{"ada", 1}, {"ada", 9}, {"bob", 5}} {
+		ids = append(ids, repotest.Submit(t, x.ada, x.sign(c.author, repo.Offer{Tip: c.tip}, repotest.PutLine(fmt.Sprint(i), 1))).Batch)
+	}
+	if got := x.batchesIn(x.prepare()); !slices.Equal(got, []object.Hash{ids[2], ids[0], ids[1]}) {
+		t.Errorf("the block has %v of %v", got, ids)
+	}
+}
+
+func TestValidatorsRefuseUnpaidTurns(t *testing.T) {
+	t.Parallel()
+	x := newPaidLeague(t)
+	ctx := t.Context()
+	for name, change := range map[string]func(r *repo.Repo){
+		"a commit":    func(r *repo.Repo) { repotest.Put(t, r, "a", "n", 1) },
+		"a branch":    func(r *repo.Repo) { must.Do(t, errorOf(r.CreateBranch(ctx, "side", ""))) },
+		"a tag":       func(r *repo.Repo) { must.Do(t, errorOf(r.CreateTag(ctx, "v1", "", ""))) },
+		"a new user":  func(r *repo.Repo) { x.w.Change(r, repotest.Added("carol")) },
+		"a side line": func(r *repo.Repo) { x.on(r, "side", func() { repotest.Put(t, r, "a", "n", 1) }) },
+	} {
+		if err := x.validate(x.turn(x.at, change)); !errors.Is(err, directorytree.ErrInvalid) {
+			t.Errorf("%s: %v", name, err)
+		}
+	}
+}
+
+// TestADelegateCannotForgeABill signs a system block again with changed batches.
+func TestADelegateCannotForgeABill(t *testing.T) {
+	t.Parallel()
+	x := newPaidLeague(t)
+	honest, err := x.execute("bob", false, func(r *repo.Repo) error { return errorOf(r.CreateBranch(t.Context(), "side", "")) })
+	must.Do(t, err)
+
+	forge := func(change func(opening *object.Batch), entries int) *directorytree.Tree {
+		ctx, moved := t.Context(), object.Hash{}
+		x.write(func(l *branch.Ledger, w store.Writer) {
+			b, err := l.Block(ctx, x.head(honest, "master"))
+			must.Do(t, err)
+			parent, err := l.Block(ctx, b.Parent)
+			must.Do(t, err)
+			body, err := l.Body(ctx, b)
+			must.Do(t, err)
+
+			var spans []branch.Span
+			for i, e := range body.Entries[:entries] {
+				batch, err := l.Batch(ctx, e.Batch)
+				must.Do(t, err)
+				if i == 0 {
+					change(batch.Batch)
+					batch, err = branch.PutBatch(w, batch.Batch, repotest.Signer("ada"))
+					must.Do(t, err)
+				}
+				spans = append(spans, branch.Span{Batch: batch, Count: batch.Count})
+			}
+			run := l.NewExecutor(w, branch.After(parent, b.TimeMillis))
+			must.Do(t, run.Propose(ctx, spans))
+			b, err = l.Seal(ctx, w, branch.Draft{Branch: b.Branch, Run: run}, repotest.Signer("ada"))
+			must.Do(t, err)
+			moved = b.ID
+		})
+		master, _ := honest.Branch("master")
+		master.Head = moved
+		moves := directorytree.Change{}
+		moves.Branches = append(moves.Branches, master)
+		return honest.With(moves)
+	}
+	for want, next := range map[string]*directorytree.Tree{
+		"bad signature": forge(func(b *object.Batch) { b.Extensions[0].Data[len(b.Extensions[0].Data)-1]++ }, 2),
+		"lacks the":     forge(func(b *object.Batch) { b.Extensions[0].Data = nil }, 2),
+		"that are due":  forge(func(*object.Batch) {}, 1),
+	} {
+		if err := x.validate(next); !errors.Is(err, directorytree.ErrInvalid) || !strings.Contains(err.Error(), want) {
+			t.Errorf("got %v, want %q", err, want)
+		}
+	}
+	must.Do(t, x.validate(forge(func(*object.Batch) {}, 2)))
+}
+
+func TestBranchesTagsAndMergesAreCharged(t *testing.T) {
+	t.Parallel()
+	x := newPaidLeague(t)
+	ctx := t.Context()
+	createSide := func(r *repo.Repo) error { return errorOf(r.CreateBranch(ctx, "side", "")) }
+	if next, err := x.execute("mallory", false, createSide); !errors.Is(err, repo.ErrFunds) || next != x.at {
+		t.Errorf("a branch without funds: %v", err)
+	}
+	if next, err := x.execute("bob", true, createSide); !errors.Is(err, repo.ErrUnsigned) || next != x.at {
+		t.Errorf("a branch of a peer: %v", err)
+	}
+	if x.charged(createSide) == 0 || x.charged(func(r *repo.Repo) error { return errorOf(r.CreateTag(ctx, "v1", "", "One")) }) == 0 {
+		t.Error("a branch or a tag is free")
+	}
+
+	// The tokens that ada mints on the branch are not the network's, and she pays from master.
+	s := x.sign("ada", repo.Offer{}, `{"call":"treasury.mint","args":["mallory",5]}`)
+	s = repotest.Resign(t, "ada", s, func(b *object.Batch) {
+		root, err := x.ada.Resolve(ctx, "side")
+		must.Do(t, err)
+		b.Mark = object.Mark{Block: root.ID, Height: root.Height}
+	})
+	s.Branch = "side"
+	repotest.Submit(t, x.ada, s)
+	if x.paidBy("ada", x.prepare()) == 0 || x.balance("mallory") != 0 {
+		t.Error("the batch is free, or has minted on master")
+	}
+
+	// Nobody can make her pay again; whoever merges does.
+	s.Branch = "master"
+	if _, err := x.ada.Submit(ctx, s); !errors.Is(err, repo.ErrUnsigned) {
+		t.Errorf("the batch is submitted to another branch: %v", err)
+	}
+	machine(x.ada).AddRelayed([]repo.Submission{s})
+	if x.prepare() != x.at {
+		t.Error("the batch is relayed to another branch, and enters it")
+	}
+	if x.charged(func(r *repo.Repo) error { return errorOf(r.Merge(ctx, repo.MergeRequest{Source: "side"})) }) == 0 {
+		t.Error("the merge is free")
+	}
+	repotest.Verify(t, x.node)
+}
+
+func TestPushesAreCharged(t *testing.T) {
+	t.Parallel()
+	x := newPaidLeague(t)
+	ctx := t.Context()
+	push := func(who string, from *repo.Repo, to repo.RemoteMerge) (*directorytree.Tree, error) {
+		to.Head = repotest.Head(t, from)
+		return x.execute(who, true, func(r *repo.Repo) error { return errorOf(r.Receive(ctx, repo.AsRemote(from).Objects(), to)) })
+	}
+	poor, rich := x.w.Clone("ada", "mallory", "mallory"), x.w.Clone("ada", "bob", "bob")
+	repotest.Put(t, poor, "a", "n", 1)
+	if next, err := push("mallory", poor, repo.RemoteMerge{Branch: "master"}); !errors.Is(err, repo.ErrFunds) || next != x.at {
+		t.Errorf("a push without funds: %v", err)
+	}
+
+	repotest.Apply(t, rich, fmt.Sprintf(`{"op":"put","table":"t","key":"b","fields":{"text":%q}}`, strings.Repeat("long ", 20_000)))
+	q, err := rich.Quote(ctx, repo.QuoteRequest{})
+	if err != nil || q.Usage.Stored < 100_000 || q.Funds != 1_000_000 {
+		t.Fatalf("the quote in a clone is %+v: %v", q, err)
+	}
+	repotest.Commit(t, rich, "Long")
+	next, err := push("bob", rich, repo.RemoteMerge{Branch: "new"})
+	must.Do(t, err)
+	if paid := x.paidBy("bob", next); paid <= q.Fee || paid > q.Fee+3000 || x.balance("ada") != 1_000_000 {
+		t.Errorf("bob has paid %d for a quote of %d, and ada has %d", paid, q.Fee, x.balance("ada"))
+	}
+	if _, err := push("mallory", rich, repo.RemoteMerge{Branch: "other"}); !errors.Is(err, repo.ErrUnsigned) {
+		t.Errorf("a stranger pushes bob's commit again: %v", err)
+	}
+
+	repotest.Apply(t, rich, repotest.PutLine("c", 1))
+	must.Do(t, errorOf(rich.Commit(ctx, repo.CommitRequest{Message: "Cheap", Offer: repo.Offer{MaxFee: 500}})))
+	if _, err := push("bob", rich, repo.RemoteMerge{Branch: "new"}); !errors.Is(err, repo.ErrLimit) {
+		t.Errorf("a push above the commit's maximum: %v", err)
+	}
+}
+
+// govern returns the proposal with a change of the Directory, and the node's early answer to that.
+func (x *league) govern(author string, c directory.Change) (*directorytree.Tree, error) {
+	x.t.Helper()
+	ctx := x.t.Context()
+	s, err := admin.SignDirectory(ctx, x.ada.Inside(), admin.DirectoryChange{As: author, Changes: []directory.Change{c}})
+	must.Do(x.t, err)
+	next, err := x.sandbox().PrepareProposal(ctx, []repo.Submission{s}, time.Minute)
+	must.Do(x.t, err)
+	return next, machine(x.ada).CheckDirectoryChange(ctx, s)
+}
+
+func TestDirectoryChangesAreCharged(t *testing.T) {
+	t.Parallel()
+	x := newPaidLeague(t)
+	name := directory.Change{Name: &directory.Name{Name: "stock", Addresses: []string{"host:1"}}}
+	if next, err := x.govern("mallory", name); !errors.Is(err, repo.ErrFunds) || next != x.at {
+		t.Errorf("a change without funds: %v", err)
+	}
+	next, err := x.govern("bob", name)
+	if err != nil || x.paidBy("bob", next) == 0 {
+		t.Errorf("the change is free: %v", err)
+	}
+
+	rule, err := proposal.RuleChange(t.Context(), x.ada.Inside(), proposal.RuleRequest{Branch: "master", Approvals: 1})
+	must.Do(t, err)
+	repotest.Submit(t, x.ada, x.sign("bob", repo.Offer{}, repotest.PutLine("a", 1)))
+	for range 2 { // the second bill follows one that the rule has not seen
+		next, err = x.govern("ada", rule.Changes[0])
+		if err != nil || x.paidBy("ada", next) == 0 {
+			t.Errorf("the change is free: %v", err)
+		}
+		rule.Changes[0] = repotest.Added("carol")
+	}
+	repotest.Verify(t, x.node)
+}
+
+// feeHooks returns a governor with some bodies for price and reserve, under which all have a thousand.
+func feeHooks(price, reserve string) string {
+	return `CREATE TABLE charges (author TEXT PRIMARY KEY) CLOSED;
+CREATE FUNCTION price(steps INTEGER, stored INTEGER, sent INTEGER) RETURNS INTEGER AS ` + price + ` END;
+CREATE FUNCTION funds(who TEXT) RETURNS INTEGER AS RETURN 1000; END;
+CREATE FUNCTION reserve(who TEXT, amount INTEGER) AS ` + reserve + ` END;
+CREATE FUNCTION charge(who TEXT, reserved INTEGER, usage LIST, fee INTEGER) AS INSERT INTO charges (author) VALUES (who); END;`
+}
+
+func TestABrokenGovernorChargesNothing(t *testing.T) {
+	t.Parallel()
+	const fails = "REQUIRE FALSE ELSE 'broken';"
+	for _, source := range []string{feeHooks(fails+" RETURN 1;", fails), feeHooks("RETURN -1;", fails), feeHooks("RETURN 1;", fails)} {
+		x := newGovernedLeague(t, source)
+		repotest.Submit(t, x.ada, x.sign("bob", repo.Offer{}, repotest.PutLine("a", 1)))
+		repotest.Submit(t, x.ada, x.sign("mallory", repo.Offer{MaxFee: 9}, repotest.PutLine("b", 1)))
+		x.finalize(x.prepare())
+		repotest.WantField(t, x.node, "a", "n", "1")
+		repotest.WantField(t, x.node, "b", "n", "1")
+		must.Do(t, x.node.Rows(t.Context(), "charges", "master", func(repo.Row) error { return errors.New("a charge without a reserve") }))
+	}
+}
+
+func TestAGovernorCannotPriceItsRemoval(t *testing.T) {
+	t.Parallel()
+	x := newGovernedLeague(t, feeHooks("RETURN 100000000000000000000000;", "REQUIRE amount <= 1000 ELSE 'too much';"))
+	if _, err := x.ada.Submit(t.Context(), x.sign("ada", repo.Offer{}, repotest.PutLine("a", 1))); !errors.Is(err, repo.ErrFunds) {
+		t.Errorf("a price above 63 bits: %v", err)
+	}
+
+	settings := []directory.Setting{{Name: directory.SettingGovernor}}
+	next, err := x.govern("ada", directory.Change{Propose: &directory.Amendment{Settings: settings, Until: math.MaxInt64}})
+	must.Do(t, err)
+	x.finalize(next)
+	next, err = x.sandbox().Enact(t.Context(), 2)
+	must.Do(t, err)
+	x.finalize(next)
+	repotest.Submit(t, x.ada, x.sign("ada", repo.Offer{}, repotest.PutLine("a", 1)))
+}
+
+func TestTurnsBeforeAnErasureAreAcceptedAfterIt(t *testing.T) {
+	t.Parallel()
+	x := newPaidLeague(t)
+	repotest.Submit(t, x.ada, x.sign("bob", repo.Offer{}, `{"op":"put","table":"t","key":"a","fields":{"n":"a secret of some length"}}`))
+	before, written := x.at, x.prepare()
+	x.finalize(written)
+
+	next, err := x.execute("ada", false, func(r *repo.Repo) error {
+		return errorOf(r.Erase(t.Context(), repo.EraseRequest{Table: "t", Key: "a", Reason: "law"}))
+	})
+	must.Do(t, err)
+	if paid := x.paidBy("ada", next); paid != 0 {
+		t.Errorf("the erasure has cost %d", paid)
+	}
+	x.at = before
+	must.Do(t, x.validate(written))
+}
+
+// TestTransfersOfStrangersRunInParallel has each of many authors pay a fee, and send tokens to a new holder.
+func TestTransfersOfStrangersRunInParallel(t *testing.T) {
+	t.Parallel()
+	const count = 64
+	ctx := t.Context()
+	var names, holders []string
+	for i := range count {
+		names = append(names, fmt.Sprint("user", i))
+		holders = append(holders, fmt.Sprintf("key:%x", repotest.Identity(names[i]).Key))
+	}
+	x := newLeagueOf(t, func(r *repo.Repo) { setTreasury(t, r, append(holders, "ada")...) })
+	next, err := x.govern("ada", repotest.Granted(directory.Anyone, "*", directory.Write))
+	must.Do(t, err)
+	x.finalize(next)
+
+	opts := x.w.Options("ada", "ada")
+	opts.Keys = repotest.Keyring(t, names...)
+	users, err := x.ada.As(ctx, opts)
+	must.Do(t, err)
+	for i, name := range names {
+		req := repo.SubmitRequest{As: name, Offer: repo.Offer{MaxFee: uint64(i%2) * 5000}}
+		must.Do(t, errorOf(users.SubmitLines(ctx, repotest.Lines(transferLine(fmt.Sprint("to ", i), 1)), req)))
+	}
+	next = x.prepare()
+	x.finalize(next)
+
+	b, err := repotest.Chain(x.node).Block(ctx, x.head(next, "master"))
+	must.Do(t, err)
+	tree, err := repotest.Chain(x.node).Tree(ctx, b)
+	must.Do(t, err)
+	if path := tree.CriticalPath(nil); tree.Len() != 3*count || path > uint64(tree.Len()/3) {
+		t.Errorf("%d of the block's %d calls run one after another: %v", path, tree.Len(), tree)
+	}
+}

@@ -1,0 +1,43 @@
+package admin
+
+import (
+	"context"
+	"fmt"
+
+	"aergo/ops/edit"
+	"aergo/ops/mempool"
+	"aergo/ops/plumbing"
+)
+
+// QuoteRequest asks for the fee of a batch.
+type QuoteRequest struct {
+	// Signed is the batch, as SubmitRequest.Hold returns it. If it is nil, the batch is the one that Commit
+	// would sign for the uncommitted changes.
+	Signed *mempool.Submission `json:",omitempty"`
+	Commit edit.CommitRequest
+}
+
+// Quote returns the fee that a network would charge for a batch now. It changes nothing.
+func Quote(ctx context.Context, r *plumbing.Repository, req QuoteRequest) (mempool.Quote, error) {
+	if req.Signed != nil {
+		return mempool.QuoteOf(ctx, r, *req.Signed)
+	}
+
+	b, err := r.CurrentBranch(ctx)
+	if err != nil {
+		return mempool.Quote{}, err
+	}
+	contents, err := r.LoadPending(ctx, b)
+	if err != nil {
+		return mempool.Quote{}, err
+	}
+	p := plumbing.PendingIn(contents)
+	if p == nil {
+		return mempool.Quote{}, fmt.Errorf("price: %w: there are no uncommitted changes", plumbing.ErrNothing)
+	}
+	s, err := signPending(ctx, r, b, p, req.Commit)
+	if err != nil {
+		return mempool.Quote{}, err
+	}
+	return mempool.QuoteOf(ctx, r, s)
+}

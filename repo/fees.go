@@ -1,0 +1,33 @@
+package repo
+
+import (
+	"context"
+
+	"aergo/ops/admin"
+	"aergo/ops/fees"
+	"aergo/ops/mempool"
+	"aergo/repo/object"
+)
+
+type (
+	// Offer holds the terms on which the author of a batch pays a network for it.
+	Offer = object.Offer
+	// Usage is the part of a network's resources that a change takes.
+	Usage = fees.Usage
+	// QuoteRequest asks for the fee of a batch.
+	QuoteRequest = admin.QuoteRequest
+	// Quote is the fee that a batch would cost now.
+	Quote = mempool.Quote
+)
+
+// The refusals of a network with fees.
+var (
+	ErrFunds    = fees.ErrFunds    // the payer has less than the fee
+	ErrLimit    = fees.ErrLimit    // a batch needs more than its Offer allows
+	ErrUnsigned = fees.ErrUnsigned // nobody has signed for the fee
+)
+
+// Quote returns the fee that a network would charge for a batch now. It changes nothing.
+func (r *Repo) Quote(ctx context.Context, req QuoteRequest) (Quote, error) {
+	return admin.Quote(ctx, r.in, req)
+}
