@@ -75,7 +75,9 @@ func TestFeesOnWholeNodes(t *testing.T) {
 				if !errors.Is(err, repo.ErrFunds) {
 					t.Errorf("a submission without funds: %v", err)
 				}
-				if err := other.govern(directory.Change{Vote: &directory.Vote{Stake: 1, For: "d0"}}); !errors.Is(err, repo.ErrFunds) {
+				name := directory.Change{Name: &directory.Name{Name: "stock", Addresses: []string{"host:1"}}}
+				_, err = other.node.Govern(ctx, other.repo, repo.DirectoryChange{As: "poor", Changes: []directory.Change{name}})
+				if !errors.Is(err, repo.ErrFunds) {
 					t.Errorf("a change of the Directory without funds: %v", err)
 				}
 
@@ -87,7 +89,7 @@ func TestFeesOnWholeNodes(t *testing.T) {
 					t.Errorf("the supply does not add up: %v", err)
 				}
 
-				w.amend("governor=") // delegates vote without funds
+				w.amend("governor=")
 				other.submitFinal("poor", repotest.PutLine("free", 1))
 			})
 		})

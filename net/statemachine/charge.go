@@ -216,7 +216,7 @@ func (f *sideFrame) Close(ctx context.Context, d *mempool.Draft, x *branch.Execu
 // sealWithFees makes the blocks of the waiting submissions and of the Directory's changes in a network with
 // fees. The system block comes last, because it pays for the others.
 func (s *Sandbox) sealWithFees(ctx context.Context, tariff *fees.Tariff, changes []repo.Submission, within time.Duration) error {
-	open, err := s.waitingBatches(ctx, tariff.Charter)
+	open, err := s.waitingBatches(ctx, tariff.Charter, tariff)
 	if err != nil {
 		return err
 	}
@@ -330,21 +330,4 @@ func (s *Sandbox) sealSystemBlock(ctx context.Context, tariff *fees.Tariff, open
 		_, err = s.seal(ctx, s.at.Default, nil, frame)
 	}
 	return err
-}
-
-// sortByTips sorts batches by descending tip per transaction. No batch overtakes an earlier one of its author,
-// on which it may build.
-func sortByTips(batches []*branch.AcceptedBatch) {
-	ranks := make(map[object.Hash]float64, len(batches))
-	lowest := map[[object.PublicSize]byte]float64{} // by author
-	for _, a := range batches {
-		offer, _ := a.Batch.Offer() // none if it is malformed
-		rank := float64(offer.Tip) / float64(max(a.Batch.Count, 1))
-		if earlier, found := lowest[a.Batch.Author.Key]; found {
-			rank = min(rank, earlier)
-		}
-		ranks[a.Batch.ID] = rank
-		lowest[a.Batch.Author.Key] = rank
-	}
-	slices.SortStableFunc(batches, func(a, b *branch.AcceptedBatch) int { return cmp.Compare(ranks[b.Batch.ID], ranks[a.Batch.ID]) })
 }

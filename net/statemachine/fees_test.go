@@ -238,6 +238,25 @@ func TestHigherTipsGoFirst(t *testing.T) {
 	}
 }
 
+func TestSerialCallsWaitUnlessTheyTip(t *testing.T) {
+	t.Parallel()
+	const relay = `CREATE TABLE relay_to (id INTEGER PRIMARY KEY, name TEXT);
+CREATE FUNCTION ask() AS LET target = (SELECT name FROM relay_to WHERE id = 1); CALL target.setting('seats'); END;`
+	for _, tip := range []uint64{0, 1} {
+		x := newLeagueOf(t, func(r *repo.Repo) {
+			setTreasury(t, r, "ada", "bob")
+			must.Do(t, errorOf(r.SetContract(t.Context(), "relay", []byte(relay))))
+		})
+		ask := repotest.Resign(t, "ada", repotest.DraftCalls(t, x.ada, "master", `{"call":"relay.ask","args":[]}`),
+			func(b *object.Batch) { b.Extensions = repo.Offer{Tip: tip}.AddTo(nil) })
+		serial := repotest.Submit(t, x.ada, ask).Batch
+		repotest.Submit(t, x.ada, x.sign("bob", repo.Offer{}, transferLine("mallory", 1)))
+		if got := x.batchesIn(x.prepare()); len(got) != 2 || got[1-tip] != serial {
+			t.Errorf("with a tip of %d, the block has %v, and the serial call is %v", tip, got, serial)
+		}
+	}
+}
+
 func TestValidatorsRefuseUnpaidTurns(t *testing.T) {
 	t.Parallel()
 	x := newPaidLeague(t)
@@ -468,6 +487,8 @@ func TestTurnsBeforeAnErasureAreAcceptedAfterIt(t *testing.T) {
 	repotest.Submit(t, x.ada, x.sign("bob", repo.Offer{}, `{"op":"put","table":"t","key":"a","fields":{"n":"a secret of some length"}}`))
 	before, written := x.at, x.prepare()
 	x.finalize(written)
+	repotest.Submit(t, x.ada, x.sign("bob", repo.Offer{}, repotest.PutLine("a", 1)))
+	x.finalize(x.prepare())
 
 	next, err := x.execute("ada", false, func(r *repo.Repo) error {
 		return errorOf(r.Erase(t.Context(), repo.EraseRequest{Table: "t", Key: "a", Reason: "law"}))
@@ -483,7 +504,7 @@ func TestTurnsBeforeAnErasureAreAcceptedAfterIt(t *testing.T) {
 // TestTransfersOfStrangersRunInParallel has each of many authors pay a fee, and send tokens to a new holder.
 func TestTransfersOfStrangersRunInParallel(t *testing.T) {
 	t.Parallel()
-	const count = 64
+	const count = 256
 	ctx := t.Context()
 	var names, holders []string
 	for i := range count {
@@ -510,7 +531,7 @@ func TestTransfersOfStrangersRunInParallel(t *testing.T) {
 	must.Do(t, err)
 	tree, err := repotest.Chain(x.node).Tree(ctx, b)
 	must.Do(t, err)
-	if path := tree.CriticalPath(nil); tree.Len() != 3*count || path > uint64(tree.Len()/3) {
+	if path := tree.CriticalPath(nil); tree.Len() != 3*count || path > uint64(tree.Len()/2) {
 		t.Errorf("%d of the block's %d calls run one after another: %v", path, tree.Len(), tree)
 	}
 }

@@ -177,8 +177,10 @@ func (s *Sandbox) sealWaiting(ctx context.Context, changes []repo.Submission, wi
 }
 
 // waitingBatches returns the batches that this node and others have accepted, by branch and in the order in
-// which blocks take them.
-func (s *Sandbox) waitingBatches(ctx context.Context, c *governance.Charter) (map[ref.Name][]*branch.AcceptedBatch, error) {
+// which blocks take them. tariff is nil without fees.
+func (s *Sandbox) waitingBatches(
+	ctx context.Context, c *governance.Charter, tariff *fees.Tariff,
+) (map[ref.Name][]*branch.AcceptedBatch, error) {
 	open, err := mempool.Of(s.home).Open(ctx)
 	if err != nil {
 		return nil, err
@@ -198,8 +200,8 @@ func (s *Sandbox) waitingBatches(ctx context.Context, c *governance.Charter) (ma
 	}
 
 	for _, batches := range open {
-		if c.ChargesFees() {
-			sortByTips(batches)
+		if tariff != nil {
+			sortByTips(ctx, tariff, l, batches)
 		}
 		if err := prioritise(ctx, c, batches); err != nil {
 			return nil, err
@@ -215,7 +217,7 @@ func (s *Sandbox) sealBatches(ctx context.Context, within time.Duration) (batche
 	if err != nil {
 		return 0, err
 	}
-	open, err := s.waitingBatches(ctx, c)
+	open, err := s.waitingBatches(ctx, c, nil)
 	if err != nil {
 		return 0, err
 	}

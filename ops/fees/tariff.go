@@ -89,6 +89,9 @@ func newCache(*plumbing.Repository) *lru.Cache[tariffKey, *Tariff] {
 	return cache
 }
 
+// State returns the state of the default branch at the tariff's tree.
+func (t *Tariff) State() state.Tree { return t.state }
+
 // PayerOf returns the name by which contracts know the holder of a key.
 func (t *Tariff) PayerOf(k directory.Key) string {
 	if name := t.Charter.Directory.Bearer(k).Name; name != "" {

@@ -1,0 +1,80 @@
+package statemachine
+
+import (
+	"cmp"
+	"context"
+	"slices"
+
+	"aergo/branch"
+	"aergo/contract/vm"
+	"aergo/ops/fees"
+	"aergo/repo/object"
+	"aergo/table/execution"
+)
+
+// sortByTips sorts batches by descending tip per transaction. A batch without a tip comes last if it holds up
+// all others while it runs, so it waits when a block is full. No batch overtakes an earlier one of its author,
+// on which it may build.
+func sortByTips(ctx context.Context, tariff *fees.Tariff, l *branch.Ledger, batches []*branch.AcceptedBatch) {
+	serial := serialFinder{
+		runtime: l.Runtime, declarer: branch.NewDeclarer(ctx, l.Runtime, tariff.State(), l.Directory), isSerial: map[[2]string]bool{},
+	}
+	ranks := make(map[object.Hash]float64, len(batches))
+	lowest := map[[object.PublicSize]byte]float64{} // by author
+	for _, a := range batches {
+		offer, _ := a.Batch.Offer() // none if it is malformed
+		rank := float64(offer.Tip) / float64(max(a.Batch.Count, 1))
+		if offer.Tip == 0 && len(batches) > 1 && serial.hasSerialCall(a) {
+			rank = -1
+		}
+		if earlier, found := lowest[a.Batch.Author.Key]; found {
+			rank = min(rank, earlier)
+		}
+		ranks[a.Batch.ID] = rank
+		lowest[a.Batch.Author.Key] = rank
+	}
+	slices.SortStableFunc(batches, func(a, b *branch.AcceptedBatch) int { return cmp.Compare(ranks[b.Batch.ID], ranks[a.Batch.ID]) })
+}
+
+// serialFinder finds the calls that cannot name their rows before they run. It judges all calls of a function
+// by the first, since a prediction takes as long as the call.
+type serialFinder struct {
+	runtime  branch.Runtime
+	declarer execution.Declarer
+	isSerial map[[2]string]bool // by contract and function
+}
+
+// hasSerialCall reports whether a batch has such a call.
+// It passes over malformed parts, which no block takes.
+func (f *serialFinder) hasSerialCall(a *branch.AcceptedBatch) bool {
+	for _, data := range a.Data {
+		chunk, err := object.DecodeChunk(data)
+		if err != nil {
+			continue
+		}
+		isCall := func(tx object.Transaction) bool { return tx.Kind == object.TransactionCall }
+		if !slices.ContainsFunc(chunk.Transactions, isCall) {
+			continue
+		}
+
+		dict := f.runtime.Prepare(chunk.Names)
+		if slices.ContainsFunc(chunk.Transactions, func(tx object.Transaction) bool { return isCall(tx) && f.isSerialCall(&tx, dict) }) {
+			return true
+		}
+	}
+	return false
+}
+
+func (f *serialFinder) isSerialCall(tx *object.Transaction, dict any) bool {
+	call, err := vm.ReadCall(tx, dict)
+	if err != nil {
+		return false
+	}
+	function := [2]string{call.Contract, call.Function}
+	isSerial, known := f.isSerial[function]
+	if !known {
+		_ = f.declarer.Declare(tx, dict, nil, func(a execution.Access) { isSerial = isSerial || a.Part == execution.PartAll })
+		f.isSerial[function] = isSerial
+	}
+	return isSerial
+}
