@@ -37,7 +37,7 @@ func (a Commands) Commit() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "commit [-m MESSAGE]",
 		Short: "Sign and record your changes",
-		Long: aboutCommit,
+		Long:  aboutCommit,
 		Example: `  aergo commit -m "Import the accounts of March"
   aergo commit --amend`,
 		Args: cli.ExpectArgs(0, 0),
