@@ -75,7 +75,7 @@ func solvePuzzle(ctx context.Context, r repo.API, candidate string) (repo.CallRe
 		return asked, ctx.Err()
 	case err != nil:
 		return asked, hint.With(fmt.Errorf("the contract %s has a puzzle that aergo cannot solve: %w", puzzlesContract, err),
-			"aergo contract show puzzles shows its code; aergo solves only the puzzles of the template")
+			"only the puzzles of the template can be solved; to see the code, run aergo contract show puzzles")
 	}
 
 	weights, err := json.Marshal(append([]int64{}, solution.Weights...))
