@@ -103,24 +103,45 @@ func (n *connection) greet(caller Caller) error {
 }
 
 // take returns an idle connection, or a new one.
-func (c *Client) take(ctx context.Context) (*connection, error) {
+func (c *Client) take(ctx context.Context) (_ *connection, wasIdle bool, _ error) {
 	c.mu.Lock()
 	if c.closed {
 		c.mu.Unlock()
-		return nil, fmt.Errorf("rpc: %w", net.ErrClosed)
+		return nil, false, fmt.Errorf("rpc: %w", net.ErrClosed)
 	}
 	if last := len(c.idle) - 1; last >= 0 {
 		n := c.idle[last]
 		c.idle = c.idle[:last]
 		c.mu.Unlock()
-		return n, nil
+		return n, true, nil
 	}
 	c.mu.Unlock()
 	n, err := c.connect(ctx)
 	if err != nil {
-		return nil, cmp.Or(ctx.Err(), fmt.Errorf("%w: %w", problem.ErrStopping, err))
+		return nil, false, cmp.Or(ctx.Err(), fmt.Errorf("%w: %w", problem.ErrStopping, err))
 	}
-	return n, nil
+	return n, false, nil
+}
+
+// sendCall sends a call, and returns its connection. An idle connection may belong to a server that has
+// restarted since. A server runs no call that it has not received in full, so it is safe to try the next.
+func (c *Client) sendCall(ctx context.Context, asked call) (*connection, error) {
+	for {
+		n, wasIdle, err := c.take(ctx)
+		if err != nil {
+			return nil, err
+		}
+		n.last++
+		if err = n.out.sendJSON(kindCall, n.last, asked); err == nil {
+			return n, nil
+		}
+
+		_, isBroken := errors.AsType[*net.OpError](err)
+		err = errors.Join(connectionLost(err), n.conn.Close())
+		if !wasIdle || !isBroken {
+			return nil, err
+		}
+	}
 }
 
 // give keeps a connection for the next call.
@@ -167,14 +188,9 @@ func (c *Client) do(ctx context.Context, r request) error {
 		return err
 	}
 
-	n, err := c.take(ctx)
+	n, err := c.sendCall(ctx, asked)
 	if err != nil {
 		return err
-	}
-	n.last++
-	err = n.out.sendJSON(kindCall, n.last, asked)
-	if err != nil {
-		return errors.Join(connectionLost(err), n.conn.Close())
 	}
 	told := make(chan struct{})
 	cancel := context.AfterFunc(ctx, func() {

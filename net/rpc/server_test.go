@@ -176,6 +176,18 @@ func TestCallEndsWithItsCaller(t *testing.T) {
 	}
 }
 
+func TestClientOutlivesRestartOfServer(t *testing.T) {
+	folder, stop, stopped := start(t, &fake{}, nil)
+	c := dial(t, folder, Notes{})
+	alive(t, c)
+	stop()
+	must.Do(t, <-stopped)
+
+	other, _, _ := start(t, &fake{}, nil)
+	c.path = filepath.Join(other, SocketFile)
+	alive(t, c)
+}
+
 // TestSlowCallersHoldWalksUp counts, on a connection that holds nothing, how far a walk gets
 // ahead of its caller.
 func TestSlowCallersHoldWalksUp(t *testing.T) {
