@@ -13,7 +13,7 @@ PACKAGES = ./cmd/aergo ./repo ./net/transfer ./net/replica ./... ./.ci/tests
 .PHONY: build quick test long stress interop bench lint dist reference pictures clean help
 
 build: ## build aergo and its helper programs into bin/
-	$(GO) build -o bin/ ./cmd/aergo ./cmd/aergo-evm
+	$(GO) build -o bin/ ./cmd/aergo ./cmd/aergo-evm ./cmd/aergo-fabric
 
 quick: $(LINTER) ## test with -short and lint what has changed since BASE (default: the branch point from main)
 	@.ci/quick $(BASE)

@@ -39,6 +39,10 @@ func TestTutorial(t *testing.T) {
 	runTour(t, "docs/start/tutorial.md", 20)
 }
 
+func TestChaincodeExamples(t *testing.T) {
+	runTour(t, "docs/reference/chaincode.md", 3)
+}
+
 func TestUndoingExamples(t *testing.T) {
 	runTour(t, "docs/guides/undoing.md", 12)
 }

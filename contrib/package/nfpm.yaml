@@ -24,6 +24,9 @@ contents:
   - src: aergo-evm
     dst: /usr/bin/aergo-evm
     file_info: {mode: 0755}
+  - src: aergo-fabric
+    dst: /usr/bin/aergo-fabric
+    file_info: {mode: 0755}
   - src: doc
     dst: /usr/share/doc/aergo
     type: tree

@@ -39,6 +39,7 @@ var importers = map[string][]string{
 	"github.com/ncruces/go-sqlite3":   {"sql", "format/sqlite", "contract/resolver", "bridge/sqlsource"},
 	"github.com/tetratelabs/wazero":   {"contract/wasm"},
 	"github.com/ethereum/go-ethereum": {"cmd/aergo-evm"},
+	"google.golang.org/grpc":          {"cmd/aergo-fabric"},
 	"github.com/syndtr/goleveldb":     {"repo/store/derived"},
 	"github.com/spf13/cobra":          {"cmd"},
 }

@@ -1,0 +1,92 @@
+package peer
+
+import (
+	"context"
+	"fmt"
+
+	"google.golang.org/grpc"
+
+	"aergo/cmd/aergo-fabric/wire"
+	"aergo/repo"
+)
+
+// streamEvents sends the events of chaincode from a block on, until the client leaves.
+func (p *Peer) streamEvents(_ any, stream grpc.ServerStream) error {
+	ctx := stream.Context()
+	var signed wire.SignedMessage
+	if err := stream.RecvMsg(&signed); err != nil {
+		return err
+	}
+	var r wire.EventsRequest
+	if err := decode(signed.Message, &r); err != nil {
+		return err
+	}
+	if _, err := p.authenticate(r.Identity, signed); err != nil {
+		return err
+	}
+	c, err := p.openChannel(ctx, r.Channel, r.Chaincode)
+	if err != nil {
+		return err
+	}
+
+	start := startHeight(r.Start, c.height)
+	before, err := p.config.Repository.Resolve(ctx, fmt.Sprintf("%s~%d", c.block, c.height-min(max(start, 1)-1, c.height)))
+	if err != nil {
+		return err
+	}
+	if err := stream.SendHeader(nil); err != nil { // the client can tell from it that the start is fixed
+		return err
+	}
+
+	isKnown := r.AfterTx != "" // the client has the first block's events up to that transaction
+	return p.followEvents(ctx, c.name, before.ID.String(), func(e wire.Event, height uint64) error {
+		if height < start {
+			return nil
+		}
+		if height == start && isKnown {
+			isKnown = e.TxID != r.AfterTx
+			return nil
+		}
+		return stream.SendMsg(wire.EventsResponse{Events: []wire.Event{e}, Height: height})
+	})
+}
+
+func startHeight(position wire.Position, head uint64) uint64 {
+	switch {
+	case position.Specified != nil:
+		return position.Specified.Number
+	case position.Oldest != nil:
+		return 0
+	case position.Newest != nil:
+		return head
+	}
+	return head + 1
+}
+
+// followEvents calls send for each event of chaincode after a block, until there is an error.
+func (p *Peer) followEvents(ctx context.Context, name, after string, send func(e wire.Event, height uint64) error) error {
+	for {
+		head, err := p.config.Repository.Resolve(ctx, string(p.config.Branch))
+		if err != nil {
+			return err
+		}
+		if at := head.ID.String(); at != after {
+			request := repo.EventsRequest{At: at, After: after, Contract: name, Event: "ChaincodeEvent"}
+			err := p.config.Repository.Events(ctx, request, func(e repo.TracedEvent) error {
+				if len(e.Values) != 3 {
+					return fmt.Errorf("contract %s is not from the template chaincode", name)
+				}
+				return send(wire.Event{
+					Chaincode: name, TxID: string(contentOf(e.Values[0])), Name: string(contentOf(e.Values[1])), Payload: contentOf(e.Values[2]),
+				}, e.Height)
+			})
+			if err != nil {
+				return err
+			}
+			after = at
+		}
+		if err := pause(ctx); err != nil {
+			return err
+		}
+	}
+}

@@ -1,0 +1,138 @@
+package peer
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"math"
+	"strconv"
+	"time"
+
+	"aergo/cmd/aergo-fabric/wire"
+	"aergo/table/value"
+)
+
+// batchRows bounds the results in one reply to chaincode.
+const batchRows = 100
+
+// iterator has the results of a range or history that chaincode has not received yet. It reads one batch
+// ahead, since chaincode fails if it is promised more results and gets none.
+type iterator struct {
+	fetch func(context.Context) ([]wire.QueryResult, error) // returns no results at the end
+	ahead []wire.QueryResult
+	page  *wire.Page // nil unless chaincode has asked for a page
+}
+
+// keyRange is the part of a range that has been read. Its hash is a precondition of the transaction.
+type keyRange struct{ start, stop string }
+
+func (s *simulation) openRange(ctx context.Context, r wire.RangeRequest) ([]byte, error) {
+	if r.Collection != "" {
+		return wire.Marshal(wire.QueryResponse{}), nil
+	}
+	start, stop := max(r.Start, r.Page.Bookmark), cmp.Or(r.Stop, lastRune)
+	read := &keyRange{start, start}
+	s.ranges = append(s.ranges, read)
+
+	// next returns the rows after those that were read, and extends the precondition over them.
+	next := func(ctx context.Context, limit int) ([]stateRow, error) {
+		rows, err := s.contract.scan(ctx, read.stop, stop, limit)
+		read.stop = stop
+		if len(rows) > 0 {
+			read.stop = successor(rows[len(rows)-1].key)
+		}
+		return rows, err
+	}
+	if r.Page.Size > 0 {
+		return s.openPage(ctx, int(r.Page.Size), next)
+	}
+	return s.openIterator(ctx, &iterator{fetch: func(ctx context.Context) ([]wire.QueryResult, error) {
+		rows, err := next(ctx, batchRows)
+		return s.encodeRows(rows), err
+	}})
+}
+
+// openPage reads a whole page at once, because the first reply has its size and the next page's first key.
+func (s *simulation) openPage(ctx context.Context, size int, next func(context.Context, int) ([]stateRow, error)) ([]byte, error) {
+	var batches [][]stateRow
+	it := &iterator{page: &wire.Page{}}
+	for left := size; ; {
+		rows, err := next(ctx, min(max(left, 1), batchRows))
+		if err != nil {
+			return nil, err
+		}
+		if len(rows) > 0 && left == 0 {
+			it.page.Bookmark = rows[0].key
+		}
+		if len(rows) == 0 || left == 0 {
+			break
+		}
+		batches = append(batches, rows)
+		it.page.Size += int32(len(rows))
+		left -= len(rows)
+	}
+
+	it.fetch = func(context.Context) (results []wire.QueryResult, _ error) {
+		if len(batches) > 0 {
+			results, batches = s.encodeRows(batches[0]), batches[1:]
+		}
+		return results, nil
+	}
+	return s.openIterator(ctx, it)
+}
+
+func (s *simulation) encodeRows(rows []stateRow) []wire.QueryResult {
+	results := make([]wire.QueryResult, len(rows))
+	for i, row := range rows {
+		results[i].Data = wire.Marshal(wire.KeyValue{Chaincode: s.contract.name, Key: row.key, Value: row.value})
+	}
+	return results
+}
+
+// openHistory lists the changes of a key, newest first. As in Fabric, they are no precondition.
+func (s *simulation) openHistory(ctx context.Context, r wire.KeyRequest) ([]byte, error) {
+	before := value.AppendInt(nil, math.MaxInt64)
+	return s.openIterator(ctx, &iterator{fetch: func(ctx context.Context) ([]wire.QueryResult, error) {
+		rows, err := s.contract.list(ctx, "history", 4, batchRows, encodeText(r.Key), before)
+		if err != nil {
+			return nil, err
+		}
+
+		results := make([]wire.QueryResult, len(rows))
+		for i, row := range rows {
+			at, err := time.Parse(time.RFC3339Nano, string(contentOf(row[3])))
+			if err != nil {
+				return nil, err
+			}
+			data := contentOf(row[1])
+			results[i].Data = wire.Marshal(wire.KeyChange{
+				TxID: string(contentOf(row[2])), Value: data, IsDelete: len(data) == 0,
+				Time: &wire.Timestamp{Seconds: at.Unix(), Nanos: int32(at.Nanosecond())},
+			})
+			before = row[0]
+		}
+		return results, nil
+	}})
+}
+
+func (s *simulation) openIterator(ctx context.Context, it *iterator) (_ []byte, err error) {
+	if it.ahead, err = it.fetch(ctx); err != nil {
+		return nil, err
+	}
+	s.iterators = append(s.iterators, it)
+	return s.nextPage(ctx, wire.IteratorRequest{ID: strconv.Itoa(len(s.iterators) - 1)})
+}
+
+func (s *simulation) nextPage(ctx context.Context, r wire.IteratorRequest) ([]byte, error) {
+	n, err := strconv.Atoi(r.ID)
+	if err != nil || n < 0 || n >= len(s.iterators) {
+		return nil, fmt.Errorf("there is no iterator %.40q", r.ID)
+	}
+
+	it := s.iterators[n]
+	results := it.ahead
+	if it.ahead, err = it.fetch(ctx); err != nil {
+		return nil, err
+	}
+	return wire.Marshal(wire.QueryResponse{Results: results, HasMore: len(it.ahead) > 0, ID: r.ID, Page: it.page}), nil
+}

@@ -1,0 +1,389 @@
+package peer_test
+
+import (
+	"bytes"
+	"context"
+	"crypto/ed25519"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/codes"
+
+	"aergo/branch"
+	"aergo/cmd/aergo-fabric/peer"
+	"aergo/cmd/aergo-fabric/wire"
+	"aergo/internal/test/must"
+	"aergo/repo"
+)
+
+func newGoLedger(t *testing.T) *ledger { return newLedger(t, startChaincode(t, "first")) }
+
+func TestClientsAreAuthenticated(t *testing.T) {
+	l := newGoLedger(t)
+	c := l.start()
+	member, tx := c.identity, c.endorse("put a 1")
+
+	c.identity = certify(t, "ed", ed25519.NewKeyFromSeed(make([]byte, ed25519.SeedSize)), &l.authority, time.Now().Add(time.Hour))
+	c.want("creator", "Org1")
+
+	stranger := newIdentity(t, "eve", nil)
+	for want, id := range map[string]identity{
+		"unknown authority":      stranger,
+		"expired":                certify(t, "eve", stranger.key, &l.authority, time.Now().Add(-time.Hour)),
+		"signature is not valid": {member.certificate, stranger.key},
+	} {
+		c.identity = id
+		_, err := c.tryEvaluate(c.propose())
+		wantError(t, err, codes.PermissionDenied, want)
+		_, err = c.tryEndorse()
+		wantError(t, err, codes.PermissionDenied, want)
+		_, err = c.status(tx)
+		wantError(t, err, codes.PermissionDenied, want)
+		err = c.conn.Invoke(t.Context(), "/protos.Endorser/ProcessProposal", c.sign(wire.Marshal(c.propose())), &wire.Empty{})
+		wantError(t, err, codes.PermissionDenied, want)
+		wantError(t, c.openEvents(wire.EventsRequest{}).RecvMsg(&wire.Empty{}), codes.PermissionDenied, want)
+		wantError(t, c.trySubmit(tx), codes.PermissionDenied, "signature is not valid")
+	}
+	l.wantValue("a", "")
+}
+
+func TestBadProposals(t *testing.T) {
+	c := newGoLedger(t).start()
+	as := func(msp string, certificate []byte) func(*wire.Proposal) {
+		return func(p *wire.Proposal) { setCreator(p, wire.Marshal(wire.Identity{MSP: msp, Certificate: certificate})) }
+	}
+	for _, test := range []struct {
+		change func(*wire.Proposal)
+		code   codes.Code
+		want   string
+	}{
+		{as("Org2", c.pem()), codes.PermissionDenied, "unknown MSP"},
+		{as("Org1", nil), codes.PermissionDenied, "one certificate"},
+		{as("Org1", slices.Concat(c.pem(), c.pem())), codes.PermissionDenied, "one certificate"},
+		{func(p *wire.Proposal) { setCreator(p, []byte{0xff}) }, codes.InvalidArgument, "malformed"},
+		{func(p *wire.Proposal) { p.Header.Signature.Nonce = nil }, codes.InvalidArgument, "not the hash"},
+		{func(p *wire.Proposal) { p.Header.Channel.Type = 1 }, codes.InvalidArgument, "only transactions"},
+		{func(p *wire.Proposal) { p.Header.Channel.Time.Seconds += 3600 }, codes.InvalidArgument, "clock"},
+		{func(p *wire.Proposal) { p.Header.Channel.Time.Seconds -= 3600 }, codes.InvalidArgument, "clock"},
+		{func(p *wire.Proposal) { p.Header.Channel.Channel = "other" }, codes.FailedPrecondition, "not on channel"},
+		{func(p *wire.Proposal) { p.Header.Channel.Extension.Chaincode.Name = "x" }, codes.FailedPrecondition, "does not run"},
+		{func(p *wire.Proposal) { p.Payload.Invocation.Spec.Input.Args = nil }, codes.InvalidArgument, "no function"},
+		{func(p *wire.Proposal) { p.Payload.Invocation.Spec.Input.IsInit = true }, codes.Unimplemented, "Init"},
+	} {
+		p := c.propose("get a")
+		test.change(&p)
+		_, err := c.tryEvaluate(p)
+		wantError(t, err, test.code, test.want)
+	}
+}
+
+func TestBadRequestsOfChaincode(t *testing.T) {
+	c := newGoLedger(t).start()
+	for command, want := range map[string]string{
+		"send 16 0": "there is no iterator", "send 16 -1": "there is no iterator", "send 23 a": "private data", "send 99 a": "type 99",
+		"call coin get \xff": "UTF-8",
+	} {
+		_, err := c.tryEvaluate(c.propose(command))
+		wantError(t, err, codes.Unknown, want)
+	}
+}
+
+func TestChangedTransactionsAreInvalid(t *testing.T) {
+	l := newGoLedger(t)
+	l.configure("2", "ada", "bob", "carol")
+	c := l.start(startPeer(t, l.config("bob")))
+	for _, change := range []func(*wire.EndorsedAction){
+		func(a *wire.EndorsedAction) { a.Endorsements = a.Endorsements[:1] },
+		func(a *wire.EndorsedAction) { a.Endorsements[1] = a.Endorsements[0] },
+		func(a *wire.EndorsedAction) { a.Endorsements[1].Endorser = []byte("carol") },
+		func(a *wire.EndorsedAction) {
+			a.Payload.Action.Results = bytes.Replace(a.Payload.Action.Results, []byte(`"little"`), []byte(`"much"`), 1)
+		},
+	} {
+		tx := c.endorse("put a little")
+		change(actionOf(tx))
+		c.submit(tx, wire.PolicyFailure)
+	}
+
+	tx, other := c.endorse("put a 1"), c.endorse("put a 2")
+	other.Transaction = tx.Transaction
+	wantError(t, c.trySubmit(other), codes.InvalidArgument, "not those that Endorse returns")
+	other.Transaction.Actions = nil
+	wantError(t, c.trySubmit(other), codes.InvalidArgument, "exactly one action")
+	other.Header.Channel.Channel = "other"
+	_, err := c.status(other)
+	wantError(t, err, codes.FailedPrecondition, "there is no channel")
+
+	// Endorsements count only for their contract, and under the policy at the time of the block.
+	l.install("copy", "chaincode")
+	l.call("copy.configure", "trade", `["ada","bob"]`, "2")
+	config := l.config("ada")
+	config.Chaincode["copy"] = l.service
+	both := l.connect(startPeer(t, config))
+	both.identity = c.identity
+	other = tx
+	other.Header.Channel.Extension.Chaincode.Name = "copy"
+	both.submit(other, wire.PolicyFailure)
+
+	l.configure("2", "ada", "carol")
+	c.submit(tx, wire.PolicyFailure)
+	l.wantValue("a", "")
+}
+
+func TestEndorsersAreAskedUntilEnoughAgree(t *testing.T) {
+	l := newGoLedger(t)
+	l.configure("2", "ada", "bob")
+	broken := l.config("bob")
+	broken.Authorities = nil
+	useless := []string{startPeer(t, broken), startPeer(t, l.config("ada")), startPeer(t, l.config("carol"))}
+
+	_, err := l.start(useless...).tryEndorse("put a 1")
+	for _, want := range []string{"only 1 of 2", "unknown MSP", "ada has already endorsed", "is not in the endorsement policy"} {
+		wantError(t, err, codes.Aborted, want)
+	}
+	l.start(append(useless, startPeer(t, l.config("bob")))...).commit("put a 1")
+}
+
+func TestProposalForSomeOrganizationsIsNotPassedOn(t *testing.T) {
+	l := newGoLedger(t)
+	endorse := func(c *client) error {
+		return c.invoke("Endorse", wire.Request{Signed: c.sign(wire.Marshal(c.propose())), Organizations: []string{"Org1"}}, &wire.Empty{})
+	}
+	must.Do(t, endorse(l.start()))
+	wantError(t, endorse(l.start(startPeer(t, l.config("bob")))), codes.Unimplemented, "cannot choose")
+}
+
+// laggingRepository shows the parent of the head once, after isBehind was set.
+type laggingRepository struct {
+	repo.API
+	isBehind atomic.Bool
+}
+
+func (r *laggingRepository) Resolve(ctx context.Context, rev string) (branch.Block, error) {
+	if r.isBehind.Swap(false) {
+		rev += "~1"
+	}
+	return r.API.Resolve(ctx, rev)
+}
+
+func TestEndorserCatchesUp(t *testing.T) {
+	l := newGoLedger(t)
+	l.configure("2", "ada", "bob")
+	lagging := &laggingRepository{API: l.Repo}
+	config := l.config("bob")
+	config.Repository = lagging
+	c := l.start(startPeer(t, config))
+
+	c.commit("put a 1")
+	lagging.isBehind.Store(true)
+	c.commit("get a", "put a 2")
+}
+
+// slowRepository calls meanwhile between signing a submission and accepting it.
+type slowRepository struct {
+	repo.API
+	meanwhile func() error
+}
+
+func (r slowRepository) SubmitLines(ctx context.Context, in io.Reader, req repo.SubmitRequest) (repo.SubmittedLines, error) {
+	req.Hold = true
+	held, err := r.API.SubmitLines(ctx, in, req)
+	if err := errors.Join(err, r.meanwhile()); err != nil {
+		return held, err
+	}
+	return r.API.SubmitLines(ctx, in, repo.SubmitRequest{Branch: req.Branch, Signed: held.Signed})
+}
+
+func TestConflictAfterSigning(t *testing.T) {
+	l := newGoLedger(t)
+	fast := l.start()
+	winner := fast.endorse("put b 1")
+	config := l.config("ada")
+	config.Repository = slowRepository{l.Repo, func() error { return fast.trySubmit(winner) }}
+	slow := l.connect(startPeer(t, config))
+
+	slow.submit(slow.endorse("range a c", "put x 1"), wire.PhantomRead)
+	l.wantValue("x", "")
+}
+
+func TestRepeatedSubmissionCountsOnce(t *testing.T) {
+	l := newGoLedger(t)
+	c, other := l.start(), l.start()
+	other.identity = c.identity
+	tx := c.endorse("put a 1")
+	height := c.submit(tx, wire.Valid)
+
+	c.commit("put a 2")
+	if c.submit(tx, wire.Valid) != height || other.submit(tx, wire.Valid) != height {
+		t.Error("a repeated transaction has another height")
+	}
+	c.want("history a", "2 1")
+}
+
+func TestOneOfConcurrentUpdatesWins(t *testing.T) {
+	l := newGoLedger(t)
+	c := l.start()
+	var sealer sync.WaitGroup
+	sealer.Go(func() { l.KeepSealing(t.Context(), repo.SealPolicy{Interval: 10 * time.Millisecond}) })
+	t.Cleanup(sealer.Wait)
+
+	var endorsed, done sync.WaitGroup
+	outcomes := make([]wire.ValidationCode, 8)
+	endorsed.Add(len(outcomes))
+	for i := range outcomes {
+		done.Go(func() {
+			tx, err := c.tryEndorse("get a", fmt.Sprint("put a ", i))
+			endorsed.Done()
+			endorsed.Wait()
+			if err := errors.Join(err, c.trySubmit(tx)); err != nil {
+				t.Error(err)
+				return
+			}
+			outcome, err := c.status(tx)
+			if err != nil {
+				t.Error(err)
+			}
+			outcomes[i] = outcome.Code
+		})
+	}
+	done.Wait()
+
+	l.wantValue("a", fmt.Sprintf(`"%d"`, slices.Index(outcomes, wire.Valid)))
+	slices.Sort(outcomes)
+	if outcomes[1] != wire.ReadConflict || outcomes[7] != wire.ReadConflict {
+		t.Errorf("the outcomes are %v", outcomes)
+	}
+}
+
+// TestLifecycle traces a session: it starts once, takes transactions also after a failure, and is stopped.
+func TestLifecycle(t *testing.T) {
+	listener, err := net.Listen("unix", filepath.Join(t.TempDir(), "s"))
+	must.Do(t, err)
+	traced := make(chan wire.MessageType, 100)
+	serveStream(t, listener, func(stream grpc.ServerStream) error {
+		defer close(traced)
+		return shim{trace: func(kind wire.MessageType) { traced <- kind }}.connect(stream)
+	})
+	l := newLedger(t, "unix:"+listener.Addr().String())
+	ctx, stop := context.WithCancel(t.Context())
+	c := l.connect(startPeerUntil(ctx, t, l.config("ada")))
+
+	for _, command := range []string{"fail", "get a", "query"} {
+		c.tryEvaluate(c.propose(command))
+	}
+	stop()
+
+	var got []wire.MessageType
+	for kind := range traced {
+		got = append(got, kind)
+	}
+	want := []wire.MessageType{wire.Registered, wire.Ready, wire.Invoke, wire.Invoke, wire.Reply, wire.Invoke, wire.Error}
+	if !slices.Equal(got, want) {
+		t.Errorf("chaincode has received %v, want %v", got, want)
+	}
+}
+
+// scripted returns a session that registers, and lets a function handle the first transaction.
+func scripted(handle func(stream grpc.ServerStream, id string) error) func(grpc.ServerStream) error {
+	return func(stream grpc.ServerStream) error {
+		stream.SendMsg(wire.Message{Type: wire.Register})
+		for {
+			var m wire.Message
+			if err := stream.RecvMsg(&m); err != nil {
+				return err
+			}
+			if m.Type == wire.Invoke {
+				return handle(stream, m.TxID)
+			}
+		}
+	}
+}
+
+func TestSessionRestartsAfterFailure(t *testing.T) {
+	sessions := make(chan func(grpc.ServerStream) error, 3)
+	sessions <- func(stream grpc.ServerStream) error { return stream.SendMsg(wire.Message{Type: wire.Ready}) }
+	sessions <- scripted(func(stream grpc.ServerStream, id string) error {
+		stream.SendMsg(wire.Message{Type: wire.PutState, TxID: id, Payload: wire.Marshal(wire.PutRequest{Key: "a", Value: []byte("1")})})
+		stream.RecvMsg(&wire.Message{})
+		return errors.New("out of memory")
+	})
+	sessions <- shim{}.connect
+	listener := listen(t)
+	serveStream(t, listener, func(stream grpc.ServerStream) error { return (<-sessions)(stream) })
+	c := newLedger(t, listener.Addr().String()).start()
+
+	for _, want := range []string{"not REGISTER", "out of memory"} {
+		_, err := c.tryEndorse()
+		wantError(t, err, codes.Unavailable, want)
+	}
+	c.commit("put b 2")
+	c.want("range _ _", "b=2")
+}
+
+func TestRunningTransactionKeepsItsID(t *testing.T) {
+	running, release := make(chan struct{}), make(chan struct{})
+	listener := listen(t)
+	serveStream(t, listener, scripted(func(stream grpc.ServerStream, id string) error {
+		close(running)
+		<-release
+		stream.SendMsg(wire.Message{Type: wire.Error, TxID: id, Payload: []byte("panic")})
+		return stream.RecvMsg(&wire.Message{})
+	}))
+	c := newLedger(t, listener.Addr().String()).start()
+	p := c.propose()
+
+	first := make(chan error)
+	go func() {
+		_, err := c.tryEvaluate(p)
+		first <- err
+	}()
+	<-running
+	_, err := c.tryEvaluate(p)
+	wantError(t, err, codes.AlreadyExists, "already running")
+	close(release)
+	wantError(t, <-first, codes.Unknown, "chaincode has failed: panic")
+}
+
+// publicListener claims an address that other machines could reach.
+type publicListener struct{ net.Listener }
+
+func (publicListener) Addr() net.Addr { return &net.TCPAddr{IP: net.IPv4zero, Port: 7051} }
+
+// TestBadConfigurations never connects: a peer dials only for a proposal, and none of these becomes ready.
+func TestBadConfigurations(t *testing.T) {
+	l := newGoLedger(t)
+	l.set("other", "CREATE FUNCTION policy() AS RETURN 1; END;")
+	l.install("fresh", "chaincode")
+
+	refuses := func(want string, listener net.Listener, config peer.Config) {
+		t.Helper()
+		ctx, stop := context.WithCancel(t.Context())
+		defer stop()
+		config.Ready = stop
+		if err := peer.Serve(ctx, listener, config); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("got %v, want %q", err, want)
+		}
+	}
+	refuses("without TLS", publicListener{listen(t)}, l.config("ada"))
+	refuses("without TLS", listen(t), l.config("ada", "no port"))
+	for want, chaincode := range map[string]map[string]string{
+		"not on this machine":            {"assets": "no port"},
+		"contract missing on branch":     {"missing": l.service},
+		"not from the template":          {"other": l.service},
+		"there is no endorsement policy": {"fresh": l.service},
+	} {
+		config := l.config("ada")
+		config.Chaincode = chaincode
+		refuses(want, listen(t), config)
+	}
+}

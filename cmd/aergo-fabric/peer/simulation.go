@@ -1,0 +1,205 @@
+package peer
+
+import (
+	"context"
+	"encoding/hex"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"unicode/utf8"
+
+	"aergo/cmd/aergo-fabric/wire"
+)
+
+// The limits keep a transaction within those of a contract's call.
+const (
+	maxKeyBytes         = 400
+	maxValueBytes       = 120 << 10
+	maxTransactionBytes = 400 << 10
+)
+
+// lastRune ends an open range. No key may begin with it.
+const lastRune = string(utf8.MaxRune)
+
+var errPrivateData = errors.New("private data is not supported")
+
+// transaction has the arguments that endorsers sign. The template chaincode describes them.
+type transaction struct {
+	Header  []string
+	Records [][]string
+}
+
+// simulation answers chaincode's requests from one block, and records them. As in Fabric, chaincode does not
+// see its own writes.
+type simulation struct {
+	contract  *contract
+	reads     map[string]string // versions by key
+	ranges    []*keyRange
+	calls     [][]string
+	writes    map[string][]byte
+	iterators []*iterator
+	// failure is the first request that was refused. Chaincode may ignore the error, or never wait for it,
+	// and must not succeed with only a part of its writes.
+	failure error
+}
+
+func newSimulation(c *contract) *simulation {
+	return &simulation{contract: c, reads: map[string]string{}, writes: map[string][]byte{}}
+}
+
+// answer returns the payload of the reply to a request.
+func (s *simulation) answer(ctx context.Context, m wire.Message) (payload []byte, err error) {
+	switch m.Type {
+	case wire.GetState:
+		payload, err = handle(ctx, m, s.get)
+	case wire.PutState:
+		payload, err = handle(ctx, m, s.put)
+	case wire.DeleteState:
+		payload, err = handle(ctx, m, s.delete)
+	case wire.GetRange:
+		payload, err = handle(ctx, m, s.openRange)
+	case wire.GetHistory:
+		payload, err = handle(ctx, m, s.openHistory)
+	case wire.QueryNext:
+		payload, err = handle(ctx, m, s.nextPage)
+	case wire.InvokeChaincode:
+		payload, err = handle(ctx, m, s.callContract)
+	case wire.QueryClose, wire.GetMetadata, wire.GetPrivateHash: // no key has metadata or private data
+	case wire.GetQueryResult:
+		err = errors.New("CouchDB queries are not supported")
+	case wire.PutMetadata:
+		err = errors.New("endorsement policies of single keys are not supported")
+	case wire.PurgePrivate:
+		err = errPrivateData
+	default:
+		err = fmt.Errorf("messages of type %d are not supported", m.Type)
+	}
+	if s.failure == nil {
+		s.failure = err
+	}
+	return payload, err
+}
+
+func handle[Request any](ctx context.Context, m wire.Message, serve func(context.Context, Request) ([]byte, error)) ([]byte, error) {
+	var request Request
+	if err := wire.Unmarshal(m.Payload, &request); err != nil {
+		return nil, err
+	}
+	return serve(ctx, request)
+}
+
+func (s *simulation) get(ctx context.Context, r wire.KeyRequest) ([]byte, error) {
+	if r.Collection != "" || checkKey(r.Key) != nil {
+		return nil, nil // such a key cannot be written
+	}
+	rows, err := s.contract.scan(ctx, r.Key, successor(r.Key), 1)
+	if err != nil {
+		return nil, err
+	}
+	var row stateRow
+	if len(rows) > 0 {
+		row = rows[0]
+	}
+	s.reads[r.Key] = row.version
+	return row.value, nil
+}
+
+func (s *simulation) put(_ context.Context, r wire.PutRequest) ([]byte, error) {
+	if r.Collection != "" {
+		return nil, errPrivateData
+	}
+	if err := checkKey(r.Key); err != nil {
+		return nil, err
+	}
+	if len(r.Value) > maxValueBytes {
+		return nil, fmt.Errorf("the value of %q has %d bytes; the limit is %d", r.Key, len(r.Value), maxValueBytes)
+	}
+	s.writes[r.Key] = r.Value
+	return nil, nil
+}
+
+func (s *simulation) delete(ctx context.Context, r wire.KeyRequest) ([]byte, error) {
+	return s.put(ctx, wire.PutRequest{Key: r.Key, Collection: r.Collection})
+}
+
+func checkKey(key string) error {
+	if key == "" || len(key) > maxKeyBytes || strings.HasPrefix(key, lastRune) {
+		return fmt.Errorf("invalid key %.40q: a key has 1 to %d bytes, and does not begin with U+10FFFF", key, maxKeyBytes)
+	}
+	return nil
+}
+
+// successor returns the first key after a key.
+func successor(key string) string { return key + "\x00" }
+
+// callContract calls a contract of the ledger. The earlier calls run again, so that it sees their effects.
+func (s *simulation) callContract(ctx context.Context, r wire.ChaincodeSpec) ([]byte, error) {
+	name, channel, hasChannel := strings.Cut(r.Chaincode.Name, "/")
+	if hasChannel && channel != s.contract.channel {
+		return nil, errors.New("calls to other channels are not supported")
+	}
+	if len(r.Input.Args) == 0 || slices.ContainsFunc(r.Input.Args, func(arg []byte) bool { return !utf8.Valid(arg) }) {
+		return nil, errors.New("a call needs a function's name, and arguments in UTF-8")
+	}
+
+	record := []string{"call", "", name}
+	for _, arg := range r.Input.Args {
+		record = append(record, string(arg))
+	}
+	s.calls = append(s.calls, record)
+	outcome, err := s.contract.call(ctx, "preview", encodeRecords(s.calls))
+	if err != nil {
+		return nil, err
+	}
+	record[1] = string(contentOf(outcome))
+
+	verdict, result, _ := strings.Cut(record[1], ":")
+	response := wire.Response{Status: wire.StatusOK, Payload: []byte(result)}
+	if verdict != "ok" {
+		response = wire.Response{Status: wire.StatusError, Message: result}
+	}
+	return wire.Marshal(wire.Message{Type: wire.Completed, Payload: wire.Marshal(response)}), nil
+}
+
+// records returns the reads and effects in an order on which all endorsers agree. Writes come last, so that
+// validators find the state that chaincode has seen. The event may be nil.
+func (s *simulation) records(ctx context.Context, event *wire.Event) ([][]string, error) {
+	var records [][]string
+	for key, version := range s.reads {
+		records = append(records, []string{"read", key, version})
+	}
+	for _, r := range s.ranges {
+		hash, err := s.contract.call(ctx, "rangeHash", encodeText(r.start), encodeText(r.stop))
+		if err != nil {
+			return nil, err
+		}
+		records = append(records, []string{"range", r.start, r.stop, string(contentOf(hash))})
+	}
+	slices.SortFunc(records, slices.Compare)
+
+	records = append(records, s.calls...)
+	for _, key := range slices.Sorted(maps.Keys(s.writes)) {
+		records = append(records, dataRecord("write", key, s.writes[key]))
+	}
+	if event != nil {
+		if len(event.Payload) > maxValueBytes {
+			return nil, fmt.Errorf("the event has %d bytes; the limit is %d", len(event.Payload), maxValueBytes)
+		}
+		records = append(records, dataRecord("event", event.Name, event.Payload))
+	}
+
+	if size := len(encodeRecords(records)); size > maxTransactionBytes {
+		return nil, fmt.Errorf("the transaction has %d bytes; the limit is %d", size, maxTransactionBytes)
+	}
+	return records, nil
+}
+
+// dataRecord keeps data as a text if it is one, so that people and queries can read it.
+func dataRecord(kind, name string, data []byte) []string {
+	if utf8.Valid(data) {
+		return []string{kind, name, "text", string(data)}
+	}
+	return []string{kind, name, "hex", hex.EncodeToString(data)}
+}

@@ -1,0 +1,248 @@
+package peer_test
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"google.golang.org/grpc/codes"
+
+	"aergo/cmd/aergo-fabric/wire"
+	"aergo/internal/test/modules"
+	"aergo/internal/test/must"
+	"aergo/internal/test/repotest"
+	"aergo/repo"
+)
+
+func TestChaincodeInGo(t *testing.T) {
+	runSuite(t, startChaincode(t, "first"), startChaincode(t, "second"))
+}
+
+// runSuite tests two services of the test chaincode, in any language.
+func runSuite(t *testing.T, first, second string) {
+	for name, test := range map[string]func(*testing.T, *ledger, *client){
+		"state": testState, "ranges": testRanges, "large rows": testLargeRows, "history": testHistory, "events": testEvents,
+		"refusals": testRefusals, "conflicts": testConflicts, "merge": testMerge, "AERGOSQL": testAERGOSQL, "WebAssembly": testWebAssembly,
+	} {
+		t.Run(name, func(t *testing.T) {
+			l := newLedger(t, first)
+			test(t, l, l.start())
+		})
+	}
+	t.Run("two endorsers", func(t *testing.T) { testTwoEndorsers(t, newLedger(t, first), second) })
+}
+
+func testState(t *testing.T, l *ledger, c *client) {
+	c.want("creator", "Org1")
+	c.want("put a 1", "")
+	l.wantValue("a", "")
+
+	if got := c.commit("put a 1", "put b é'\"", "putHex c ff00", "get a"); got != "\n\n\n" {
+		t.Errorf("a transaction sees its own writes: %q", got)
+	}
+	l.wantValue("a", `"1"`)
+	c.want("get b", "é'\"")
+	c.want("get c", "\xff\x00")
+	c.want("getPrivate a", "")
+
+	tx := c.endorse("delete a", "put b _")
+	if height := c.submit(tx, wire.Valid); height != 4 {
+		t.Errorf("the height is %d, want 4", height)
+	}
+	c.want("range _ _", "c=\xff\x00")
+	if got := repotest.Field(t, l.Repo, "assets_transactions", tx.Header.Channel.TxID, "creator"); got != `"Org1/eve"` {
+		t.Errorf("the creator is %s", got)
+	}
+}
+
+func testRanges(_ *testing.T, _ *ledger, c *client) {
+	c.want("page 2 _", " (0, next )")
+	commands := []string{"index colour red a", "index colour red b", "index colour redder c"}
+	var rows []string
+	for i := range 200 { // exactly two replies
+		commands = append(commands, fmt.Sprintf("put k%03d %d", i, i))
+		rows = append(rows, fmt.Sprintf("k%03d=%d", i, i))
+	}
+	c.commit(commands...)
+
+	c.want("range _ _", strings.Join(rows, " "))
+	c.want("range k001 k003", "k001=1 k002=2")
+	c.want("range k003 k001", "")
+	c.want("range k199 k"+strings.Repeat("9", 1000), "k199=199")
+	c.want("lookup colour red", "/colour/red/a/=x /colour/red/b/=x")
+	c.want("page 150 _", strings.Join(rows[:150], " ")+" (150, next k150)")
+	c.want("page 50 k150", strings.Join(rows[150:], " ")+" (50, next )")
+}
+
+// testLargeRows reads keys and values at their limits, of which few fit into a reply.
+func testLargeRows(_ *testing.T, _ *ledger, c *client) {
+	value := strings.Repeat("v", 120<<10)
+	var rows []string
+	for _, key := range []string{"a", "b", "c", "d"} {
+		c.commit("put " + key + " " + value)
+		rows = append(rows, key+"="+value)
+	}
+	c.want("range _ _", strings.Join(rows, " "))
+
+	key := strings.Repeat("\x00", 400)
+	c.commit("get "+key, "putHex "+key+" "+strings.Repeat("ff", len(value)))
+	c.want("get "+key, strings.Repeat("\xff", len(value)))
+	c.want("get "+key+key+key, "")
+}
+
+func testHistory(_ *testing.T, _ *ledger, c *client) {
+	for _, command := range []string{"put a 1", "put b 9", "delete a", "put a 2"} {
+		c.commit(command)
+	}
+	c.want("history a", "2 deleted 1")
+	c.want("history c", "")
+}
+
+func testEvents(t *testing.T, _ *ledger, c *client) {
+	c.commit("event first 1")
+	second := c.endorse("event replaced 0", "event second 2")
+	height := c.submit(second, wire.Valid)
+
+	at := wire.Position{Specified: &wire.Height{Number: height}}
+	oldest := c.openEvents(wire.EventsRequest{Start: wire.Position{Oldest: &wire.Empty{}}})
+	newest := c.openEvents(wire.EventsRequest{Start: wire.Position{Newest: &wire.Empty{}}})
+	specified := c.openEvents(wire.EventsRequest{Start: at})
+	resumed := c.openEvents(wire.EventsRequest{Start: at, AfterTx: second.Header.Channel.TxID})
+	next := c.openEvents(wire.EventsRequest{})
+	later := c.openEvents(wire.EventsRequest{Start: wire.Position{Specified: &wire.Height{Number: height + 2}}})
+
+	stale := c.endorse("get a", "event stale 0")
+	c.commit("put a 1", "event third 3")
+	c.submit(stale, wire.ReadConflict)
+	c.commit("event fourth 4")
+
+	wantEvents(t, oldest, "first 1", "second 2", "third 3", "fourth 4")
+	wantEvents(t, newest, "second 2")
+	wantEvents(t, specified, "second 2")
+	wantEvents(t, resumed, "third 3")
+	wantEvents(t, next, "third 3")
+	wantEvents(t, later, "fourth 4")
+}
+
+func testRefusals(t *testing.T, _ *ledger, c *client) {
+	large := strings.Repeat("v", 120<<10)
+	for command, want := range map[string]string{
+		"fail":                                   "chaincode response 500, no command fail",
+		"query":                                  "CouchDB queries are not supported",
+		"putPrivate a":                           "private data is not supported",
+		"ignore putPrivate a":                    "private data is not supported",
+		"restrict a":                             "policies of single keys are not supported",
+		"put _ 1":                                "invalid key",
+		"put \U0010FFFFa 1":                      "invalid key",
+		"put " + strings.Repeat("k", 401) + " 1": "invalid key",
+		"put a v" + large:                        "the limit is 122880",
+		"event a v" + large:                      "the limit is 122880",
+		"call coin/other balanceOf ada":          "other channels",
+		"call coin":                              "a call needs a function's name",
+	} {
+		_, err := c.tryEndorse("put b 1", command)
+		wantError(t, err, codes.Aborted, want)
+	}
+	_, err := c.tryEndorse("put a "+large, "put b "+large, "put c "+large, "put d "+large)
+	wantError(t, err, codes.Aborted, "the limit is 409600")
+}
+
+func testConflicts(t *testing.T, l *ledger, c *client) {
+	c.commit("put a 1", "put c 3", "put e 5")
+	for i, test := range []struct {
+		read, meanwhile string
+		want            wire.ValidationCode
+	}{
+		{"get a", "put a 1", wire.ReadConflict},
+		{"get f", "put f 6", wire.ReadConflict},
+		{"get f", "delete f", wire.ReadConflict},
+		{"get a", "put c 4", wire.Valid},
+		{"range a d", "put b 2", wire.PhantomRead},
+		{"range a d", "put cc 2", wire.PhantomRead},
+		{"range a d", "delete cc", wire.PhantomRead},
+		{"range a d", "put c 5", wire.PhantomRead},
+		{"range a d", "put d 4", wire.Valid},
+		{"page 1 _", "put aa 1", wire.PhantomRead},
+		{"page 1 _", "put e 6", wire.Valid},
+	} {
+		key := fmt.Sprint("z", i)
+		tx := c.endorse(test.read, "put "+key+" done")
+		c.commit(test.meanwhile)
+		c.submit(tx, test.want)
+		if got := repotest.Field(t, l.Repo, "assets_state", key, "value"); (got != "") != (test.want == wire.Valid) {
+			t.Errorf("%s, and meanwhile %s: the written value is %q", test.read, test.meanwhile, got)
+		}
+	}
+}
+
+// testMerge merges and verifies in a clone, which knows no chaincode service.
+func testMerge(t *testing.T, l *ledger, c *client) {
+	c.commit("put a 1", "put b 1")
+	_, err := l.CreateBranch(t.Context(), "side", "master")
+	must.Do(t, err)
+	config := l.config("ada")
+	config.Branch = "side"
+	side := l.connect(startPeer(t, config))
+
+	c.commit("get a", "put a ours", "put m 1")
+	side.commit("get a", "put a theirs", "put lost 1")
+	side.commit("range m n", "put phantom 1")
+	side.commit("get b", "put b theirs")
+
+	clone := &ledger{Repo: l.world.Clone("ledger", "clone", "ada"), t: t}
+	merged, err := clone.Merge(t.Context(), repo.MergeRequest{Source: "origin/side"})
+	must.Do(t, err)
+	if len(merged.Excluded) != 2 {
+		t.Errorf("%d transactions are excluded, want 2", len(merged.Excluded))
+	}
+	clone.wantValue("a", `"ours"`)
+	clone.wantValue("b", `"theirs"`)
+	clone.wantValue("lost", "")
+	clone.wantValue("phantom", "")
+	repotest.Sound(t, clone.Repo)
+}
+
+func testAERGOSQL(t *testing.T, l *ledger, c *client) {
+	l.install("coin", "token")
+	l.call("coin.mint", "contract:assets", "10")
+	got := c.commit("call coin transfer bob 4", "call coin/trade balanceOf bob", "put paid 4")
+	if got != "200 true\n200 4\n" || l.call("coin.balanceOf", "bob") != "4" {
+		t.Errorf("got %q, and bob has %s", got, l.call("coin.balanceOf", "bob"))
+	}
+	c.want("call coin burn 1", "500 the function route has no case for burn")
+
+	// The second payment is no longer covered, so its write is lost too.
+	second := c.endorse("call coin transfer bob 5", "put paid 9")
+	c.commit("call coin transfer carol 2")
+	c.submit(second, wire.ReadConflict)
+
+	l.set("reader", "CREATE FUNCTION read(k TEXT) AS LET v = CALL assets.get(k); RETURN v; END;")
+	if got := l.call("reader.read", "paid"); got != `"4"` {
+		t.Errorf("the other contract reads %s", got)
+	}
+}
+
+func testWebAssembly(t *testing.T, l *ledger, c *client) {
+	l.set("puppet", modules.Puppet)
+	c.commit("call puppet execute inc~k", "put a one")
+	c.want("call puppet query get~k", "200 x")
+
+	ask := `ask {"wasm":{"smart":{"contract_addr":"contract:assets","msg":"` + modules.Base64(`{"get":{"name":"a"}}`) + `"}}}`
+	if got := l.call("puppet.query", ask); !strings.Contains(got, modules.Base64(`"one"`)) {
+		t.Errorf("the module reads %s", got)
+	}
+}
+
+func testTwoEndorsers(t *testing.T, l *ledger, secondService string) {
+	l.configure("2", "ada", "bob")
+	config := l.config("bob")
+	config.Chaincode["assets"] = secondService
+	c := l.start(startPeer(t, config))
+
+	c.commit("range _ _", "get b", "put a 1")
+	l.wantValue("a", `"1"`)
+	for _, command := range []string{"service", "sign a"} {
+		_, err := c.tryEndorse(command)
+		wantError(t, err, codes.Aborted, "its result differs")
+	}
+}

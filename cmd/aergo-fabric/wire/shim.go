@@ -1,0 +1,99 @@
+package wire
+
+// MessageType is the type of a Message.
+type MessageType int32
+
+// The types that aergo-fabric knows.
+const (
+	Register        MessageType = 1
+	Registered      MessageType = 2
+	Ready           MessageType = 4
+	Invoke          MessageType = 5 // TRANSACTION in Fabric
+	Completed       MessageType = 6
+	Error           MessageType = 7
+	GetState        MessageType = 8
+	PutState        MessageType = 9
+	DeleteState     MessageType = 10
+	InvokeChaincode MessageType = 11
+	Reply           MessageType = 13 // RESPONSE in Fabric
+	GetRange        MessageType = 14
+	GetQueryResult  MessageType = 15
+	QueryNext       MessageType = 16
+	QueryClose      MessageType = 17
+	KeepAlive       MessageType = 18
+	GetHistory      MessageType = 19
+	GetMetadata     MessageType = 20
+	PutMetadata     MessageType = 21
+	GetPrivateHash  MessageType = 22
+	PurgePrivate    MessageType = 23
+)
+
+// Message is what a peer and chaincode send each other. The type says what the payload is.
+type Message struct {
+	Type     MessageType    `pb:"1"`
+	Payload  []byte         `pb:"3"`
+	TxID     string         `pb:"4"`
+	Proposal *SignedMessage `pb:"5"`
+	Event    *Event         `pb:"6"`
+	Channel  string         `pb:"7"`
+}
+
+// KeyRequest asks to read or delete a key, or for its history.
+type KeyRequest struct {
+	Key        string `pb:"1"`
+	Collection string `pb:"2"`
+}
+
+// PutRequest asks to write a key.
+type PutRequest struct {
+	Key        string `pb:"1"`
+	Value      []byte `pb:"2"`
+	Collection string `pb:"3"`
+}
+
+// RangeRequest asks for the keys from Start on and before Stop. An empty Stop is no bound.
+type RangeRequest struct {
+	Start      string `pb:"1"`
+	Stop       string `pb:"2"`
+	Collection string `pb:"3"`
+	Page       Page   `pb:"4"`
+}
+
+// Page has the wanted size of a page in a request, and its real size in a response.
+type Page struct {
+	Size     int32  `pb:"1" zero:"send"` // the shim for Node.js takes an empty message for a missing one
+	Bookmark string `pb:"2"`
+}
+
+// IteratorRequest asks to continue or close an iterator.
+type IteratorRequest struct {
+	ID string `pb:"1"`
+}
+
+// QueryResponse has the next results of an iterator.
+type QueryResponse struct {
+	Results []QueryResult `pb:"1"`
+	HasMore bool          `pb:"2"`
+	ID      string        `pb:"3"`
+	Page    *Page         `pb:"4"`
+}
+
+// QueryResult is an encoded KeyValue or KeyChange.
+type QueryResult struct {
+	Data []byte `pb:"1"`
+}
+
+// KeyValue is a result of a range.
+type KeyValue struct {
+	Chaincode string `pb:"1"`
+	Key       string `pb:"2"`
+	Value     []byte `pb:"3"`
+}
+
+// KeyChange is a result of a key's history.
+type KeyChange struct {
+	TxID     string     `pb:"1"`
+	Value    []byte     `pb:"2"`
+	Time     *Timestamp `pb:"3"`
+	IsDelete bool       `pb:"4"`
+}
