@@ -405,6 +405,39 @@ func TestPushesAreCharged(t *testing.T) {
 	}
 }
 
+// TestPushesAndSubmissionsShareATurn has mallory push on top of bob's push to a new branch, to which a batch
+// is relayed as well. The delegate has no funds.
+func TestPushesAndSubmissionsShareATurn(t *testing.T) {
+	t.Parallel()
+	x := newLeagueOf(t, func(r *repo.Repo) { setTreasury(t, r, "bob", "mallory") })
+	ctx, sandbox := t.Context(), x.sandbox()
+	first := x.w.Clone("ada", "bob", "bob")
+	repotest.Put(t, first, "a", "n", 1)
+	second := x.w.Clone("bob", "mallory", "mallory")
+	repotest.Put(t, second, "b", "n", 1)
+
+	peer := x.w.Options("ada", "ada")
+	peer.Who = "a peer"
+	by, err := x.ada.As(ctx, peer)
+	must.Do(t, err)
+	for _, from := range []*repo.Repo{first, second} {
+		refusal, err := sandbox.Execute(ctx, by, func(r *repo.Repo) error {
+			return errorOf(r.Receive(ctx, repo.AsRemote(from).Objects(), repo.RemoteMerge{Branch: "new", Head: repotest.Head(t, from)}))
+		})
+		must.Do(t, errors.Join(refusal, err))
+	}
+	relayed := x.sign("bob", repo.Offer{}, repotest.PutLine("c", 1))
+	relayed.Branch = "new"
+	machine(x.ada).AddRelayed([]repo.Submission{relayed})
+
+	next, err := sandbox.PrepareProposal(ctx, nil, time.Minute)
+	must.Do(t, err)
+	if x.paidBy("mallory", next) == 0 {
+		t.Error("the second push is free")
+	}
+	must.Do(t, errorOf(x.node.Get(ctx, "t", "c", "new")))
+}
+
 // govern returns the proposal with a change of the Directory, and the node's early answer to that.
 func (x *league) govern(author string, c directory.Change) (*directorytree.Tree, error) {
 	x.t.Helper()
@@ -453,13 +486,15 @@ CREATE FUNCTION charge(who TEXT, reserved INTEGER, usage LIST, fee INTEGER) AS I
 func TestABrokenGovernorChargesNothing(t *testing.T) {
 	t.Parallel()
 	const fails = "REQUIRE FALSE ELSE 'broken';"
-	for _, source := range []string{feeHooks(fails+" RETURN 1;", fails), feeHooks("RETURN -1;", fails), feeHooks("RETURN 1;", fails)} {
+	private := strings.Replace(feeHooks("RETURN 1;", fails), "FUNCTION reserve", "PRIVATE FUNCTION reserve", 1)
+	for _, source := range []string{feeHooks(fails+" RETURN 1;", fails), feeHooks("RETURN -1;", fails), feeHooks("RETURN 1;", fails), private} {
 		x := newGovernedLeague(t, source)
 		repotest.Submit(t, x.ada, x.sign("bob", repo.Offer{}, repotest.PutLine("a", 1)))
 		repotest.Submit(t, x.ada, x.sign("mallory", repo.Offer{MaxFee: 9}, repotest.PutLine("b", 1)))
 		x.finalize(x.prepare())
 		repotest.WantField(t, x.node, "a", "n", "1")
 		repotest.WantField(t, x.node, "b", "n", "1")
+		x.charged(func(r *repo.Repo) error { return errorOf(r.CreateBranch(t.Context(), "side", "")) })
 		must.Do(t, x.node.Rows(t.Context(), "charges", "master", func(repo.Row) error { return errors.New("a charge without a reserve") }))
 	}
 }

@@ -104,7 +104,7 @@ func (f *systemFrame) settle(ctx context.Context, d *mempool.Draft, x *branch.Ex
 			}
 			f.unreserved[l.Payer] = true
 			retry = &mempool.RetryError{}
-		default: // the governor keeps changing its answer, and could keep the turn from ending
+		default: // the reserve failed in an earlier attempt and succeeds now, so attempts might never end
 			for _, it := range itemsOf(submitted, l.Payer, true) {
 				refusals[it.Batch] = fmt.Errorf("%w: the governor does not reserve them", fees.ErrFunds)
 			}
@@ -131,7 +131,7 @@ func (f *systemFrame) checkReserves(ctx context.Context, in state.Tree, lines []
 
 		why, own := fees.NewFundsError(l.Payer, l.Reserved, funds), itemsOf(submitted, l.Payer, isLate)
 		if len(own) == 0 {
-			return why // the steps before have ruled this out
+			return why // cannot happen: the funds for the turn's other blocks were checked in this state
 		}
 		kept, needed := len(own), l.Reserved
 		for kept > len(own)/2 || kept > 1 && needed > funds {

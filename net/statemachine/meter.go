@@ -1,6 +1,7 @@
 package statemachine
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -31,7 +32,7 @@ type meter struct {
 
 	items    []fees.Item
 	seen     map[object.Hash]bool // batches and blocks that the turn has brought so far
-	overhead map[object.Hash]int  // index in items of the item that has the overhead of a block
+	overhead map[object.Hash]int  // by branch ID, the index in items of its first overhead
 	unsigned []object.Hash        // subjects without a payment, for which the delegate may have to pay
 }
 
@@ -57,7 +58,9 @@ func (t *transition) measure(
 		return nil, err
 	}
 
-	for _, b := range t.blocks {
+	// A later push may contain an earlier one, whose signer pays for it.
+	byTime := func(a, b *newBlock) int { return cmp.Compare(a.TimeMillis, b.TimeMillis) }
+	for _, b := range slices.SortedStableFunc(slices.Values(t.blocks), byTime) {
 		if b == system {
 			continue
 		}
@@ -208,7 +211,8 @@ func (m *meter) readEntries(ctx context.Context, b *newBlock, receipts *object.R
 		joined.Total.Written += total.Written
 	}
 
-	except := b.Branch // which cannot have a batch that enters without an order
+	// Without an order, only undecided transactions enter a block. So its own branch needs no lookup.
+	except := b.Branch
 	if len(b.body.Orders) > 0 {
 		except = object.Hash{}
 	}
@@ -258,7 +262,7 @@ func (m *meter) addOverhead(ctx context.Context, b *newBlock, usage fees.Usage, 
 	usage.Add(fees.Usage{Sent: own + pushed})
 
 	if _, hasPayment := m.payers[b.ID]; hasPayment || pushed == 0 {
-		m.overhead[b.ID] = m.addSubject(b.ID, usage)
+		m.noteOverhead(b, m.addSubject(b.ID, usage))
 		return nil
 	}
 	source, err := m.ledger.Block(ctx, b.Absorbed)
@@ -276,8 +280,14 @@ func (m *meter) addOverhead(ctx context.Context, b *newBlock, usage fees.Usage, 
 		m.items = append(m.items, fees.Item{Payer: payer})
 	}
 	m.items[at].Usage.Add(usage)
-	m.overhead[b.ID] = at
+	m.noteOverhead(b, at)
 	return nil
+}
+
+func (m *meter) noteOverhead(b *newBlock, item int) {
+	if _, found := m.overhead[b.Branch]; !found {
+		m.overhead[b.Branch] = item
+	}
 }
 
 // addSubject adds an item for the signer of a subject's payment, or for the delegate, and returns its index.
@@ -341,13 +351,14 @@ func (m *meter) pushedBytes(ctx context.Context, source object.Hash) (uint64, er
 	return total, nil
 }
 
-// addRefs adds the new branches and tags. A branch that comes with a merge is part of its overhead.
+// addRefs adds the new branches and tags. A branch that a push creates is part of that push's overhead.
 func (m *meter) addRefs(ctx context.Context, change *directorytree.Change) error {
 	for _, b := range change.Branches {
 		if _, known := m.from.Branch(b.Name); known {
 			continue
 		}
-		if at, found := m.overhead[b.Head]; found && b.Head != b.Root {
+		_, hasPayment := m.payers[b.ID]
+		if at, found := m.overhead[b.ID]; found && !hasPayment {
 			m.items[at].Usage.Add(refUsage(b.Name))
 		} else {
 			m.addSubject(b.ID, refUsage(b.Name))

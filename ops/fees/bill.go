@@ -25,7 +25,7 @@ var (
 	// ErrLimit says that a batch needs more than its author has signed for.
 	ErrLimit = problem.New("fee.limit", "over the signed limit")
 	// ErrUnsigned says that a change has a cost, and nobody has signed for it.
-	ErrUnsigned = problem.New("fee.unsigned", "this network charges fees, and nobody has signed for this change")
+	ErrUnsigned = problem.New("fee.unsigned", "this network charges fees, and no new commit or signature of yours pays for this change")
 	// ErrKnown refuses the submission of a batch that another branch has. Its author has paid once.
 	ErrKnown = hint.With(fmt.Errorf("%w: another branch already has the batch", ErrUnsigned),
 		"nothing was submitted; bring the change from that branch with aergo merge or aergo cherry-pick")

@@ -37,7 +37,7 @@ func (c *Charter) ChargesFees() bool {
 func (c *Charter) CanChargeIn(ctx context.Context, in state.Tree) (bool, error) {
 	runtime := c.governor.runtime()
 	found, err := runtime.Find(branch.NewOverlay(ctx, runtime, in), c.governor.name)
-	return found != nil && found.Function(HookReserve) != nil && found.Function(HookCharge) != nil, err
+	return found != nil && isPublic(found, HookReserve) && isPublic(found, HookCharge), err
 }
 
 // AskAmount returns the answer of a function of the governor in a state with some changed rows, which may be

@@ -7,6 +7,7 @@ import (
 
 	"aergo/branch"
 	"aergo/contract/lang"
+	"aergo/contract/vm"
 	"aergo/repo/editions"
 	"aergo/repo/object"
 	"aergo/repo/state"
@@ -22,9 +23,15 @@ type SystemCall struct {
 	Steps    uint64   // the call's budget; the Directory's limits do not apply
 }
 
-// HasHook reports whether the network makes system calls, and its governor has the function.
+// HasHook reports whether the network makes system calls, and its governor has the function, and not
+// as a private one.
 func (c *Charter) HasHook(function string) bool {
-	return c.governor != nil && editions.Of(c.Directory.Edition()).SystemCalls && c.governor.hasFunction(function)
+	return c.governor != nil && editions.Of(c.Directory.Edition()).SystemCalls && isPublic(c.governor.contract, function)
+}
+
+func isPublic(c *vm.Contract, function string) bool {
+	f := c.Function(function)
+	return f != nil && !f.Private
 }
 
 // DraftSystemCalls returns the transactions of calls to the governor as it is in a state, and writes their
