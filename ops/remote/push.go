@@ -15,6 +15,7 @@ import (
 	"aergo/ops/edit"
 	"aergo/ops/exchange"
 	"aergo/ops/explain"
+	"aergo/ops/fees"
 	"aergo/ops/plumbing"
 	"aergo/ops/walk"
 	"aergo/repo/editions"
@@ -166,7 +167,7 @@ func isRefusal(err error) bool {
 	refusals := []error{
 		edit.ErrConflict, branch.ErrInvalid, branch.ErrUpgrade, branch.ErrStale, branch.ErrAhead, ref.ErrExists, ref.ErrBadName,
 		plumbing.ErrNotPermitted, plumbing.ErrProtected, plumbing.ErrDelegated, plumbing.ErrQuota, plumbing.ErrTooLarge,
-		fs.ErrPermission, merge.ErrSchemaConflict, edit.ErrKeyChanged,
+		fs.ErrPermission, merge.ErrSchemaConflict, edit.ErrKeyChanged, fees.ErrFunds, fees.ErrLimit, fees.ErrUnsigned,
 	}
 	return plumbing.IsLacking(err) || slices.ContainsFunc(refusals, func(refusal error) bool { return errors.Is(err, refusal) })
 }
