@@ -34,7 +34,7 @@ func BenchmarkFees(b *testing.B) {
 		transfer = `{"call":"treasury.transfer","args":["to %d",1]}`
 	)
 	for _, load := range []feeLoad{
-		{"rows", 8, 3000, 1, put}, {"hundreds", 8, 300, 100, put}, {"transfers", 8, 2000, 1, transfer}, {"strangers", 500, 2000, 1, transfer},
+		{"rows", 8, 3000, 1, put}, {"hundreds", 8, 600, 100, put}, {"transfers", 8, 2000, 1, transfer}, {"strangers", 200, 2000, 1, transfer},
 	} {
 		b.Run(load.name, func(b *testing.B) {
 			var free, paid time.Duration
@@ -68,6 +68,8 @@ func (l feeLoad) run(b *testing.B, hasFees bool) time.Duration {
 	if hasFees {
 		w.amend("governor=governor")
 	}
+	// Each node compiles the contracts when they are first called.
+	w.member("d0").call("d0", "treasury.transfer", "first", 1)
 	w.settled()
 
 	signed := make([]repo.Submission, l.batches)

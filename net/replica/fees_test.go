@@ -37,9 +37,11 @@ func newTreasury(t testing.TB, engine string, users ...string) *world {
 				return err
 			}
 		}
+		var mints []string
 		for _, name := range append([]string{"d0"}, users...) {
-			repotest.Apply(t, r, fmt.Sprintf(`{"call":"treasury.mint","args":[%q,1000000000]}`, name))
+			mints = append(mints, fmt.Sprintf(`{"call":"treasury.mint","args":[%q,1000000000]}`, name))
 		}
+		repotest.Apply(t, r, mints...)
 		return nil
 	}))
 	return w
