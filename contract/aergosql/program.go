@@ -22,6 +22,9 @@ func (e Edition) Compile(source string) (lang.Program, error) {
 		return nil, err
 	}
 	functions, err := linkFunctions(tree)
+	if err == nil {
+		err = inspect.CheckUses(tree)
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -90,7 +93,12 @@ func (p *Program) CheckNames(_ string, columnsOf func(table string) ([]string, e
 }
 
 // Inspect implements lang.Inspector.
-func (p *Program) Inspect() []lang.Warning { return inspect.Warnings(p.tree) }
+func (p *Program) Inspect() []lang.Warning { return p.InspectWith(nil) }
+
+// InspectWith is like Inspect, but knows the keys of tables that the program does not make.
+func (p *Program) InspectWith(keyOf func(table string) []string) []lang.Warning {
+	return inspect.Warnings(p.tree, keyOf)
+}
 
 // ParseTable reads what stands behind CREATE TABLE, by the first edition. The error is an *lang.Error.
 func ParseTable(text string) (*lang.Table, error) { return syntax.ParseTable(text) }

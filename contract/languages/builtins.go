@@ -29,6 +29,9 @@ func Builtins(edition uint64) []Builtin {
 		{Name: link.Contract, Edition: link.Edition, New: newLinks},
 		{Name: evm.Name, Edition: 2, New: evm.New},
 	}
+	if editions.Of(edition).CallsByName {
+		all = append(all, Builtin{Name: Calls, New: callsContract})
+	}
 	return slices.DeleteFunc(all, func(b Builtin) bool { return b.Edition > edition })
 }
 

@@ -8,8 +8,10 @@ import (
 	"slices"
 
 	"aergo/contract/aergosql"
+	"aergo/contract/aergosql/syntax"
 	"aergo/contract/lang"
 	"aergo/contract/wasm"
+	"aergo/repo/editions"
 )
 
 // First is the language of contracts whose rows name none.
@@ -40,9 +42,13 @@ type Registry []Language
 
 // Of returns the languages that blocks of an edition know.
 func Of(edition uint64) Registry {
+	second := aergosql.Edition(syntax.Second)
+	if editions.Of(edition).DeclaredUses {
+		second = aergosql.Edition(syntax.Third)
+	}
 	all := Registry{
 		{Number: First, Name: "AERGOSQL 1", Edition: 1, Language: aergosql.Edition(1)},
-		{Number: 2, Name: "AERGOSQL 2", Edition: 2, Language: aergosql.Edition(2)},
+		{Number: 2, Name: "AERGOSQL 2", Edition: 2, Language: second},
 		{Number: WebAssembly, Name: "WebAssembly", Edition: 2, Language: &wasm.Language{}},
 	}
 	return slices.DeleteFunc(all, func(l Language) bool { return l.Edition > edition })

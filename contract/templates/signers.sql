@@ -1,4 +1,4 @@
--- {{name}}: an account of several signers, which pays out tokens (ERC-20) once a quorum of them has approved.
+-- {{name}}: an account of several signers, which pays out tokens (ERC-20) or makes any call once a quorum has approved.
 -- It has what is transferred to contract:{{name}}. The person who sets it is its only signer, until they appoint others.
 --
 -- A motion has a name, and passes once. Each signer repeats all its terms, and only equal terms count together.
@@ -39,6 +39,29 @@ END;
 -- case: pay('rent', 'coin', 'dan', 0) by ada  refuses an amount is above zero
 CREATE FUNCTION pay(motion TEXT, token TEXT, receiver TEXT, amount INTEGER) RETURNS BOOLEAN AS
   LET passes = CALL payAs(caller(), motion, token, receiver, amount);
+  RETURN passes;
+END;
+
+-- Approves a call of any function, and makes it in the account's name if that completes the quorum. Answers whether
+-- it has. The event Executed has the function's answer. It needs edition 3.
+-- case: execute('allow', 'coin', 'approve', ['dan', 5]) by ada  answers false
+-- then: execute('allow', 'coin', 'approve', ['dan', 6]) by ben  answers false
+-- then: coin.allowance(self(), 'dan')  answers 0
+-- then: execute('allow', 'coin', 'approve', ['dan', 5]) by cy  answers true
+-- emits: Executed('allow', TRUE)
+-- then: coin.allowance(self(), 'dan')  answers 5
+-- then: execute('allow', 'coin', 'approve', ['dan', 5]) by ben  refuses allow has passed already
+-- case: execute('take', 'coin', 'transfer', ['eve', 5]) by eve  refuses eve is no signer
+-- case: execute('too much', 'coin', 'transfer', ['dan', 101]) by ada
+-- then: execute('too much', 'coin', 'transfer', ['dan', 101]) by ben  refuses has less than 101
+CREATE FUNCTION execute(motion TEXT, target TEXT, action TEXT, arguments LIST) RETURNS BOOLEAN AS
+  REQUIRE target <> '' AND action <> '' AND arguments IS NOT NULL ELSE 'a call needs a contract, a function and arguments';
+
+  LET passes = CALL approve(caller(), motion, ['execute', target, action, arguments]);
+  IF passes THEN
+    LET answer = CALL "aergo.calls".call_by_name(target, action, arguments);
+    EMIT Executed(motion, answer);
+  END IF;
   RETURN passes;
 END;
 

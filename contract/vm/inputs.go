@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"aergo/contract/lang"
+	"aergo/contract/languages"
 	"aergo/repo/state/key"
 )
 
@@ -82,6 +83,9 @@ func (s *inputSearch) addInput(in Input) bool {
 
 func (s *inputSearch) followCall(call lang.ExternalFunction) error {
 	if s.rt.IsBuiltin(call.Contract) {
+		if call.Contract == languages.Calls && s.addInput(Input{IsOpen: true}) {
+			return s.addAllFunctions()
+		}
 		return nil
 	}
 	c, err := s.rt.Find(s.view, call.Contract)

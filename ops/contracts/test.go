@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"aergo/branch"
+	"aergo/contract/aergosql"
 	"aergo/contract/cases"
 	"aergo/contract/lang"
 	"aergo/contract/languages"
@@ -100,12 +101,27 @@ func testAtEdition(ctx context.Context, in Surroundings, req TestRequest, editio
 		return TestResult{}, err
 	}
 
-	var out TestResult
-	if inspector, ok := p.(lang.Inspector); ok {
-		out.Warnings = inspector.Inspect()
-	}
+	out := TestResult{Warnings: findWarnings(p, around)}
 	out.Result, err = cases.Run(cases.Source{Name: req.Name, Text: source, Language: language.Number}, around)
 	return out, programError(err)
+}
+
+// findWarnings returns the likely mistakes in a program, if its language looks for any.
+func findWarnings(p lang.Program, around cases.Environment) []lang.Warning {
+	inspector, ok := p.(*aergosql.Program)
+	if !ok {
+		return nil
+	}
+	return inspector.InspectWith(func(name string) []string {
+		if around.Schema == nil {
+			return nil
+		}
+		schema, err := around.Schema(name)
+		if err != nil || schema == nil { // a case that reads the table reports the error
+			return nil
+		}
+		return schema.Key
+	})
 }
 
 // ownColumns returns a function that gives the columns of the tables that a program makes itself.

@@ -156,6 +156,11 @@ type Rules struct {
 	KeepsEthereumFailures bool
 	// BankQueries answers all queries of CosmWasm's bank, not only those for one balance and for the supply.
 	BankQueries bool
+	// DeclaredUses lets a function of AERGOSQL 2 list in a USES clause all that it may reach.
+	DeclaredUses bool
+	// CallsByName adds the built-in contract through which a contract calls a function that it names at run
+	// time.
+	CallsByName bool
 	// SystemCalls lets a network call the hooks of its governor in system batches, and so charge fees.
 	SystemCalls bool
 
@@ -327,6 +332,8 @@ var table = [Latest + 1]Rules{
 
 		KeepsEthereumFailures: true,
 		BankQueries:           true,
+		DeclaredUses:          true,
+		CallsByName:           true,
 		SystemCalls:           true,
 		CompleteQuotes:        true,
 		GuardedSplits:         true,

@@ -10,11 +10,19 @@ import (
 // statements inside it. A table can appear more than once.
 func QueriedTables(s syntax.Statement) []string {
 	var names []string
+	eachQuery(s, func(q *syntax.Query) {
+		for _, source := range q.From {
+			names = append(names, source.Table)
+		}
+	})
+	return names
+}
+
+// eachQuery calls fn for each SELECT of a statement, however deep, but not for those of statements inside it.
+func eachQuery(s syntax.Statement, fn func(*syntax.Query)) {
 	add := func(q *syntax.Query) {
 		for ; q != nil; q = q.Union {
-			for _, source := range q.From {
-				names = append(names, source.Table)
-			}
+			fn(q)
 		}
 	}
 
@@ -25,7 +33,6 @@ func QueriedTables(s syntax.Statement) []string {
 		add(s.Query)
 	}
 	eachExpression(s, func(x syntax.Expr, _ []syntax.Source) { add(syntax.QueryOf(x)) })
-	return names
 }
 
 // visitor is called for an expression, with the tables around it, the innermost last.

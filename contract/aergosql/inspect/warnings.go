@@ -10,14 +10,18 @@ import (
 	"aergo/contract/lang"
 )
 
-// Warnings returns what compiles and is probably wrong, in the order of the source.
-func Warnings(p *syntax.Program) []lang.Warning {
-	w := &warner{Program: p}
+// Warnings returns what compiles and is probably wrong, in the order of the source. keyOf returns the key of
+// a table that the program does not make, or nil if it is unknown. It may be nil itself.
+func Warnings(p *syntax.Program, keyOf func(table string) []string) []lang.Warning {
+	w := &warner{Program: p, keyOf: keyOf}
 	w.checkUnusedFunctions()
 	for _, f := range p.Functions {
 		w.checkFlow(f)
 		w.checkUnusedVariables(f)
 		w.checkComparisons(f)
+		w.checkRecursion(f)
+		w.checkLoops(f)
+		w.checkQuotedSearches(f)
 	}
 	for _, f := range w.reachableFrom(w.filterFunctions(func(f *syntax.Function) bool { return f.Head.Reentrant })...) {
 		w.checkWritesAfterCalls(f.Body, false)
@@ -30,6 +34,7 @@ func Warnings(p *syntax.Program) []lang.Warning {
 // warner collects warnings.
 type warner struct {
 	*syntax.Program
+	keyOf func(table string) []string
 	found []lang.Warning
 }
 
@@ -134,13 +139,7 @@ func (w *warner) mayExecute(s syntax.Statement, is func(syntax.Statement) bool) 
 	return found
 }
 
-func isWrite(s syntax.Statement) bool {
-	switch s.(type) {
-	case *syntax.Insert, *syntax.Update, *syntax.Delete:
-		return true
-	}
-	return false
-}
+func isWrite(s syntax.Statement) bool { return writtenTable(s) != "" }
 
 func isLoop(s syntax.Statement) bool {
 	switch s.(type) {

@@ -19,7 +19,7 @@ func TestWarnings(t *testing.T) {
 		"FUNCTION f() AS TRY RETURN 1; CATCH END TRY; EMIT e(); END":                                                                                         "",
 		"FUNCTION f(a TEXT, _b TEXT) AS\nLET c = 1; FOR i IN 1..2 LOOP END LOOP; END":                                                                        "2 unused, 3 unused",
 		"FUNCTION f(a TEXT, n INTEGER) AS CALL a.g([SELECT id FROM t LIMIT n]); END":                                                                         "",
-		"PRIVATE FUNCTION f() AS CALL f(); END":                                                                                                              "2 unused",
+		"PRIVATE FUNCTION f() AS CALL f(); END":                                                                                                              "2 unused, 2 recursion",
 		"PRIVATE FUNCTION f() AS END; CREATE FUNCTION g() AS CALL f(); END":                                                                                  "",
 		"FUNCTION f(a BOOL) RETURNS TEXT AS IF a THEN RETURN 'a'; END IF; END":                                                                               "2 no-answer",
 		"FUNCTION f() RETURNS TEXT AS\nRETURN; END":                                                                                                          "3 no-answer",
@@ -42,7 +42,7 @@ func TestWarnings(t *testing.T) {
 		p, err := syntax.Parse(table+"CREATE "+source+";", syntax.Second)
 		must.Do(t, err)
 		var got []string
-		for _, w := range inspect.Warnings(p) {
+		for _, w := range inspect.Warnings(p, nil) {
 			got = append(got, fmt.Sprint(w.Line, " ", w.Kind))
 		}
 		if got := strings.Join(got, ", "); got != want {

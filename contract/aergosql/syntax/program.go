@@ -21,6 +21,7 @@ type Function struct {
 	Position
 	// Head has what the source says before AS, and the comment above it.
 	Head      lang.Function
+	Uses      []Use      // nil without the clause
 	Variables []Variable // by slot, the parameters first
 	Body      []Statement
 	EndLine   int
@@ -133,6 +134,12 @@ func (p *parser) parseFunction(f *Function) (err error) {
 		}
 		if size != nil {
 			return p.errorAt(at, "write RETURNS DECIMAL, and RETURN round(..., 2)", "a return type cannot have a precision")
+		}
+	}
+
+	if p.acceptSecondEdition("USES") {
+		if f.Uses, err = p.parseUses(); err != nil {
+			return err
 		}
 	}
 

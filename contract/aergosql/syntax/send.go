@@ -6,8 +6,11 @@ import (
 	"aergo/contract/lang"
 )
 
-// Links is the built-in contract that sends messages.
-const Links = "aergo.links"
+// Built-in contracts that the language knows.
+const (
+	Links = "aergo.links" // sends messages
+	Calls = "aergo.calls" // calls functions by name
+)
 
 // parseSend parses what follows SEND, and returns the call of Links that it stands for.
 func (p *parser) parseSend() (*Call, error) {
