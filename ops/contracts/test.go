@@ -143,7 +143,7 @@ func ownColumns(p *lang.Interface) func(name string) ([]string, error) {
 func loadSurroundings(ctx context.Context, in Surroundings, with map[string][]byte) (cases.Environment, error) {
 	var around cases.Environment
 	if in != nil {
-		around.Schema = func(name string) (*table.Schema, error) { return in.Schema(ctx, name, "") }
+		around.Schema = cachedSchemas(ctx, in)
 		err := in.Contracts(ctx, "", func(c Contract) error {
 			if c.IsProgram() && with[c.Name] == nil {
 				around.Contracts = append(around.Contracts, cases.Source{Name: c.Name, Text: string(c.Source), Language: c.Language, Closed: c.Closed})
@@ -163,6 +163,22 @@ func loadSurroundings(ctx context.Context, in Surroundings, with map[string][]by
 		around.Contracts = append(around.Contracts, cases.Source{Name: name, Text: string(with[name]), Language: language.Number})
 	}
 	return around, nil
+}
+
+// cachedSchemas returns a function that asks the repository once for each table's schema. Cases look for the
+// same tables in every call, and each request runs all uncommitted transactions again.
+func cachedSchemas(ctx context.Context, in Surroundings) func(name string) (*table.Schema, error) {
+	known := map[string]*table.Schema{}
+	return func(name string) (*table.Schema, error) {
+		if schema, ok := known[name]; ok {
+			return schema, nil
+		}
+		schema, err := in.Schema(ctx, name, "")
+		if err == nil {
+			known[name] = schema
+		}
+		return schema, err
+	}
 }
 
 // compiledLanguage returns the language of a program that compiles.
