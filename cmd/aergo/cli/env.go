@@ -154,7 +154,12 @@ func (a *App) Options(repository string) (opts repo.Options, done func(), err er
 	if err != nil {
 		return opts, nil, err
 	}
-	return user.Options(repository), done, nil
+
+	opts = user.Options(repository)
+	if open := a.Env.OpenPath; open != nil {
+		opts.OpenPath = func(ctx context.Context, typed string) (*repo.Repo, error) { return open(ctx, typed, user) }
+	}
+	return opts, done, nil
 }
 
 // User returns the person who runs the command, with notes and progress going to the terminal. The
@@ -256,6 +261,8 @@ type Environment struct {
 	AskSecret  func(prompt string) (string, error)
 	// Open opens a repository in place of local.Open. It is nil in the program.
 	Open func(ctx context.Context, path string, by local.User) (repo.API, error)
+	// OpenPath opens other repositories, such as linked ledgers, for App.Options. It is nil in the program.
+	OpenPath func(ctx context.Context, typed string, by local.User) (*repo.Repo, error)
 }
 
 // Address returns a repository's location as it is stored: an absolute path, or a URL as it is.

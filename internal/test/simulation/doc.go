@@ -22,8 +22,15 @@
 // # Linked ledgers
 //
 // [NewLinkedPlan] makes another kind of history, in which three ledgers and their clones pay each other with
-// messages, relay, split tables, and sync, undo, amend and reset. After every command the total supply is the
-// same, each row is in one ledger, and no link is frozen.
+// tokens and unique items, directly and through hubs that charge fees. They quote rows, ranges and tables by
+// proofs and statements, split tables, lose power, and sync, undo, amend and reset. After every command:
+//
+//   - the total supply is the same, and each account and item is in one place;
+//   - each hub holds the tokens that it owes, and has charged once for each message that it got answered;
+//   - each quote is true of the block that it names, and no link is frozen.
+//
+// A search is answered only from proven rows, and with --quote as the other ledger would answer it. A quarter
+// of the histories go on until every message has ended.
 //
 // # Failures
 //
@@ -40,7 +47,9 @@
 //	model.go, fate.go        the model
 //	view.go, invariants.go   what a repository shows, and how that is compared with the model
 //	converge.go              the end of a history
-//	linked.go, supply.go     the world of a linked history, and its invariants
+//	stage.go, linked.go      the start of a linked history, and its course
+//	holding.go               what a linked ledger holds
+//	supply.go, quotes.go     the invariants of linked ledgers
 //	known.go                 the combinations that are known to fail, and are not generated
 //
 // # Limits
@@ -48,4 +57,5 @@
 // Commands run one at a time. Networks of delegates, which internal/test/simulator covers, are left
 // out. The model does not predict which side of a conflict is shown:
 // internal/test/historycheck holds merges to their finer rules. Crashes spare submit, bundle and store.
+// Linked histories have no daemons, and no links to databases or other chains.
 package simulation

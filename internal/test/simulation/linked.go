@@ -3,24 +3,25 @@ package simulation
 import (
 	"context"
 	"errors"
-	"fmt"
 	"os"
-	"path/filepath"
 	"slices"
-	"strings"
+	"time"
 
+	"aergo/contract/link"
+	"aergo/contract/link/message"
 	"aergo/internal/problem"
 	"aergo/repo"
-	"aergo/repo/editions"
 	"aergo/repo/local"
+	"aergo/repo/object"
 )
 
-// A linked history has three ledgers that link each other, and move tokens between them with
-// messages. North and east are run by their owners, who also work in a clone. South is a shared folder with
-// two writers. Each ledger also has a table of accounts, which it may split over further ledgers.
+// A linked history has three ledgers that link each other. They move tokens and unique items with the
+// templates coin, items and hub, and quote each other's permits. North and east are run by their owners, who
+// also work in a clone. South is a shared folder with two writers. Each ledger also has a table of accounts,
+// which it may split over further ledgers.
 //
 // There is no model of who has seen what: nobody forces anything, so whatever a command does or refuses, the
-// supply must stay the same. See supply.go.
+// supply must stay the same and all quotes must be true. See supply.go and quotes.go.
 
 // linkedSite is a folder of a linked history.
 type linkedSite struct{ name, identity, origin string }
@@ -33,116 +34,52 @@ func linkedSites() []linkedSite {
 	}
 }
 
-var ledgerNames = []string{"north", "south", "east"}
-
-const (
-	minted        = 100 // for each of the four people, in their ledger
-	accountsEach  = 6
-	openingSupply = 4*minted + 3*accountsEach*openingBalance
+var (
+	ledgerNames = []string{"north", "south", "east"}
+	hubLedgers  = []string{"north", keptHub}
 )
 
-// coinSource is the heart of the template coin, whose whole text would take half of a history's time to
-// compile. It refuses amounts that five divides, so that some payments come back.
-const coinSource = "CREATE TABLE balances (holder TEXT PRIMARY KEY, balance INTEGER CHECK (balance >= 0)) CLOSED; " +
-	"CREATE UPGRADE FUNCTION open() AS " +
-	"INSERT INTO balances (holder, balance) VALUES ('ann', 0), ('ben', 0), ('cyd', 0), ('dan', 0); END; " +
-	"CREATE FUNCTION mint(who TEXT, amount INTEGER) AS UPDATE balances SET balance = balance + amount WHERE holder = who; END; " +
-	"CREATE FUNCTION move(ledger TEXT, payer TEXT, payee TEXT, amount INTEGER) AS CALL mint(payer, -amount); " +
-	"SEND ledger.coin.receive(payee, amount) WITHIN 1 HOUR ON TIMEOUT refund(payer, amount); END; " +
-	"CREATE FUNCTION receive(payee TEXT, amount INTEGER) AS REQUIRE amount % 5 <> 0 ELSE 'unwelcome'; CALL mint(payee, amount); END; " +
-	"CREATE PRIVATE FUNCTION refund(payer TEXT, amount INTEGER, _why TEXT) AS CALL mint(payer, amount); END;"
+const (
+	sharedLedger = "south"
+	keptHub      = "south" // forwards by the votes of its keepers; north forwards at once
+)
 
-// Stage keeps the folders with which every linked history begins, because making them costs more than a
-// history does. Links and remotes have absolute paths, so each history is played in the same place, one after
-// the other. The zero Stage is ready for use.
-type Stage struct {
-	root     string
-	script   []string
-	commands int64
+// ledgersBeside returns the other two ledgers.
+func ledgersBeside(name string) []string {
+	return slices.DeleteFunc(slices.Clone(ledgerNames), func(other string) bool { return other == name })
 }
 
-// Close removes the stage's folder.
-func (s *Stage) Close() error { return os.RemoveAll(s.root) }
-
-// newLinkedWorld returns a world with the three ledgers and their clones, at the start of a history.
-func (s *Stage) newLinkedWorld(ctx context.Context, plan Plan, opts Options) (*world, error) {
-	isNew := s.root == ""
-	if isNew {
-		var err error
-		if s.root, err = os.MkdirTemp(memoryFolder(), "aergo-simulation-"); err != nil {
-			return nil, err
+// hubRoutes returns the routes from a ledger through a hub to the third ledger.
+func hubRoutes(from string) (routes []string) {
+	others := ledgersBeside(from)
+	for i, hub := range others {
+		if slices.Contains(hubLedgers, hub) {
+			routes = append(routes, hub+"/"+others[1-i])
 		}
 	}
-
-	w := &world{
-		Options: opts, ctx: ctx, root: s.root, operations: map[string]operation{}, variables: map[string]string{},
-		played: map[string]int{}, plan: Plan{Edition: editions.Latest, IsLinked: true}, holdings: map[*site]*ledgerSupply{},
-	}
-	for _, op := range linkedOperations() {
-		w.operations[op.name] = op
-	}
-	for _, at := range linkedSites() {
-		w.team = append(w.team, &site{name: at.name, identity: at.identity, folder: at.name, remote: at.origin})
-	}
-	w.hub, w.team = w.team[0], w.team[1:]
-	w.site("cyd").home = "cyd" // without the owner's key at hand, a writer seals their own pushes
-
-	if isNew {
-		w.setUpLinked()
-		s.script, s.commands = slices.Clone(w.script.lines), w.commands.Load()
-	}
-	for _, at := range w.sites() {
-		from, to := w.path("start", at.folder), w.path(at.folder)
-		if isNew {
-			from, to = to, from
-		}
-		w.check(os.CopyFS(to, os.DirFS(from)))
-	}
-	w.plan, w.script.lines = plan, slices.Clone(s.script)
-	w.commands.Store(s.commands)
-	return w, nil
+	return routes
 }
 
-// setUpLinked makes the ledgers, links them, and clones them.
-func (w *world) setUpLinked() {
-	for _, at := range w.sites() {
-		w.check(os.Mkdir(w.path(at.folder), 0o777))
-	}
-	by := func(name string) *actor { return w.actor(w.site(name), 0) }
+// ledgerBlock is a block of one of the three ledgers.
+type ledgerBlock struct {
+	ledger string
+	id     object.Hash
+}
 
-	by("north").writeFile("../coin.sql", coinSource)
-	for _, founder := range []string{"north", "ben", "east"} {
-		a := by(founder)
-		a.prepare("init")
-		a.prepare("contract set coin ../coin.sql")
-		a.prepare(fmt.Sprintf("call coin.mint %s %d", a.identity, minted))
+// linkedState is the part of a world that only linked histories use.
+type linkedState struct {
+	holdings  map[*site]*holding // of each ledger, after the last command
+	permitsAt map[ledgerBlock]permitTable
+	decoded   map[storedTable][]link.Record
 
-		var rows []string
-		for id := range accountsEach {
-			rows = append(rows, fmt.Sprintf("(%d, %d, 0)", id, openingBalance))
-		}
-		a.prepare(`sql "CREATE TABLE accounts (id INTEGER PRIMARY KEY, balance INTEGER CHECK (balance >= 0), tally INTEGER); ` +
-			`INSERT INTO accounts VALUES ` + strings.Join(rows, ", ") + `"`)
-		if founder == "ben" {
-			a.prepare(fmt.Sprintf("call coin.mint cyd %d", minted))
-		}
-		a.prepare("commit -m start")
-	}
-	by("ben").prepare("share ../south")
-	w.setVariable("key", "cyd directory key", by("cyd").execute("directory key").output)
-	by("ben").prepare("share add cyd $key")
+	transfers    int             // between accounts, so far
+	grants       int             // of permits, so far
+	hasStatement map[string]bool // the ledger's owner has written a statement
+	hasWorked    map[*site]bool  // a command has run there since the set-up
 
-	for _, name := range ledgerNames {
-		for _, other := range ledgerNames {
-			if other != name {
-				by(name).prepare(fmt.Sprintf("link add %s ../%[1]s", other))
-			}
-		}
-	}
-	by("ben").prepare("pull")
-	for _, name := range []string{"ann", "cyd", "dan"} {
-		by(name).prepare("clone ../" + w.site(name).remote + " .")
-	}
+	splits      []tableSplit  // that were tried
+	interrupted []tableSplit  // by a crash, and not finished since
+	waited      time.Duration // by which the clock is ahead of the commands
 }
 
 // playLinked plays a linked history.
@@ -160,22 +97,24 @@ func playLinked(ctx context.Context, plan Plan, opts Options) (_ Result, err err
 	for _, step := range plan.Steps {
 		w.take(step)
 	}
-	w.settleLinked()
+	if w.violation == nil && isSettled(plan.Seed) {
+		w.settleLinked()
+	}
+	messages := w.countMessages()
 
 	result := w.finish()
-	entries, err := os.ReadDir(w.root)
-	for _, e := range entries {
-		if e.Name() != "start" && e.Name() != "home" {
-			err = errors.Join(err, os.RemoveAll(w.path(e.Name())))
-		}
-	}
-	return result, err
+	result.Messages = messages
+	return result, stage.clear()
 }
 
-// settleLinked ends a history: everybody brings their work to master and pushes it, and relays carry all that
-// is left. Then no tokens may be under way, and one of the ledgers has to pass verify.
+// settleLinked ends a history: everybody brings their work to master and pushes it, interrupted splits are
+// run again, and relays carry all remaining messages. Then none may be under way, and one of the ledgers has
+// to pass verify.
 func (w *world) settleLinked() {
-	for _, at := range w.sites() {
+	for _, at := range slices.DeleteFunc(w.sites(), w.awaitsRows) {
+		if !w.hasWorked[at] {
+			continue
+		}
 		a := w.actor(at, 0)
 		if !a.mergeSideBranch() && a.status().Pending > 0 {
 			a.try("commit -m last")
@@ -184,47 +123,102 @@ func (w *world) settleLinked() {
 			a.try("push")
 		}
 	}
+	for _, s := range w.interrupted {
+		a := w.actor(s.parent, 0)
+		if !a.try(s.command()) && len(w.holdings[s.parent].leaving[s.part].ids) > 0 {
+			a.reportFailure("unfinished", s.command())
+		}
+	}
+	w.deliverAll()
 
-	for round := 0; round < 3 && w.hasMessagesUnderWay(); round++ { // to deliver, to prove a timeout, to settle
+	ledgers := w.ledgers()
+	if a := w.actor(ledgers[w.plan.Seed/4%uint64(len(ledgers))], 0); !a.try("verify") {
+		a.reportFailure("refusal", "verify")
+	}
+}
+
+// deliverAll relays until no message is under way.
+func (w *world) deliverAll() {
+	const rounds = 5 // to the hub, to the target, a proof of a timeout, and back on both hops
+	for range rounds {
 		for _, name := range ledgerNames {
-			w.actor(w.site(name), 0).try("relay")
+			if !w.hasMessagesUnderWay() {
+				return
+			}
+			a := w.actor(w.site(name), 0)
+			if w.hasMessagesToRelay(name) {
+				a.try("relay")
+			}
+			for _, source := range ledgersBeside(name) {
+				if name == keptHub && slices.Contains(w.holdings[a.site].undecided, source) {
+					a.try("link witness " + source)
+				}
+			}
 		}
 	}
 	if w.hasMessagesUnderWay() {
 		w.report(violationf("stuck", "", "messages are still under way after every ledger has relayed"))
 	}
-	ledgers := w.ledgers()
-	if a := w.actor(ledgers[w.plan.Seed%uint64(len(ledgers))], 0); !a.try("verify") {
-		a.reportFailure("refusal", "verify")
-	}
 }
 
-// try runs a command of a linked history, which may be refused, and checks the supply afterwards.
+// countMessages counts the messages that have ended, by their contract, route and outcome.
+func (w *world) countMessages() map[string]int {
+	counts := map[string]int{}
+	count := func(row link.Record) {
+		if row["forwards"].Text() != "" {
+			return
+		}
+		way := "directly"
+		if row["route"].Text() != "" {
+			way = "through a hub"
+		}
+		counts[row["contract"].Text()+" "+way+", "+row["state"].Text()]++
+	}
+
+	for _, name := range ledgerNames {
+		if at := w.site(name); w.violation == nil {
+			w.check(w.inspect(at, func(r *repo.Repo) error {
+				return w.readerAt(r, w.holdings[at].head.String()).each(map[string]func(link.Record){message.Sent: count})
+			}))
+		}
+	}
+	return counts
+}
+
+// try runs a command of a linked history, which may be refused, and checks the ledgers afterwards.
 func (a *actor) try(line string) bool {
 	if a.violation != nil {
 		return false
 	}
-	a.last = a.execute(line)
+	a.hasWorked[a.site] = true
+	if a.writesLeft > 0 {
+		a.last = a.executeOnFaultyDisk(line, a.onDisk)
+	} else {
+		a.last = a.execute(line)
+	}
 	a.script.addCommand(a.site, line, a.last)
 	switch a.last.exit {
 	case problem.ExitUsage, problem.ExitIntegrity, problem.ExitNetwork, problem.ExitBusy, problem.ExitStorage, problem.ExitBug:
 		a.reportFailure("error", line)
 	}
 
-	a.adoptNewLedgers()
-	a.report(a.checkSupply())
+	a.adoptNewLedger()
+	a.report(a.checkLedgers())
 	return a.last.exit == problem.ExitDone && a.violation == nil
 }
 
-// adoptNewLedgers makes a site of the repository that a split has made, even if the split has then failed.
-func (a *actor) adoptNewLedgers() {
-	if a.nextPart == "" {
+// adoptNewLedger makes a site of the repository that the last split has made, even if it has then failed.
+func (w *world) adoptNewLedger() {
+	if len(w.splits) == 0 {
 		return
 	}
-	if _, err := os.Stat(a.path(a.nextPart)); err == nil {
-		a.team = append(a.team, &site{name: a.nextPart, identity: a.identity, folder: a.nextPart})
+	s := w.splits[len(w.splits)-1]
+	if w.team[len(w.team)-1].name == s.part {
+		return
 	}
-	a.nextPart = ""
+	if _, err := os.Stat(w.path(s.part)); err == nil {
+		w.team = append(w.team, &site{name: s.part, identity: s.parent.identity, folder: s.part})
+	}
 }
 
 // ledgers returns the sites that are no clones.
@@ -232,32 +226,40 @@ func (w *world) ledgers() []*site {
 	return slices.DeleteFunc(w.sites(), func(s *site) bool { return s.remote != "" })
 }
 
-// openLinked opens the repository at a path for a command of a linked history, which may open several.
+// openLinked opens the repository at a path for a command of a linked history.
 func (w *world) openLinked(ctx context.Context, path string, by local.User) (repo.API, error) {
-	siteAt := func(path string) *site {
-		for _, s := range w.sites() {
-			if w.plan.StaysOpen && (path == w.path(s.folder) || filepath.Dir(path) == w.path(s.folder)) {
-				return s
-			}
-		}
-		return nil
-	}
-	s := siteAt(path)
+	s := w.managedSiteAt(path)
 	if s == nil {
 		return local.Open(ctx, path, by)
 	}
 
 	opts := by.Options(w.repositoryPath(s))
-	openOther := opts.OpenPath
-	opts.OpenPath = func(ctx context.Context, typed string) (*repo.Repo, error) {
-		if other := siteAt(typed); other != nil {
-			return w.openFolder(other, by.Options(w.repositoryPath(other)))
-		}
-		return openOther(ctx, typed)
-	}
+	opts.OpenPath = func(ctx context.Context, typed string) (*repo.Repo, error) { return w.openPath(ctx, typed, by) }
 	r, err := w.openFolder(s, opts)
 	if err != nil {
 		return nil, err
 	}
 	return r, nil
+}
+
+// openPath opens a further repository for a command: an origin, or a linked ledger.
+func (w *world) openPath(ctx context.Context, path string, by local.User) (*repo.Repo, error) {
+	if s := w.managedSiteAt(path); s != nil {
+		return w.openFolder(s, by.Options(w.repositoryPath(s)))
+	}
+	return by.Options(path).OpenPath(ctx, path)
+}
+
+// managedSiteAt returns the site at a path, if the simulation has to open it: because it stays open, or may
+// be on the faulty disk. Otherwise it returns nil.
+func (w *world) managedSiteAt(path string) *site {
+	if !w.plan.StaysOpen && w.disk == nil {
+		return nil
+	}
+	for _, s := range w.sites() {
+		if path == w.path(s.folder) || path == w.repositoryPath(s) {
+			return s
+		}
+	}
+	return nil
 }

@@ -1,6 +1,9 @@
 package simulation
 
 import (
+	"context"
+	"maps"
+	"slices"
 	"strings"
 	"testing"
 
@@ -18,7 +21,7 @@ func TestLinkedLedgers(t *testing.T) {
 	opts := Options{Stage: &Stage{}}
 	defer func() { must.Do(t, opts.Stage.Close()) }()
 
-	played, commands := map[string]int{}, 0
+	drawn, played, messages, commands := map[string]int{}, map[string]int{}, map[string]int{}, 0
 	random.Each(t, linkedHistories.For(t), func(t *testing.T, seed uint64) {
 		result, err := Play(t.Context(), NewLinkedPlan(seed), opts)
 		must.Do(t, err)
@@ -27,33 +30,68 @@ func TestLinkedLedgers(t *testing.T) {
 			must.Do(t, err)
 			t.Fatalf("AERGO_SEED=%d with -linked 1 fails, and shrinks to:\n%s", seed, result.Script)
 		}
+
+		commands += result.Commands
+		for _, step := range result.Plan.Steps {
+			drawn[step.Operation]++
+		}
 		for name, count := range result.Played {
 			played[name] += count
 		}
-		commands += result.Commands
+		for kind, count := range result.Messages {
+			messages[kind] += count
+		}
 	})
-	t.Logf("%d commands; operations that were carried out: %v", commands, played)
+
+	t.Logf("commands: %d", commands)
+	for _, name := range slices.Sorted(maps.Keys(drawn)) {
+		t.Logf("operation %s: %d of %d", name, played[name], drawn[name])
+	}
+	for _, kind := range slices.Sorted(maps.Keys(messages)) {
+		t.Logf("messages of %s: %d", kind, messages[kind])
+	}
 }
 
-// A forced reset drops a payment that has arrived, or a split.
-func TestAChangedSupplyIsFound(t *testing.T) {
-	t.Parallel()
-	opts := Options{Stage: &Stage{}, Wrap: func(r repo.API) repo.API { return forcedReset{r} }}
-	defer func() { must.Do(t, opts.Stage.Close()) }()
+// lostCall acknowledges a call without making it.
+type lostCall struct{ repo.API }
 
-	for steps, want := range map[string]string{
-		"north:move north:commit south:relay east:relay north:reset": "supply",
-		"north:split north:reset north:reset":                        "rows",
+func (lostCall) Call(context.Context, repo.CallRequest) (repo.CallResult, error) {
+	return repo.CallResult{}, nil
+}
+
+func TestFaultsOfLinkedLedgersAreFound(t *testing.T) {
+	t.Parallel()
+	stage := &Stage{}
+	defer func() { must.Do(t, stage.Close()) }()
+
+	force := func(r repo.API) repo.API { return forcedReset{r} }
+	const deliverAndDrop = "; north commit -m pay; east relay; north reset HEAD~1"
+	for _, c := range []struct {
+		promise, commands string
+		wrap              func(repo.API) repo.API
+	}{
+		{"supply", "north call coin.move east dan 10" + deliverAndDrop, force},
+		{"items", "north call items.move east dan ann-elk" + deliverAndDrop, force},
+		{"rows", "north split accounts --into ../part=0..2; north reset HEAD~2", force},
+		{"books", "north call coin.transfer contract:hub 1; north commit -m gift", nil},
+		{"error frozen", "north del permits 1; north commit -m less; east link follow; north reset HEAD~1; " +
+			"north del permits 2; north commit -m other; east link follow", force},
+		{"stale quote", "north del permits 1; north commit -m less; east quote north permits", func(r repo.API) repo.API { return lostCall{r} }},
 	} {
-		plan := Plan{Edition: editions.Latest, StaysOpen: true, IsLinked: true}
-		for _, step := range strings.Fields(steps) {
-			at, operation, _ := strings.Cut(step, ":")
-			plan.Steps = append(plan.Steps, Step{at, operation, 1})
-		}
-		result, err := Play(t.Context(), plan, opts)
+		w, err := stage.newLinkedWorld(t.Context(), Plan{Edition: editions.Latest, StaysOpen: true, IsLinked: true}, Options{Wrap: c.wrap})
 		must.Do(t, err)
-		if result.Promise != want {
-			t.Errorf("broken promise %q, want %q:\n%s", result.Promise, want, result.Script)
+		w.splits = []tableSplit{{parent: w.site("north"), part: "part", to: 2}}
+		for command := range strings.SplitSeq(c.commands, "; ") {
+			at, line, _ := strings.Cut(command, " ")
+			w.actor(w.site(at), 0).try(line)
 		}
+		if c.promise == "stale quote" {
+			w.actor(w.site("east"), 0).checkCurrent(selection{source: "north", high: permitKeys - 1})
+		}
+
+		if result := w.finish(); result.Promise != c.promise {
+			t.Errorf("broken promise %q, want %q:\n%s", result.Promise, c.promise, result.Script)
+		}
+		must.Do(t, stage.clear())
 	}
 }

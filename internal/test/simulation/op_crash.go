@@ -1,7 +1,6 @@
 package simulation
 
 import (
-	"context"
 	"errors"
 	"io/fs"
 	"os"
@@ -15,7 +14,6 @@ import (
 	"aergo/internal/test/faultfs"
 	"aergo/net/rpc"
 	"aergo/repo"
-	"aergo/repo/local"
 )
 
 // crashFamily cuts the power in the middle of a later command, whichever that is.
@@ -44,11 +42,18 @@ func (a *actor) executeOrCrash(line string) outcome {
 		return a.execute(line)
 	}
 
-	a.closeFolders()
+	if a.daemon != nil {
+		return a.executeOnFaultyDisk(line, []*site{a.site})
+	}
+	return a.executeOnFaultyDisk(line, []*site{a.site, a.hub})
+}
+
+// executeOnFaultyDisk runs a command while the repositories of some sites are on a disk that may lose power.
+func (a *actor) executeOnFaultyDisk(line string, sites []*site) outcome {
 	d := &faultyDisk{actor: a, fs: faultfs.New()}
-	a.check(d.mount(a.site))
-	if a.daemon == nil {
-		a.check(d.mount(a.hub))
+	for _, s := range sites {
+		a.closeFolder(s)
+		a.check(d.mount(s))
 	}
 	d.failAfter(a.writesLeft)
 
@@ -127,29 +132,13 @@ func (d *faultyDisk) unmount() error {
 	return nil
 }
 
-// open opens the actor's repository, so that it finds the hub on the same disk.
-func (d *faultyDisk) open(path string, by local.User) (repo.API, error) {
-	openMounted := func(s *site, opts repo.Options) (*repo.Repo, error) {
-		folder, err := d.fs.Chroot(s.folder + "/" + rpc.RepositoryFolder)
-		if err != nil {
-			return nil, err
-		}
-		return repo.Open(folder, opts)
-	}
-
-	opts := by.Options(path)
-	openOnDisk := opts.OpenPath
-	opts.OpenPath = func(ctx context.Context, typed string) (*repo.Repo, error) {
-		if typed == d.path(hubFolder) && slices.Contains(d.mounted, d.hub) {
-			return openMounted(d.hub, by.Options(d.repositoryPath(d.hub)))
-		}
-		return openOnDisk(ctx, typed)
-	}
-	r, err := openMounted(d.site, opts)
+// open opens the repository of a mounted site.
+func (d *faultyDisk) open(s *site, opts repo.Options) (*repo.Repo, error) {
+	folder, err := d.fs.Chroot(s.folder + "/" + rpc.RepositoryFolder)
 	if err != nil {
 		return nil, err
 	}
-	return r, nil
+	return repo.Open(folder, opts)
 }
 
 // folderCopy has the contents of files by their paths below a folder.

@@ -13,56 +13,42 @@ import (
 	"aergo/repo/editions"
 )
 
-// linkedLength is the number of steps in a linked history.
-const linkedLength = 30
+// The number of steps in a linked history. Most steps run several commands.
+const (
+	usualLinkedLength = 12
+	longLinkedLength  = 40
+)
 
-// linkedOperations returns what people do in a linked history.
-func linkedOperations() []operation {
-	anywhere := func(lines ...string) func(*actor) bool {
-		return func(a *actor) bool { return a.orInAPart().try(a.oneOf(lines...)) }
-	}
-	// Most commits are soon published, so a rewrite often comes right after work of its own.
-	rewrite := func(lines ...string) func(*actor) bool {
-		return func(a *actor) bool {
-			if a.chance(2) {
-				pick(a.random, a.moveTokens, a.transferBetweenAccounts, a.relay)()
-			}
-			return anywhere(lines...)(a)
-		}
-	}
-	inAClone := func(lines ...string) func(*actor) bool {
-		return func(a *actor) bool { return a.remote != "" && a.try(a.oneOf(lines...)) }
-	}
-	return []operation{
-		{"move", 10, (*actor).moveTokens},
-		{"relay", 10, (*actor).relay},
-		{"follow-link", 1, anywhere("link follow")},
-		{"wait", 1, (*actor).waitPastDeadlines},
-		{"transfer", 5, (*actor).transferBetweenAccounts},
-		{"split", 3, (*actor).splitAccounts},
-		{"follow-split", 2, func(a *actor) bool { return a.remote == "" && a.try("split accounts --follow") }},
-		{"commit", 2, anywhere("commit -m more")},
-		{"undo", 6, (*actor).undoLinked},
-		{"amend", 3, rewrite("commit --amend -m better")},
-		{"reset", 4, rewrite("reset HEAD~1", "reset --hard HEAD~1", "reset HEAD~2", "reset --hard HEAD~2")},
-		{"sync", 8, inAClone("sync")},
-		{"pull-or-push", 6, inAClone("pull", "push")},
-		{"branch", 3, (*actor).changeBranch},
-		{"decide", 1, anywhere("excluded drop --all", "excluded replay --all")},
-	}
+// isSettled reports whether the history of a seed goes on until all messages have ended. That is costly,
+// and the invariants are checked after every command anyway. So only a quarter do, including the long ones.
+func isSettled(seed uint64) bool { return seed%4 == 1 }
+
+func isLong(seed uint64) bool { return seed%16 == 1 }
+
+// linkedFamilies returns the operations of linked histories.
+func linkedFamilies() []family {
+	return []family{paymentFamily(), hubFamily(), itemFamily(), quoteFamily(), linkedCrashFamily()}
 }
 
-// NewLinkedPlan returns the plan of a seed in which three ledgers link each other.
+// NewLinkedPlan returns the plan of a seed in which three ledgers link each other. As in [NewPlan], it uses
+// only some families.
 func NewLinkedPlan(seed uint64) Plan {
+	random := rand.New(rand.NewPCG(seed, 1))
 	var lots []string
-	for _, op := range linkedOperations() {
-		lots = append(lots, slices.Repeat([]string{op.name}, op.weight)...)
+	for _, f := range linkedFamilies() {
+		if f.isCommon || random.IntN(2) == 0 {
+			lots = append(lots, lotsOf(f.operations)...)
+		}
 	}
 
-	random := rand.New(rand.NewPCG(seed, 1))
-	plan := Plan{Seed: seed, Edition: editions.Latest, StaysOpen: random.IntN(16) > 0, IsLinked: true}
+	plan := Plan{Seed: seed, Edition: editions.Latest, StaysOpen: random.IntN(32) > 0, IsLinked: true}
+	length := usualLinkedLength
+	if isLong(seed) {
+		length = longLinkedLength
+	}
+
 	at := pick(random, linkedSites()...)
-	for range linkedLength {
+	for range length {
 		if random.IntN(2) == 0 {
 			at = pick(random, linkedSites()...)
 		}
@@ -71,9 +57,98 @@ func NewLinkedPlan(seed uint64) Plan {
 	return plan
 }
 
+// paymentFamily pays between ledgers, splits their accounts, and exchanges and rewrites their commits.
+func paymentFamily() family {
+	anywhere := func(lines ...string) func(*actor) bool {
+		return func(a *actor) bool { return a.orInAPart().try(a.oneOf(lines...)) }
+	}
+	rewrite := func(lines ...string) func(*actor) bool {
+		return func(a *actor) bool {
+			a.workBeforeRewrite()
+			return anywhere(lines...)(a)
+		}
+	}
+	inAClone := func(lines ...string) func(*actor) bool {
+		return func(a *actor) bool { return a.inAClone().try(a.oneOf(lines...)) }
+	}
+	return family{isCommon: true, operations: []operation{
+		{"move", 10, (*actor).moveTokens},
+		{"relay", 10, (*actor).relay},
+		{"follow-link", 1, anywhere("link follow")},
+		{"wait", 1, (*actor).waitPastDeadlines},
+		{"transfer", 5, (*actor).transferBetweenAccounts},
+		{"split", 2, (*actor).splitAccounts},
+		{"follow-split", 1, (*actor).followSplit},
+		{"commit", 1, anywhere("commit -m more")},
+		{"undo", 6, (*actor).undoLinked},
+		{"amend", 3, rewrite("commit --amend -m better")},
+		{"reset", 4, rewrite("reset HEAD~1", "reset --hard HEAD~1", "reset --hard HEAD~1", "reset HEAD~2")},
+		{"sync", 6, inAClone("sync")},
+		{"pull-or-push", 4, inAClone("pull", "push")},
+		{"branch", 3, (*actor).changeBranch},
+		{"spend-twice", 3, (*actor).spendTwice},
+	}}
+}
+
+// hubFamily pays through a third ledger, which charges a fee.
+func hubFamily() family {
+	return family{operations: []operation{
+		{"move-through-hub", 8, func(a *actor) bool { return a.send("coin", a.hubRoute(), a.newAmount()) }},
+		{"vote", 3, func(a *actor) bool {
+			return a.ledger() == keptHub && a.try("link witness "+a.otherLedger())
+		}},
+		{"earn-fee", 2, (*actor).payThroughHub},
+	}}
+}
+
+// itemFamily moves unique items between ledgers, directly and through hubs.
+func itemFamily() family {
+	return family{operations: []operation{{"move-item", 8, (*actor).moveItem}}}
+}
+
+// linkedCrashFamily cuts the power during a command. The numbers are about as many writes as the commands
+// make. An operation counts as carried out if the power has failed before its end.
+func linkedCrashFamily() family {
+	return family{operations: []operation{
+		{"crash-in-relay", 5, func(a *actor) bool {
+			if !a.hasMessagesUnderWay() {
+				sender := a.actor(a.world.site(a.otherLedger()), a.random.Uint64())
+				sender.send("coin", a.ledger(), a.newAmount())
+			}
+			return a.crashDuring(20, func() { a.relay() })
+		}},
+		{"crash-in-sync", 2, func(a *actor) bool {
+			clone := a.inAClone()
+			return clone.moveTokens() && clone.crashDuring(50, func() { clone.try("sync") })
+		}},
+		{"crash-in-split", 2, func(a *actor) bool { return a.owner().crashInSplit() }},
+	}}
+}
+
+// ledger returns the name of the ledger that the site is, or is a clone of.
+func (s *site) ledger() string {
+	if s.remote != "" {
+		return s.remote
+	}
+	return s.name
+}
+
+// owner returns the actor or, in a clone, the owner in its origin.
+func (a *actor) owner() *actor { return a.actor(a.world.site(a.ledger()), a.random.Uint64()) }
+
+// inAClone returns the actor or, in a ledger, its owner in their clone.
+func (a *actor) inAClone() *actor { return a.actor(a.world.site(a.identity), a.random.Uint64()) }
+
+// otherLedger returns one of the two ledgers that the actor's ledger links.
+func (a *actor) otherLedger() string { return a.oneOf(ledgersBeside(a.ledger())...) }
+
+func (a *actor) hubRoute() string { return a.oneOf(hubRoutes(a.ledger())...) }
+
+func (a *actor) newAmount() string { return fmt.Sprint(10 + a.random.IntN(60)) }
+
 // orInAPart returns the actor or, at times, the owner of a ledger that a split has made.
 func (a *actor) orInAPart() *actor {
-	parts := a.ledgers()[len(ledgerNames):]
+	parts := slices.DeleteFunc(a.ledgers()[len(ledgerNames):], a.awaitsRows)
 	if len(parts) == 0 || !a.chance(4) {
 		return a
 	}
@@ -84,10 +159,52 @@ func (a *actor) orInAPart() *actor {
 func (a *actor) mostlyCommit() bool { return a.chance(5) || a.try("commit -m work") }
 
 // moveTokens pays somebody in another ledger. Two payments by one person may overdraw their account.
-func (a *actor) moveTokens() bool {
-	isHome := func(s linkedSite) bool { return s.origin == "" || s.origin == a.name || s.origin == a.remote }
-	to := pick(a.random, slices.DeleteFunc(linkedSites(), isHome)...)
-	return a.try(fmt.Sprintf("call coin.move %s %s %s %d", to.origin, a.identity, to.identity, 10+a.random.IntN(60))) && a.mostlyCommit()
+func (a *actor) moveTokens() bool { return a.send("coin", a.otherLedger(), a.newAmount()) }
+
+// spendTwice has an owner give away the same item, or most of their tokens, in a ledger and in its clone. The
+// sync must exclude the second payment, and the owner then drops it or tries it again.
+func (a *actor) spendTwice() bool {
+	owner := a.owner()
+	clone := owner.inAClone()
+	held := a.holdings[owner.site]
+	contract, asset := "coin", fmt.Sprint(held.balances[owner.identity]/2+1)
+	if item := a.oneOf(held.itemsOf(owner.identity)...); item != "" && a.chance(2) {
+		contract, asset = "items", item
+	}
+
+	if !clone.send(contract, a.otherLedger(), asset) || !owner.send(contract, a.otherLedger(), asset) {
+		return false
+	}
+	clone.try("sync")
+	return clone.try(a.oneOf("excluded drop --all", "excluded replay --all")) || clone.last.problem.Code == "conflict"
+}
+
+// payThroughHub takes a payment all the way through a hub and back, so that the hub earns a fee, and has the
+// hub's owner withdraw it. Independent steps seldom come in that order.
+func (a *actor) payThroughHub() bool {
+	route := a.hubRoute()
+	if !a.send("coin", route, a.newAmount()) || a.remote != "" && !a.try("push") {
+		return false
+	}
+	hubName, target, _ := strings.Cut(route, "/")
+	hub := a.actor(a.world.site(hubName), a.random.Uint64())
+	return hub.try("relay") && (hubName != keptHub || hub.try("link witness "+a.ledger())) &&
+		a.actor(a.world.site(target), 0).try("relay") && hub.try("relay") &&
+		hub.try("call hub.withdraw coin") && hub.mostlyCommit()
+}
+
+// moveItem gives away an item that the actor has in the ledger. A clone may not know that yet, or may have
+// given the item to somebody else.
+func (a *actor) moveItem() bool {
+	item := a.oneOf(a.holdings[a.world.site(a.ledger())].itemsOf(a.identity)...)
+	return item != "" && a.send("items", a.oneOf(a.otherLedger(), a.hubRoute()), item)
+}
+
+// send moves an amount or an item to a person at the end of a route.
+func (a *actor) send(contract, route, asset string) bool {
+	target := route[strings.LastIndex(route, "/")+1:]
+	payee := pick(a.random, slices.DeleteFunc(linkedSites(), func(s linkedSite) bool { return s.origin != target })...)
+	return a.try(fmt.Sprintf("call %s.move %s %s %s", contract, route, payee.identity, asset)) && a.mostlyCommit()
 }
 
 func (a *actor) relay() bool {
@@ -97,9 +214,27 @@ func (a *actor) relay() bool {
 	return a.try("relay")
 }
 
+// workBeforeRewrite usually makes a commit for an undo, amend or reset to take back, since the older commits
+// are published. A transfer may be taken back unless it is pushed first; a message never may.
+func (a *actor) workBeforeRewrite() {
+	work := a.transferBetweenAccounts
+	if a.chance(3) {
+		work = pick(a.random, a.moveTokens, a.moveTokens, a.relay)
+	}
+	if a.chance(4) || !work() || !a.chance(4) {
+		return
+	}
+	if a.remote != "" {
+		a.try("push")
+		return
+	}
+	a.actor(a.world.site(a.otherLedger()), a.random.Uint64()).relay()
+}
+
 // undoLinked undoes some commands. It takes that back if it has reached aergo share: the owner's clone would
 // be a second ledger with the same tokens, which nobody links.
 func (a *actor) undoLinked() bool {
+	a.workBeforeRewrite()
 	at := a.orInAPart()
 	if !at.try(a.oneOf("undo", "undo", "undo 2", "undo 3")) || at.remote == "" {
 		return at.last.exit == problem.ExitDone
@@ -121,33 +256,103 @@ func (a *actor) waitPastDeadlines() bool {
 	return true
 }
 
-// transferBetweenAccounts also adds a power of four to the payee's tally. So the sum of all tallies has a
-// digit for each transfer, which says how often that has counted.
 func (a *actor) transferBetweenAccounts() bool {
 	at := a.orInAPart()
 	payer := a.random.IntN(accountsEach)
-	if h := a.holdings[at.site]; h != nil && len(h.accounts) > 0 {
-		payer = pick(a.random, h.accounts...)
+	if h := a.holdings[at.site]; h != nil && len(h.accounts.ids) > 0 {
+		payer = pick(a.random, h.accounts.ids...)
 	}
-	amount := 10 + a.random.IntN(60)
-
-	const incr = `{"op":"incr","table":"accounts","key":"%d","fields":{"balance":%d,"tally":%d}}`
-	mark := int64(1) << (2 * a.transfers)
-	at.writeFile("../change.jsonl", fmt.Sprintf(`{"tx":[`+incr+","+incr+"]}", payer, -amount, 0, payer^1, amount, mark))
-	a.transfers++
-	return at.try("apply ../change.jsonl") && at.mostlyCommit()
+	return at.transferFrom(payer)
 }
 
-// splitAccounts moves one or two accounts to a new ledger. Transfers are between the accounts 2n and 2n+1, so
-// some can follow their rows, and some would be divided.
+// transferFrom pays the neighbouring account, and adds a power of four to its tally. So the sum of all
+// tallies has a digit for each transfer, which says how often that has counted.
+func (a *actor) transferFrom(payer int) bool {
+	const digits = 31 // that a tally has room for
+	if a.transfers == digits {
+		return false
+	}
+	mark := int64(1) << (2 * a.transfers)
+	a.transfers++
+
+	const incr = `{"op":"incr","table":"accounts","key":"%d","fields":{"balance":%d,"tally":%d}}`
+	amount := 10 + a.random.IntN(60)
+	a.writeFile("../change.jsonl", fmt.Sprintf(`{"tx":[`+incr+","+incr+"]}", payer, -amount, 0, payer^1, amount, mark))
+	return a.try("apply ../change.jsonl") && a.mostlyCommit()
+}
+
+// tableSplit is a request to move the accounts from one key up to another to a new ledger.
+type tableSplit struct {
+	parent   *site
+	part     string
+	from, to int
+}
+
+func (s tableSplit) command() string {
+	return fmt.Sprintf("split accounts --into ../%s=%d..%d", s.part, s.from, s.to)
+}
+
+// planSplit chooses one or two accounts. Transfers are between the accounts 2n and 2n+1, so some can follow
+// their rows, and some would be divided.
+func (a *actor) planSplit() tableSplit {
+	s := tableSplit{parent: a.site, part: a.newWord("part"), from: 2 * a.random.IntN(accountsEach/2)}
+	s.to = s.from + 2
+	if a.chance(4) {
+		s.to--
+	}
+	a.splits = append(a.splits, s)
+	return s
+}
+
 func (a *actor) splitAccounts() bool {
 	at := a.orInAPart()
-	from, count := 2*a.random.IntN(accountsEach/2), 2
-	if a.chance(4) {
-		count = 1
+	if !a.chance(8) { // a clone refuses
+		at = at.owner()
 	}
-	a.nextPart = a.newWord("part")
-	return at.try(fmt.Sprintf("split accounts --into ../%s=%d..%d", a.nextPart, from, from+count))
+	return at.try(at.planSplit().command())
+}
+
+// followSplit leaves a transfer on a side branch while master splits off its accounts. The merge excludes the
+// transfer, which then follows the rows. It may also follow whatever earlier steps have left excluded.
+func (a *actor) followSplit() bool {
+	owner := a.owner()
+	if !a.chance(4) && string(owner.status().Branch) == master {
+		side := a.newWord("side")
+		s := owner.planSplit()
+		isMerged := owner.try("checkout -b "+side) && owner.transferFrom(s.from) && owner.try("checkout master") &&
+			owner.try(s.command()) && owner.try("merge "+side)
+		if !isMerged {
+			return false
+		}
+	}
+	return owner.try("split accounts --follow")
+}
+
+// crashInSplit interrupts a split, and finishes it now or at the end of the history. It creates the new
+// repository first, so that the power can also fail while that is written.
+func (a *actor) crashInSplit() bool {
+	s := a.planSplit()
+	if !a.try("init ../"+s.part) || !a.crashDuring(100, func() { a.try(s.command()) }, a.world.site(s.part)) {
+		return false
+	}
+
+	if a.chance(2) || !a.try(s.command()) {
+		a.interrupted = append(a.interrupted, s)
+	}
+	return true
+}
+
+// crashDuring does some work on a disk that loses power after up to so many writes, and reports whether it
+// has. The disk has the actor's repository, its origin, and the other given sites.
+func (a *actor) crashDuring(writes int, work func(), others ...*site) bool {
+	a.onDisk = append(others, a.site)
+	if a.remote != "" {
+		a.onDisk = append(a.onDisk, a.world.site(a.remote))
+	}
+	a.writesLeft = 1 + a.random.IntN(writes)
+	work()
+	a.writesLeft = 0
+	return a.last.hasCrashed
 }
 
 // changeBranch begins work on a side branch, or merges it into master.

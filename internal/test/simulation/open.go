@@ -3,6 +3,7 @@ package simulation
 import (
 	"context"
 	"errors"
+	"slices"
 	"sync"
 	"time"
 
@@ -19,7 +20,7 @@ func (w *world) open(ctx context.Context, s *site, env cli.Environment, by local
 	path := w.repositoryPath(s)
 	switch {
 	case w.disk != nil:
-		return w.disk.open(path, by)
+		return w.openWithHub(s, by.Options(path), by)
 	case s.repo == nil || s == w.hub && w.daemon != nil: // aergo share replaces it, or the daemon serves it
 		return local.Open(ctx, path, by)
 	case w.Called != nil:
@@ -46,6 +47,9 @@ func (w *world) openWithHub(s *site, opts repo.Options, by local.User) (repo.API
 
 // openFolder opens a site's repository. If the plan says so, all callers share its objects and caches.
 func (w *world) openFolder(s *site, opts repo.Options) (*repo.Repo, error) {
+	if w.disk != nil && slices.Contains(w.disk.mounted, s) {
+		return w.disk.open(s, opts)
+	}
 	folder := rpc.Folder(w.repositoryPath(s))
 	if !w.plan.StaysOpen {
 		return repo.Open(folder, opts)
@@ -63,10 +67,14 @@ func (w *world) openFolder(s *site, opts repo.Options) (*repo.Repo, error) {
 // closeFolders closes the repositories that have stayed open, before their files are changed from outside.
 func (w *world) closeFolders() {
 	for _, s := range w.sites() {
-		if s.shared != nil {
-			w.check(s.shared.Close())
-			s.shared = nil
-		}
+		w.closeFolder(s)
+	}
+}
+
+func (w *world) closeFolder(s *site) {
+	if s.shared != nil {
+		w.check(s.shared.Close())
+		s.shared = nil
 	}
 }
 

@@ -1,5 +1,7 @@
 package simulation
 
+import "slices"
+
 // family is the operations of one feature. Each has a file of its own.
 type family struct {
 	operations []operation
@@ -28,12 +30,20 @@ func families() []family {
 	}
 }
 
-func operationsByName() map[string]operation {
+func operationsByName(families []family) map[string]operation {
 	all := map[string]operation{}
-	for _, f := range families() {
+	for _, f := range families {
 		for _, op := range f.operations {
 			all[op.name] = op
 		}
 	}
 	return all
+}
+
+// lotsOf returns the name of each operation as often as its weight says.
+func lotsOf(operations []operation) (lots []string) {
+	for _, op := range operations {
+		lots = append(lots, slices.Repeat([]string{op.name}, op.weight)...)
+	}
+	return lots
 }

@@ -52,11 +52,7 @@ func NewPlan(seed uint64) Plan {
 
 // drawPlan returns a plan in which three to five people draw operations by their weights.
 func drawPlan(seed uint64, operations []operation) Plan {
-	var lots []string
-	for _, op := range operations {
-		lots = append(lots, slices.Repeat([]string{op.name}, op.weight)...)
-	}
-
+	lots := lotsOf(operations)
 	random := rand.New(rand.NewPCG(seed, 1))
 	plan := Plan{Seed: seed, Edition: editions.Latest, StaysOpen: random.IntN(8) > 0}
 	if slices.Contains(lots, "upgrade") {

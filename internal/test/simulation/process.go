@@ -32,7 +32,9 @@ type outcome struct {
 // field returns a member of the JSON object that the command has printed, as text.
 func (o outcome) field(name string) string {
 	var object map[string]any
-	_ = json.Unmarshal([]byte(o.output), &object) // the command that gets the missing value fails
+	decoder := json.NewDecoder(strings.NewReader(o.output))
+	decoder.UseNumber()
+	_ = decoder.Decode(&object) // the command that gets the missing value fails
 	return fmt.Sprint(object[name])
 }
 
@@ -94,6 +96,9 @@ func (w *world) environment(s *site) cli.Environment {
 			return api, err
 		}
 		return w.Wrap(api), nil
+	}
+	if w.plan.IsLinked {
+		env.OpenPath = w.openPath
 	}
 	return env
 }

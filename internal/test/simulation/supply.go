@@ -1,60 +1,61 @@
 package simulation
 
 import (
-	"fmt"
+	"cmp"
+	"maps"
 	"slices"
 
-	"aergo/bridge/links"
-	"aergo/contract/link"
-	"aergo/contract/link/message"
 	"aergo/repo"
-	"aergo/repo/object"
-	"aergo/table/value"
 )
 
-// ledgerSupply counts the tokens and messages of a ledger's master branch at one head.
-type ledgerSupply struct {
-	head     object.Hash
-	balances int64 // of tokens and of accounts
-	tally    int64
-	accounts []int
-	underWay map[string]int64 // the amounts of the messages in the outbox, by their ids
-	ran      map[string]bool  // ids of the messages that have made tokens here
-	frozen   string           // why a link is, if any
-}
-
-// checkSupply checks the masters of all ledgers together:
-//
-//   - Their balances, with the tokens that have left one ledger and not arrived in another, are those that
-//     they began with.
-//   - They have each account once, and no transfer has counted twice.
-//   - No link is frozen, since nobody has dropped a block by force.
-func (w *world) checkSupply() *violation {
-	var sum, tally int64
-	var accounts int
-	ledgers := w.ledgers()
-	for _, at := range ledgers {
-		if err := w.inspect(at, func(r *repo.Repo) error { return w.readHolding(at, r) }); err != nil {
+// checkLedgers checks the masters of all ledgers together. Nobody has dropped a block by force, so no link
+// may be frozen.
+func (w *world) checkLedgers() *violation {
+	hasMoved := false
+	for _, at := range w.ledgers() {
+		was := w.holdings[at]
+		if err := w.inspect(at, func(r *repo.Repo) error { return w.updateHolding(at, r) }); err != nil {
 			return violationf("unreadable", "", "%s: %v", at.name, err)
 		}
+		hasMoved = hasMoved || w.holdings[at] != was
 	}
-	for _, at := range ledgers {
+	if !hasMoved {
+		return nil
+	}
+
+	for _, at := range w.ledgers() {
 		h := w.holdings[at]
 		if h.frozen != "" {
 			return violationf("frozen", "! "+at.name+" link --offline | grep frozen", "a link of %s is frozen: %s", at.name, h.frozen)
 		}
-		sum, tally, accounts = sum+h.balances, tally+h.tally, accounts+len(h.accounts)
-		for id, amount := range h.underWay {
-			if !slices.ContainsFunc(ledgers, func(other *site) bool { return w.holdings[other].ran[id] }) {
-				sum += amount
+		for _, source := range slices.Sorted(maps.Keys(h.quotes)) {
+			if v := w.checkTruth(at, source, h.quotes[source]); v != nil {
+				return v
 			}
 		}
+	}
+	return cmp.Or(w.checkSupply(), w.checkItems(), w.checkBooks())
+}
+
+// checkSupply checks that the ledgers have each account once, that no transfer has counted twice, and that
+// all balances, with the tokens and rows on their way between ledgers, add up to the opening supply.
+func (w *world) checkSupply() *violation {
+	var sum, tally int64
+	var count int
+	for _, rows := range w.allAccounts() {
+		sum, tally, count = sum+rows.balance, tally+rows.tally, count+len(rows.ids)
+	}
+	for _, h := range w.holdings {
+		sum += h.tokens
+	}
+	for _, e := range w.inTransit() {
+		sum += e.amount
 	}
 
 	const evenBits = 0x5555555555555555
 	switch want := len(ledgerNames) * accountsEach; {
-	case accounts != want:
-		return violationf("rows", "", "the ledgers have %d accounts, and began with %d", accounts, want)
+	case count != want:
+		return violationf("rows", "", "the ledgers have %d accounts, and began with %d", count, want)
 	case sum != openingSupply:
 		return violationf("supply", "", "the supply is %d, and was %d", sum, openingSupply)
 	case tally&^evenBits != 0:
@@ -63,63 +64,107 @@ func (w *world) checkSupply() *violation {
 	return nil
 }
 
-func (w *world) hasMessagesUnderWay() bool {
-	return slices.ContainsFunc(w.ledgers(), func(s *site) bool { return w.holdings[s] != nil && len(w.holdings[s].underWay) > 0 })
+// allAccounts returns the accounts of all ledgers, and the accounts that an interrupted split has left in
+// neither.
+func (w *world) allAccounts() (all []accountRows) {
+	for _, h := range w.holdings {
+		all = append(all, h.accounts)
+		for part, rows := range h.leaving {
+			if w.awaitsRows(w.site(part)) {
+				all = append(all, rows)
+			}
+		}
+	}
+	return all
 }
 
-// readHolding brings the holding of a ledger up to date.
-func (w *world) readHolding(at *site, r *repo.Repo) error {
-	head, err := r.Resolve(w.ctx, master)
-	if was := w.holdings[at]; err != nil || was != nil && was.head == head.ID {
-		return err
+// awaitsRows reports whether a site is the new ledger of a split that has not filled it.
+func (w *world) awaitsRows(s *site) bool {
+	return !slices.Contains(ledgerNames, s.ledger()) && (w.holdings[s] == nil || !w.holdings[s].isFilled)
+}
+
+// inTransit returns the messages whose tokens or item have left one ledger, and have not arrived in another.
+//
+// A message has another id on each hop. If north pays east through south, north's outbox has message 1, and
+// south's has message 2, which forwards 1. The tokens have arrived once east has run 2. When south learns
+// that, it removes 2 from its outbox, and notes 1 as answered.
+func (w *world) inTransit() (all []envelope) {
+	hasArrived := map[string]bool{}
+	for _, h := range w.holdings {
+		maps.Copy(hasArrived, h.ran)
+	}
+	for _, h := range w.holdings {
+		for _, e := range h.outbox {
+			if e.forwards != "" && hasArrived[e.id] {
+				hasArrived[e.forwards] = true
+			}
+		}
 	}
 
-	h := &ledgerSupply{head: head.ID, underWay: map[string]int64{}, ran: map[string]bool{}}
-	ledger := &links.Client{API: r, Branch: master}
-	for name, add := range map[string]func(link.Record) error{
-		"balances": func(row link.Record) error {
-			h.balances += int64(row.Number("balance"))
-			return nil
-		},
-		accounts: func(row link.Record) error {
-			h.balances += int64(row.Number("balance"))
-			h.tally += int64(row.Number("tally"))
-			h.accounts = append(h.accounts, int(row.Number("id")))
-			return nil
-		},
-		message.Outbox: func(row link.Record) (err error) {
-			h.underWay[row["id"].Text()], err = amountOf(row)
-			return err
-		},
-		message.Inbox: func(row link.Record) error {
-			h.ran[row["id"].Text()] = row["state"].Text() == message.Answered
-			return nil
-		},
-		link.Table: func(row link.Record) error {
-			h.frozen += row["frozen"].Text()
-			return nil
-		},
-	} {
-		rows, err := ledger.Records(w.ctx, name)
-		for i := 0; i < len(rows) && err == nil; i++ {
-			err = add(rows[i])
-		}
-		if err != nil {
-			return fmt.Errorf("%s: %w", name, err)
+	for _, h := range w.holdings {
+		for _, e := range h.outbox {
+			if e.forwards == "" && !hasArrived[e.id] {
+				all = append(all, e)
+			}
 		}
 	}
-	w.holdings[at] = h
+	return all
+}
+
+// checkItems checks that each item has a holder in one ledger, or else is in one message.
+func (w *world) checkItems() *violation {
+	var found []string
+	for _, h := range w.holdings {
+		found = slices.AppendSeq(found, maps.Keys(h.items))
+	}
+	for _, e := range w.inTransit() {
+		if e.item != "" {
+			found = append(found, e.item)
+		}
+	}
+
+	slices.Sort(found)
+	if want := openingItems(); !slices.Equal(found, want) {
+		return violationf("items", "", "the items are %v, and were %v", found, want)
+	}
 	return nil
 }
 
-// amountOf returns the last argument of a message.
-func amountOf(row link.Record) (int64, error) {
-	list, err := row["arguments"].Append(nil)
-	var amount uint64
-	for argument := range value.Elements(list) {
-		amount, _ = value.AsUint(argument)
+// checkBooks checks the accounting of the templates. A hub holds exactly the tokens that it owes, and has
+// charged once for each message that was answered.
+func (w *world) checkBooks() *violation {
+	for _, name := range ledgerNames {
+		h := w.holdings[w.site(name)]
+		want := h.books
+		want.supply, want.away = h.tokens, 0
+		for _, e := range h.outbox {
+			if e.forwards == "" {
+				want.away += e.amount
+			}
+		}
+		if slices.Contains(hubLedgers, name) {
+			want.prepaid = sponsored - hubPrice*h.books.forwarded
+		}
+
+		if h.books != want {
+			return violationf("books", "", "%s has %+v, want %+v", name, h.books, want)
+		}
+		if has, owes := h.balances["contract:hub"], h.books.prepaid+h.books.owed; has != owes {
+			return violationf("books", "", "the hub of %s has %d tokens, and owes %d", name, has, owes)
+		}
 	}
-	return int64(amount), err
+	return nil
+}
+
+func (w *world) hasMessagesUnderWay() bool {
+	return slices.ContainsFunc(w.ledgers(), func(s *site) bool { return len(w.holdings[s].outbox) > 0 })
+}
+
+// hasMessagesToRelay reports whether a ledger is the sender or the next receiver of a message under way.
+func (w *world) hasMessagesToRelay(ledger string) bool {
+	return slices.ContainsFunc(w.ledgers(), func(s *site) bool {
+		return slices.ContainsFunc(w.holdings[s].outbox, func(e envelope) bool { return s.name == ledger || e.link == ledger })
+	})
 }
 
 // status returns the status of the actor's repository.

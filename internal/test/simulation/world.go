@@ -8,7 +8,6 @@ import (
 	"path/filepath"
 	"slices"
 	"sync/atomic"
-	"time"
 
 	"aergo/internal/pieces"
 	"aergo/repo"
@@ -40,6 +39,8 @@ type Result struct {
 	Script   string
 	Commands int            // how many were run
 	Played   map[string]int // how often each operation was carried out
+	// Messages counts the messages of a linked history, by their contract, route and outcome.
+	Messages map[string]int
 }
 
 // site is a folder with a repository, and the person who works there.
@@ -80,6 +81,7 @@ type world struct {
 	hasErased bool // a value has been erased in the hub
 
 	writesLeft int         // until the power fails; 0 if it will not
+	onDisk     []*site     // in a linked history, the repositories that then lose power
 	disk       *faultyDisk // of the command that is running, if the power may fail during it
 
 	proposals   []proposal // that are open
@@ -87,11 +89,7 @@ type world struct {
 	serial      int        // the last number given to a word, a branch or a clone
 	lastAmount  int64      // of an addition
 
-	// Of a linked history.
-	holdings  map[*site]*ledgerSupply // after the last command
-	transfers int                     // between accounts, so far
-	nextPart  string                  // the folder that the running split may create
-	waited    time.Duration           // by which the clock is ahead of the commands
+	linkedState
 
 	commands  atomic.Int64 // so far; it is also the clock, which the daemon reads
 	variables map[string]string
@@ -127,7 +125,7 @@ func newWorld(ctx context.Context, plan Plan, opts Options) (*world, error) {
 		return nil, err
 	}
 	w := &world{
-		Options: opts, ctx: ctx, plan: plan, root: root, operations: operationsByName(),
+		Options: opts, ctx: ctx, plan: plan, root: root, operations: operationsByName(families()),
 		model: model{versions: map[string]set{}}, variables: map[string]string{}, played: map[string]int{},
 	}
 	w.setUp()

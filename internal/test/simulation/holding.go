@@ -1,0 +1,240 @@
+package simulation
+
+import (
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"sync"
+
+	"aergo/bridge/links"
+	"aergo/contract/link"
+	"aergo/contract/link/handover"
+	"aergo/contract/link/message"
+	"aergo/ops/query"
+	"aergo/repo"
+	"aergo/repo/object"
+	"aergo/repo/ref"
+	rowkey "aergo/repo/state/key"
+	"aergo/table/value"
+)
+
+// holding is the content of a ledger's master at one head, as far as the invariants need it. It is immutable.
+type holding struct {
+	head   object.Hash
+	frozen string // why a link is, if any
+
+	tokens   int64             // in all balances of the coin
+	balances map[string]int64  // by holder
+	items    map[string]string // their holders
+	books    books
+
+	accounts accountRows
+	leaving  map[string]accountRows // that are handed over and not confirmed, by the receiving ledger
+	isFilled bool                   // it has received the rows of a split
+
+	outbox    []envelope
+	undecided []string        // the links of the messages that wait for this hub's keepers
+	ran       map[string]bool // the ids of the messages whose functions have run here, or behind this hub
+
+	permits permitTable
+	quotes  map[string]quotedTable // by source
+}
+
+// books has the amounts that the templates keep about tokens.
+type books struct {
+	supply, away int64 // of the coin
+	prepaid      int64 // credits of senders, including locked fees
+	owed         int64 // shares of fees that are not withdrawn
+	forwarded    int64 // messages that have been answered through this hub
+}
+
+// accountRows sums up some rows of the table accounts.
+type accountRows struct {
+	ids            []int
+	balance, tally int64
+}
+
+func (a *accountRows) add(row link.Record) {
+	a.ids = append(a.ids, int(row.Number("id")))
+	a.balance += int64(row.Number("balance"))
+	a.tally += int64(row.Number("tally"))
+}
+
+// envelope is a message in an outbox. It carries an amount or an item.
+type envelope struct {
+	id       string
+	link     string // the next ledger on its way
+	forwards string // the id of the message that a hub passes on with it
+	amount   int64
+	item     string
+}
+
+func envelopeOf(row link.Record) envelope {
+	e := envelope{id: row["id"].Text(), link: row["link"].Text(), forwards: row["forwards"].Text()}
+	list, _ := row["arguments"].Append(nil) // a message without its asset changes the supply
+	if arguments := slices.Collect(value.Elements(list)); len(arguments) > 1 {
+		amount, _ := value.AsUint(arguments[1])
+		item, _ := value.AsText(arguments[1])
+		e.amount, e.item = int64(amount), string(item)
+	}
+	return e
+}
+
+// itemsOf returns the items of a person, in order.
+func (h *holding) itemsOf(person string) []string {
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(h.items)), func(item string) bool { return h.items[item] != person })
+}
+
+// tableReader returns the rows of a table at some revision, or none if the table does not exist.
+type tableReader func(table string) ([]link.Record, error)
+
+// each passes the rows of some tables to their functions.
+func (read tableReader) each(tables map[string]func(link.Record)) error {
+	for name, visit := range tables {
+		rows, err := read(name)
+		if err != nil {
+			return fmt.Errorf("%s: %w", name, err)
+		}
+		for _, row := range rows {
+			visit(row)
+		}
+	}
+	return nil
+}
+
+// storedTable is a table's name and a digest of its rows.
+type storedTable struct {
+	name   string
+	digest [sha256.Size]byte
+}
+
+// readerAt returns a reader of the tables at a revision; the empty one includes uncommitted changes. Most
+// tables are the same after a command, so it decodes only rows that the history has not seen yet.
+func (w *world) readerAt(r *repo.Repo, revision string) tableReader {
+	client := &links.Client{API: r, Branch: ref.Name(revision), Pending: revision == ""}
+	stateAt := sync.OnceValues(func() (query.Snapshot, error) { return query.StateAt(w.ctx, r.Inside(), revision) })
+
+	return func(table string) ([]link.Record, error) {
+		state, err := stateAt()
+		if err != nil {
+			return nil, err
+		}
+		var stored []byte
+		prefix := rowkey.TablePrefix(table)
+		err = state.Tree.Range(w.ctx, prefix, rowkey.PrefixEnd(prefix), func(key, row []byte) error {
+			stored = append(append(stored, key...), row...)
+			return nil
+		})
+		if err != nil {
+			return nil, err
+		}
+
+		id := storedTable{table, sha256.Sum256(stored)}
+		rows, isKnown := w.decoded[id]
+		if !isKnown {
+			if rows, err = client.Records(w.ctx, table); err != nil {
+				return nil, err
+			}
+			w.decoded[id] = rows
+		}
+		return rows, nil
+	}
+}
+
+// updateHolding reads a ledger's master, if that has moved.
+func (w *world) updateHolding(at *site, r *repo.Repo) error {
+	head, err := r.Resolve(w.ctx, master)
+	if was := w.holdings[at]; err != nil || was != nil && was.head == head.ID {
+		return err
+	}
+
+	h := &holding{
+		head: head.ID, items: map[string]string{}, leaving: map[string]accountRows{}, ran: map[string]bool{},
+		quotes: map[string]quotedTable{}, balances: map[string]int64{},
+	}
+	read := w.readerAt(r, head.ID.String())
+	var sent []handover.Handover
+	err = read.each(map[string]func(link.Record){
+		accounts:   h.accounts.add,
+		link.Table: func(row link.Record) { h.frozen += row["frozen"].Text() },
+		handover.Table: func(row link.Record) {
+			rows := handover.Of(row)
+			h.isFilled = h.isFilled || rows.State == handover.Received
+			if rows.State == handover.Sent {
+				sent = append(sent, rows)
+			}
+		},
+	})
+	for _, rows := range sent {
+		err = errors.Join(err, w.readLeaving(h, r, rows))
+	}
+
+	if slices.Contains(ledgerNames, at.name) {
+		err = errors.Join(err, h.readAssets(read), h.readPermits(read, at.name))
+		w.permitsAt[ledgerBlock{at.name, h.head}] = h.permits
+	}
+	w.holdings[at] = h
+	return err
+}
+
+// readLeaving reads the rows of an unconfirmed handover, at the last block that has them.
+func (w *world) readLeaving(h *holding, r *repo.Repo, rows handover.Handover) error {
+	s := w.splits[slices.IndexFunc(w.splits, func(s tableSplit) bool { return s.part == rows.Link })]
+	var leaving accountRows
+	err := w.readerAt(r, rows.Block.String()).each(map[string]func(link.Record){accounts: func(row link.Record) {
+		if id := int(row.Number("id")); s.from <= id && id < s.to {
+			leaving.add(row)
+		}
+	}})
+	h.leaving[s.part] = leaving
+	return err
+}
+
+// readAssets reads the tokens, the items, and the messages that carry them.
+func (h *holding) readAssets(read tableReader) error {
+	sum := func(total *int64, column string) func(link.Record) {
+		return func(row link.Record) { *total += int64(row.Number(column)) }
+	}
+	return read.each(map[string]func(link.Record){
+		"coin_about":  sum(&h.books.supply, "supply"),
+		"coin_peers":  sum(&h.books.away, "away"),
+		"hub_credits": sum(&h.books.prepaid, "credit"),
+		"hub_open":    sum(&h.books.prepaid, "locked"),
+		"hub_debts":   sum(&h.books.owed, "due"),
+		"coin_balances": func(row link.Record) {
+			h.tokens += int64(row.Number("balance"))
+			h.balances[row["holder"].Text()] = int64(row.Number("balance"))
+		},
+		"items_items": func(row link.Record) {
+			if holder := row["holder"].Text(); holder != "" {
+				h.items[row["id"].Text()] = holder
+			}
+		},
+		message.Outbox: func(row link.Record) { h.outbox = append(h.outbox, envelopeOf(row)) },
+		message.Inbox: func(row link.Record) {
+			switch row["state"].Text() {
+			case message.Received:
+				h.undecided = append(h.undecided, row["link"].Text())
+			case message.Answered:
+				h.ran[row["id"].Text()] = true
+				if row["route"].Text() != "" {
+					h.books.forwarded++
+				}
+			}
+		},
+	})
+}
+
+// readPermits reads a ledger's own permits, and its quotes of the others.
+func (h *holding) readPermits(read tableReader, ledger string) (err error) {
+	for _, source := range ledgersBeside(ledger) {
+		if h.quotes[source], err = readQuotes(read, source); err != nil {
+			return err
+		}
+	}
+	return read.each(map[string]func(link.Record){
+		"permits": func(row link.Record) { h.permits[row.Number("id")] = int64(row.Number("worth")) },
+	})
+}

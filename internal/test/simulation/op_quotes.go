@@ -1,0 +1,182 @@
+package simulation
+
+import (
+	"errors"
+	"fmt"
+	"strings"
+
+	"aergo/bridge/links"
+	"aergo/contract/link"
+	"aergo/repo"
+)
+
+// quoteFamily changes each ledger's permits, and has the other ledgers quote and search them.
+func quoteFamily() family {
+	return family{operations: []operation{
+		{"change-permit", 8, (*actor).changePermit},
+		{"quote", 6, (*actor).quotePermits},
+		{"quote-statement", 4, (*actor).quoteStatement},
+		{"search", 4, (*actor).searchQuotes},
+		{"search-and-renew", 5, (*actor).searchAndRenew},
+	}}
+}
+
+// auditSource returns a contract that reads the permits of some ledgers: by key, by a range of keys, and by a
+// condition that needs the whole table. It stores each answer, so that merges run the call again.
+func auditSource(ledgers []string) []string {
+	lines := []string{"CREATE TABLE findings (name TEXT PRIMARY KEY, total INTEGER) CLOSED;"}
+	for _, name := range ledgers {
+		for _, kind := range [][2]string{{"row", "id = low"}, {"range", "id BETWEEN low AND high"}, {"table", "worth > 0"}} {
+			lines = append(lines,
+				fmt.Sprintf("CREATE FUNCTION %s_of_%s(finding TEXT, low INTEGER, high INTEGER) RETURNS INTEGER AS", kind[0], name),
+				fmt.Sprintf("  LET found = coalesce((SELECT sum(worth) FROM %s.permits WHERE %s), 0);", name, kind[1]),
+				"  INSERT INTO findings (name, total) VALUES (finding, found); RETURN found; END;")
+		}
+	}
+	return lines
+}
+
+// selection is some keys of another ledger's permits.
+type selection struct {
+	source    string
+	kind      string // row, range or table
+	low, high int    // both included
+}
+
+func (a *actor) selectPermits(source string) selection {
+	s := selection{source: source, kind: a.oneOf("row", "range", "range", "table"), high: permitKeys - 1}
+	switch s.kind {
+	case "row":
+		s.low = a.random.IntN(permitKeys)
+		s.high = s.low
+	case "range":
+		s.low = a.random.IntN(permitKeys - 1)
+		s.high = s.low + 1 + a.random.IntN(permitKeys-1-s.low)
+	}
+	return s
+}
+
+// arguments returns the selection as aergo quote and aergo prove take it, which differ for a whole table.
+func (s selection) arguments(wholeTable string) string {
+	switch s.kind {
+	case "row":
+		return fmt.Sprint("permits ", s.low)
+	case "range":
+		return fmt.Sprintf("permits --from %d --to %d", s.low, s.high)
+	}
+	return strings.TrimSpace("permits " + wholeTable)
+}
+
+// changePermit grants, changes or revokes a permit. Each worth is another power of two, so a sum of permits
+// shows which rows it has counted.
+func (a *actor) changePermit() bool {
+	key := a.random.IntN(permitKeys)
+	if a.chance(3) {
+		return a.try(fmt.Sprint("del permits ", key)) && a.mostlyCommit()
+	}
+	a.grants++
+	return a.try(fmt.Sprintf("put permits %d worth=%d", key, 1<<(permitKeys+a.grants))) && a.mostlyCommit()
+}
+
+// quotePermits quotes a selection, or renews all quotes. Afterwards they must be current.
+func (a *actor) quotePermits() bool {
+	s := a.selectPermits(a.otherLedger())
+	if !a.chance(4) {
+		return a.try("quote "+s.source+" "+s.arguments("")) && a.checkCurrent(s) && a.mostlyCommit()
+	}
+
+	before := a.quotesOf(s.source)
+	if !a.try("quote " + s.source) {
+		return false
+	}
+	after := a.quotesOf(s.source)
+	for key := range permitKeys {
+		if before[key].isProven {
+			a.report(a.compareWithSource(after, selection{s.source, "row", key, key}))
+		}
+	}
+	return a.mostlyCommit()
+}
+
+// quoteStatement has the owner of another ledger sign some rows, and quotes that file. At times it quotes the
+// owner's last file instead, which may be of an old block. A link to a shared folder takes no files.
+func (a *actor) quoteStatement() bool {
+	source := a.otherLedger()
+	if source == sharedLedger {
+		return false
+	}
+	quote := fmt.Sprintf("quote %s --proof ../%[1]s.proof", source)
+	if a.hasStatement[source] && a.chance(2) {
+		return a.try(quote) && a.checkQuotes(source) && a.mostlyCommit()
+	}
+
+	var followed *link.Link
+	err := a.inspect(a.site, func(r *repo.Repo) (err error) {
+		followed, err = (&links.Client{API: r, Pending: true}).Link(a.ctx, source)
+		return err
+	})
+	if errors.Is(err, links.ErrNoLink) { // a clone has undone the pull that brought it
+		return false
+	}
+	a.check(err)
+	if a.violation != nil {
+		return false
+	}
+
+	s, owner := a.selectPermits(source), a.actor(a.world.site(source), 0)
+	if !owner.try(fmt.Sprintf("prove master %s --statement --since %d -o ../%s.proof", s.arguments("--all"), followed.Height, source)) {
+		return false
+	}
+	a.hasStatement[source] = true
+	return a.try(quote) && a.checkCurrent(s) && a.mostlyCommit()
+}
+
+// searchQuotes calls a function on the quotes that happen to be there. If the call is answered, each key that
+// it has searched must be proven, and the answer must be the sum of the proven rows.
+func (a *actor) searchQuotes() bool {
+	s := a.selectPermits(a.otherLedger())
+	if a.chance(2) { // else few searches would find any quotes
+		a.try("quote " + s.source + " " + a.selectPermits(s.source).arguments(""))
+	}
+
+	quotes := a.quotesOf(s.source)
+	if !a.search("", s) {
+		return false
+	}
+	var want int64
+	for key := s.low; key <= s.high; key++ {
+		if !quotes[key].isProven {
+			a.report(violationf("incomplete", "", "%s has searched %s.permits, where key %d is not proven", a.name, s.source, key))
+		}
+		want += quotes[key].worth
+	}
+	return a.checkAnswer(want) && a.mostlyCommit()
+}
+
+// searchAndRenew calls a function with --quote, which must answer as the other ledger would now.
+func (a *actor) searchAndRenew() bool {
+	s := a.selectPermits(a.otherLedger())
+	if !a.search("--quote ", s) {
+		if strings.Contains(a.last.problem.Message, "not quoted") {
+			a.reportFailure("refusal", "call --quote")
+		}
+		return false
+	}
+
+	var want int64
+	for key := s.low; key <= s.high; key++ {
+		want += a.holdings[a.world.site(s.source)].permits[key]
+	}
+	return a.checkAnswer(want) && a.checkCurrent(s) && a.mostlyCommit()
+}
+
+func (a *actor) search(options string, s selection) bool {
+	return a.try(fmt.Sprintf("call %saudit.%s_of_%s %s %d %d", options, s.kind, s.source, a.newWord("finding"), s.low, s.high))
+}
+
+func (a *actor) checkAnswer(want int64) bool {
+	if got := a.last.field("result"); got != fmt.Sprint(want) {
+		a.report(violationf("answer", "", "the search of %s has found %s, want %d", a.name, got, want))
+	}
+	return a.violation == nil
+}

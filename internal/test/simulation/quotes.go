@@ -1,0 +1,106 @@
+package simulation
+
+import (
+	"fmt"
+
+	"aergo/contract/link"
+	"aergo/repo"
+	rowkey "aergo/repo/state/key"
+)
+
+// The model of quotes is the permits of each ledger at each block that has been the head of its master. A
+// quote names its block, so its truth does not depend on the merges and undos that it has come through.
+
+const permitKeys = 8
+
+// permitTable has the worth of each permit by its key, and 0 where there is none.
+type permitTable [permitKeys]int64
+
+// quotedPermit is one key of another ledger's permits, as a repository has quoted it.
+type quotedPermit struct {
+	worth    int64      // 0 if there is no row
+	isProven bool       // by a quote of the key or of a range
+	block    link.Block // of the newest such quote
+}
+
+// quotedTable has the quotes of one ledger's permits by their keys.
+type quotedTable [permitKeys]quotedPermit
+
+// readQuotes returns the quotes of a source's permits.
+func readQuotes(read tableReader, source string) (table quotedTable, err error) {
+	prove := func(q link.Quote, key int) {
+		if p := &table[key]; q.Link == source && q.Table == "permits" && (!p.isProven || q.Height > p.block.Height) {
+			p.isProven, p.block = true, q.Block
+		}
+	}
+
+	err = read.each(map[string]func(link.Record){
+		source + ".permits": func(row link.Record) { table[row.Number("id")].worth = int64(row.Number("worth")) },
+		link.QuotesTable:    func(row link.Record) { prove(link.QuoteOf(row), int(row.Number("row_key"))) },
+		link.RangesTable: func(row link.Record) {
+			q := link.RangeOf(row)
+			for key := range permitKeys {
+				if tuple, _ := rowkey.Encode(rowkey.Int(int64(key))); q.Has(tuple) { // an integer always has an encoding
+					prove(q.Quote, key)
+				}
+			}
+		},
+	})
+	return table, err
+}
+
+// checkTruth checks that each key is quoted as the source had it at the block of its newest proof. So a range
+// lacks no row, and an old proof has not replaced a newer one.
+func (w *world) checkTruth(at *site, source string, quotes quotedTable) *violation {
+	for key, q := range quotes {
+		var want int64
+		if q.isProven {
+			permits, ok := w.permitsAt[ledgerBlock{source, q.block.ID}]
+			if !ok {
+				return violationf("false quote", "", "%s quotes block %s, which %s has never had", at.name, q.block.ID.Short(), source)
+			}
+			want = permits[key]
+		}
+		if q.worth != want {
+			return violationf("false quote", "", "%s has %d for %s.permits/%d, which is %d at height %d",
+				at.name, q.worth, source, key, want, q.block.Height)
+		}
+	}
+	return nil
+}
+
+// quotesOf returns the actor's quotes of a source, including uncommitted ones, and checks that they are true.
+func (a *actor) quotesOf(source string) (quotes quotedTable) {
+	err := a.inspect(a.site, func(r *repo.Repo) (err error) {
+		quotes, err = readQuotes(a.readerAt(r, ""), source)
+		return err
+	})
+	if err != nil {
+		a.report(violationf("unreadable", "", "%s: %v", a.name, err))
+	}
+	a.report(a.checkTruth(a.site, source, quotes))
+	return quotes
+}
+
+// checkQuotes reports whether the actor's quotes of a source are true.
+func (a *actor) checkQuotes(source string) bool {
+	a.quotesOf(source)
+	return a.violation == nil
+}
+
+// checkCurrent reports whether the actor has quoted a selection as its source has it now.
+func (a *actor) checkCurrent(s selection) bool {
+	a.report(a.compareWithSource(a.quotesOf(s.source), s))
+	return a.violation == nil
+}
+
+func (a *actor) compareWithSource(quotes quotedTable, s selection) *violation {
+	permits := a.holdings[a.world.site(s.source)].permits
+	for key := s.low; key <= s.high; key++ {
+		if q := quotes[key]; !q.isProven || q.worth != permits[key] {
+			row := fmt.Sprintf("%s.permits/%d", s.source, key)
+			return violationf("stale quote", "", "%s has %d for %s (proven: %v), which is %d", a.name, q.worth, row, q.isProven, permits[key])
+		}
+	}
+	return nil
+}
