@@ -37,9 +37,15 @@ func (n *Node) Script(ctx context.Context, word string) (string, error) {
 		return word, nil
 	}
 
-	var found struct{ ScriptPubKey string }
+	var found struct {
+		IsValid      bool
+		ScriptPubKey string
+	}
 	if err := n.rpc.Call(ctx, &found, "validateaddress", word); err != nil {
 		return "", err
+	}
+	if found.IsValid && found.ScriptPubKey == "" { // as btcd answers
+		return "", hint.With(n.rpc.Errorf("does not give the script of an address"), "use Bitcoin Core 23 or later")
 	}
 	if !IsScript(found.ScriptPubKey) {
 		return "", fmt.Errorf("%.100q: %w", word, ErrNoScript)

@@ -88,6 +88,18 @@ func TestBadAnswersAreErrorsWithoutThePassword(t *testing.T) {
 	}
 }
 
+func TestAnAddressWithoutAScriptIsTheNodesFault(t *testing.T) {
+	t.Parallel()
+	node, err := bitcoinnode.New(serveWithPassword(t, http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		_, _ = io.WriteString(w, `{"result":{"isvalid":true}}`)
+	})))
+	must.Do(t, err)
+
+	if _, err := node.Script(t.Context(), "2ND8PB9RrfCaAcjfjP1Y6nAgFd9zWHYX4DN"); !errors.Is(err, bitcoinnode.ErrNode) {
+		t.Errorf("got %v, want an error about the node", err)
+	}
+}
+
 func TestNewsBeginsWhereTheChainsDiverge(t *testing.T) {
 	t.Parallel()
 	node := miner.New()
