@@ -34,6 +34,8 @@ type (
 	NetworkInfo = admin.NetworkInfo
 	// NetworkBranch has the accepted and the final head of a branch.
 	NetworkBranch = admin.NetworkBranch
+	// NetworkElection describes the current term of a network that counts terms for a governor.
+	NetworkElection = admin.NetworkElection
 	// NetworkDelegate is a delegate, or a candidate who can be elected.
 	NetworkDelegate = admin.NetworkDelegate
 	// NetworkPeer is another node.

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"aergo/internal/hint"
@@ -76,6 +77,26 @@ func (v *View) SharedAddress() (address string, names [2]string, shared bool) {
 		}
 	}
 	return "", names, false
+}
+
+// ServerAt returns the server that an address such as aergo://PEER@HOST:PORT/REPOSITORY leads to, and nil if
+// there is none. Either the peer or its place may be missing.
+func (v *View) ServerAt(address string) *Identity {
+	parts := func(address string) (peerOrPlace, place string) {
+		authority, _, _ := strings.Cut(strings.TrimPrefix(address, "aergo://"), "/")
+		peerOrPlace, place, _ = strings.Cut(authority, "@")
+		return peerOrPlace, place
+	}
+
+	wanted, _ := parts(address)
+	for _, i := range v.Identities() {
+		for _, at := range i.Addresses {
+			if peer, place := parts(at); i.Kind == Server && wanted != "" && (wanted == peer || wanted == place) {
+				return i
+			}
+		}
+	}
+	return nil
 }
 
 // checkAddressesFree fails if another server has one of the addresses of a server.

@@ -20,14 +20,18 @@ type Ballot struct {
 // listAmendments is the hint for a wrong number of an amendment.
 const listAmendments = "run aergo network changes to list the proposed changes"
 
-// propose makes an amendment of By, Settings, At and Until. A delegate who proposes votes for it.
+// propose makes an amendment of By, Settings, At, Until and Voters, who default to those of the Directory. A
+// delegate who proposes votes for it.
 func (a *specBuilder) propose(p Amendment) ([]table.Spec, error) {
 	if err := a.checkMember(p.By); err != nil {
 		return nil, err
 	}
-	p.Number, p.Voters = uint64(len(a.amendments))+1, a.Voters()
+	p.Number = uint64(len(a.amendments)) + 1
+	if len(p.Voters) == 0 {
+		p.Voters = a.Voters()
+	}
 	switch {
-	case !a.mayPropose(p.By):
+	case !a.mayPropose(&p):
 		return nil, hint.With(
 			fmt.Errorf("%w: only delegates and administrators can propose new settings, and %s is neither", ErrBadChange, p.By),
 			"ask a delegate to run the command; aergo network status lists them")
@@ -54,9 +58,9 @@ func (a *specBuilder) propose(p Amendment) ([]table.Spec, error) {
 	return specs, nil
 }
 
-func (d *Directory) mayPropose(name string) bool {
-	k := d.keyOf(name)
-	return k != Key{} && d.Administers(k) || slices.Contains(d.Voters(), name)
+func (d *Directory) mayPropose(a *Amendment) bool {
+	k := d.keyOf(a.By)
+	return k != Key{} && d.Administers(k) || slices.Contains(a.Voters, a.By)
 }
 
 func (a *specBuilder) castBallot(b Ballot) ([]table.Spec, error) {

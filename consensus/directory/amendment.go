@@ -211,12 +211,12 @@ func (d *Directory) checkAmendments(edition, timeMillis uint64, after *View) err
 	enacts := false
 	for i := range after.amendments {
 		now := &after.amendments[i]
-		old, err := d.proposalOf(now, timeMillis)
+		old, err := d.proposalOf(now, edition, timeMillis)
 		if err == nil {
 			err = checkBallots(old, now, timeMillis)
 		}
 		if err == nil && now.Enacted != old.Enacted {
-			if err = d.checkEnactment(old, now, after); enacts {
+			if err = d.checkEnactment(old, now, edition, after); enacts {
 				err = fmt.Errorf("the block also enacts another amendment")
 			}
 			enacts = true
@@ -229,7 +229,7 @@ func (d *Directory) checkAmendments(edition, timeMillis uint64, after *View) err
 }
 
 // proposalOf returns an amendment as it was before the block. A new one is without votes there.
-func (d *Directory) proposalOf(now *Amendment, timeMillis uint64) (*Amendment, error) {
+func (d *Directory) proposalOf(now *Amendment, edition, timeMillis uint64) (*Amendment, error) {
 	if now.Number <= uint64(len(d.amendments)) {
 		old := &d.amendments[now.Number-1]
 		if old.By != now.By || old.At != now.At || old.Until != now.Until ||
@@ -239,15 +239,34 @@ func (d *Directory) proposalOf(now *Amendment, timeMillis uint64) (*Amendment, e
 		return old, nil
 	}
 
-	switch voters := d.Voters(); {
-	case len(voters) == 0 || !slices.Equal(now.Voters, voters):
+	switch {
+	case !d.mayBeVoters(now.Voters, edition):
 		return nil, fmt.Errorf("its voters are not the delegates")
-	case !d.mayPropose(now.By):
+	case !d.mayPropose(now):
 		return nil, fmt.Errorf("%s is neither a delegate nor an administrator", now.By)
 	case now.Until < timeMillis:
 		return nil, fmt.Errorf("its voting period has already ended")
 	}
 	return &Amendment{Voters: now.Voters, Until: now.Until}, nil
+}
+
+// mayBeSeated reports whether a governor may have chosen the delegates. Only the nodes know who they are,
+// so the nodes check the voters, and not the Directory: see governance.CheckVoters.
+func (d *Directory) mayBeSeated(edition uint64) bool {
+	return editions.Of(edition).SeatedVoters && d.network != nil && (d.network.Governor != "" || d.network.Amended != 0)
+}
+
+// mayBeVoters reports whether a new amendment may have these voters.
+func (d *Directory) mayBeVoters(names []string, edition uint64) bool {
+	if !d.mayBeSeated(edition) {
+		return len(names) > 0 && slices.Equal(names, d.Voters())
+	}
+	for i, name := range names {
+		if d.candidates[name] == nil || i > 0 && names[i-1] >= name {
+			return false
+		}
+	}
+	return len(names) > 0
 }
 
 // checkBallots checks the votes of one block. Until an amendment is in force a yes can become a no, and a no
@@ -281,7 +300,7 @@ func (a *Amendment) ballotOf(name string) string {
 
 // checkEnactment checks that the settings become those of an adopted amendment. Whether it is due is not the
 // Directory's to say: see package governance.
-func (d *Directory) checkEnactment(old, now *Amendment, after *View) error {
+func (d *Directory) checkEnactment(old, now *Amendment, edition uint64, after *View) error {
 	if old.Stage(0) != Adopted || now.Enacted != d.Height+1 {
 		return fmt.Errorf("it is not adopted, or not enacted at the height of the block")
 	}
@@ -293,7 +312,7 @@ func (d *Directory) checkEnactment(old, now *Amendment, after *View) error {
 	if want.Amended = now.Enacted; want != *after.network {
 		return fmt.Errorf("the new settings do not match it")
 	}
-	if len(after.Ranking()) == 0 {
+	if len(after.Ranking()) == 0 && !d.mayBeSeated(edition) {
 		return fmt.Errorf("no candidate could be elected")
 	}
 	return nil

@@ -141,3 +141,40 @@ func TestWith(t *testing.T) {
 		}
 	}
 }
+
+// TestSeatedVoters has a governor, whose delegates the Directory does not know.
+func TestSeatedVoters(t *testing.T) {
+	for _, test := range []struct {
+		edition uint64
+		voters  []string
+		isValid bool
+	}{
+		{editions.Edition3, []string{"hal"}, true},
+		{editions.Edition2, []string{"hal"}, false},
+		{editions.Edition3, []string{"gus", "hal"}, false}, // gus is no candidate
+		{editions.Edition3, []string{"hal", "ada"}, false},
+		{editions.Edition3, []string{"hal", "hal"}, false},
+		{editions.Edition3, nil, false},
+	} {
+		d := voting(t)
+		d.network.Governor = "council"
+		after := d.View
+		after.amendments = append(slices.Clone(d.amendments), Amendment{Number: 2, By: "ada", Until: 1, Voters: test.voters})
+		if err := d.CheckAmendments(test.edition, 1, &after); (err == nil) != test.isValid {
+			t.Errorf("%v in edition %d: %v", test.voters, test.edition, err)
+		}
+	}
+}
+
+func TestServerAt(t *testing.T) {
+	d := networked()
+	d.identities["hal"].Addresses = []string{"aergo://PEER@hal.example:1/stock"}
+	for address, want := range map[string]bool{
+		"aergo://hal.example:1/stock": true, "aergo://PEER/stock": true, "aergo://PEER@10.0.0.1:1/stock": true,
+		"aergo://hal.example:2/stock": false, "aergo://OTHER@hal.example:1/stock": false, "/srv/stock": false,
+	} {
+		if got := d.ServerAt(address) == d.identities["hal"]; got != want {
+			t.Errorf("%s leads to hal: %v", address, got)
+		}
+	}
+}

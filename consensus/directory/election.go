@@ -126,6 +126,18 @@ func (v *View) Voters() []string {
 	return names
 }
 
+// NamesOf returns the sorted names of the identities that have or had some keys.
+func (d *Directory) NamesOf(keys []key.Public) []string {
+	var names []string
+	for _, k := range keys {
+		if who, known := d.Record(k); known {
+			names = append(names, who.Identity)
+		}
+	}
+	slices.Sort(names)
+	return slices.Compact(names)
+}
+
 // keyOf returns the current key of an identity, and zero for none.
 func (v *View) keyOf(name string) Key {
 	if i := v.identities[name]; i != nil {

@@ -111,6 +111,14 @@ func (r *Roll) Count(h *consensus.Header, t consensus.Turn) *Roll {
 	return next
 }
 
+// Delegates returns r.Seated, and nil if r is nil.
+func (r *Roll) Delegates() []key.Public {
+	if r == nil {
+		return nil
+	}
+	return r.Seated
+}
+
 // TermAt returns the term that a block in a later slot would belong to, and the last slot or height of that
 // term.
 func (r *Roll) TermAt(slot, height uint64) (number, end uint64) {

@@ -47,16 +47,12 @@ func (in Input) Holds(stateKey []byte) bool {
 // Inputs returns the contracts and tables that some functions of a contract can use, whatever their arguments
 // and the rows are. The contract itself comes first. Built-in contracts are left out.
 func (rt *Runtime) Inputs(view rowReader, contractName string, functions []string) ([]Input, error) {
-	search := inputSearch{rt: rt, view: view}
-	for _, name := range functions {
-		search.addCall(lang.ExternalFunction{Contract: contractName, Function: name})
-	}
-	for i := 0; i < len(search.calls); i++ { //nolint:intrange // the list grows
-		if err := search.followCall(search.calls[i]); err != nil {
-			return nil, err
-		}
-	}
-	return search.inputs, nil
+	return (&inputSearch{rt: rt, view: view, followsVariables: true}).run(contractName, functions)
+}
+
+// NamedInputs is Inputs without the contracts that are called through a variable.
+func (rt *Runtime) NamedInputs(view rowReader, contractName string, functions []string) ([]Input, error) {
+	return (&inputSearch{rt: rt, view: view}).run(contractName, functions)
 }
 
 type inputSearch struct {
@@ -64,6 +60,20 @@ type inputSearch struct {
 	view   rowReader
 	calls  []lang.ExternalFunction
 	inputs []Input
+
+	followsVariables bool
+}
+
+func (s *inputSearch) run(contractName string, functions []string) ([]Input, error) {
+	for _, name := range functions {
+		s.addCall(lang.ExternalFunction{Contract: contractName, Function: name})
+	}
+	for i := 0; i < len(s.calls); i++ { //nolint:intrange // the list grows
+		if err := s.followCall(s.calls[i]); err != nil {
+			return nil, err
+		}
+	}
+	return s.inputs, nil
 }
 
 func (s *inputSearch) addCall(call lang.ExternalFunction) {
@@ -114,7 +124,7 @@ func (s *inputSearch) followCall(call lang.ExternalFunction) error {
 	for _, next := range f.Calls {
 		s.addCall(next)
 	}
-	if f.CallsAny && s.addInput(Input{IsOpen: true}) {
+	if f.CallsAny && s.followsVariables && s.addInput(Input{IsOpen: true}) {
 		return s.addAllFunctions()
 	}
 	return nil

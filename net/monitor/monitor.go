@@ -134,6 +134,7 @@ func withNode(n, node repo.NetworkInfo) repo.NetworkInfo {
 	n.Rests, n.Waits, n.Handover = node.Rests, node.Waits, node.Handover
 	n.Quorum, n.Delegates, n.Peers = node.Quorum, node.Delegates, node.Peers
 	n.Behind, n.BehindFor, n.Producers = node.Behind, node.BehindFor, node.Producers
+	n.Election = node.Election
 	return n
 }
 

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"log/slog"
+	"math"
 	"slices"
 	"sync"
 	"time"
@@ -91,6 +92,9 @@ func (w *watcher) sample(ctx context.Context, status replica.Status, answered bo
 	n.Height, n.Final, n.Reorganisations = s.HeadHeight, s.Status.FinalHeight, s.Reorganisations
 	n.Rests, n.Waits, n.Handover, n.Quorum = s.Rests, s.Waits, s.Handover, s.Quorum
 	n.Notices, n.Producers = s.Notices, s.Producers
+	if e := s.Election; e != nil {
+		n.Election = &repo.NetworkElection{IsRanked: e.IsRanked, Seats: e.Seats, End: e.End, BySlot: e.BySlot}
+	}
 	n.Behind, n.BehindFor = w.chase.update(s.HeadHeight, s.FinalElsewhere, time.Now())
 	for _, k := range s.Coming {
 		n.Coming = append(n.Coming, w.names[k])
@@ -154,7 +158,7 @@ func (w *watcher) readDirectory(ctx context.Context) {
 	}
 }
 
-// listDelegates lists who sits, and who can be elected, most votes first.
+// listDelegates lists who sits, and who can be elected: by the governor's ranking, and then by votes.
 func listDelegates(s *replica.Status, names map[key.Public]string) []repo.NetworkDelegate {
 	var all []repo.NetworkDelegate
 	at := map[key.Public]int{}
@@ -181,8 +185,15 @@ func listDelegates(s *replica.Status, names map[key.Public]string) []repo.Networ
 			all[i].Comes = !all[i].Sits
 		}
 	}
+	if e := s.Election; e != nil && e.IsRanked {
+		for i := range all {
+			all[i].Rank = slices.Index(e.Ranking, key.Public(all[i].Key)) + 1
+		}
+	}
+
+	rankOf := func(d repo.NetworkDelegate) int { return cmp.Or(d.Rank, math.MaxInt) }
 	slices.SortStableFunc(all, func(a, b repo.NetworkDelegate) int {
-		return cmp.Or(cmp.Compare(b.Weight, a.Weight), cmp.Compare(a.Name, b.Name))
+		return cmp.Or(cmp.Compare(rankOf(a), rankOf(b)), cmp.Compare(b.Weight, a.Weight), cmp.Compare(a.Name, b.Name))
 	})
 	return all
 }

@@ -57,7 +57,7 @@ func (w *world) propose(at uint64, settings ...string) uint64 {
 func (w *world) adopt(number uint64) {
 	w.t.Helper()
 	a := w.member("d0").directory().Amendments[number-1]
-	for _, name := range slices.DeleteFunc(slices.Clone(a.Voters), func(name string) bool { return name == "d0" })[:a.Needs()-1] {
+	for _, name := range slices.DeleteFunc(slices.Clone(a.Voters), func(name string) bool { return name == "d0" })[:a.Needs()-len(a.Yes)] {
 		m := w.member(name)
 		must.Become(w.t, name+" knows of it", func() bool { return len(m.directory().Amendments) >= int(number) })
 		must.Do(w.t, m.govern(directory.Change{Ballot: &directory.Ballot{Number: number, Yes: true}}))

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"time"
 
+	"aergo/ops/admin"
 	"aergo/ops/fees"
 	"aergo/ops/governance"
 	"aergo/repo"
@@ -22,12 +23,12 @@ func (n *Node) Govern(ctx context.Context, by *repo.Repo, req repo.DirectoryChan
 
 		// Signing again while a block can still include the last attempt would apply the change twice. The
 		// check precedes findDecided because it also fails for a change that has just been decided.
-		open := len(signed) > 0 && n.opts.Repo.CheckDirectoryChange(ctx, signed[len(signed)-1]) == nil
+		open := len(signed) > 0 && n.checkChange(ctx, signed[len(signed)-1]) == nil
 		if out, done, err := findDecided(ctx, by, signed); err != nil || done {
 			return out, err
 		}
 		if !open {
-			s, err := by.SignDirectory(ctx, req)
+			s, err := n.sign(ctx, by, req)
 			if err != nil {
 				// An earlier attempt may have succeeded, so that nothing is left to change.
 				if out, done, decided := findDecided(ctx, by, signed); decided == nil && done {
@@ -36,13 +37,13 @@ func (n *Node) Govern(ctx context.Context, by *repo.Repo, req repo.DirectoryChan
 				return repo.DirectoryChangeResult{}, err
 			}
 			// Other failures of the check are races with another change, after which the loop signs again.
-			if err := n.opts.Repo.CheckDirectoryChange(ctx, s); errors.Is(err, governance.ErrOpenGovernor) || fees.IsRefusal(err) {
+			if err := n.checkChange(ctx, s); errors.Is(err, governance.ErrOpenGovernor) || fees.IsRefusal(err) {
 				return repo.DirectoryChangeResult{}, err
 			}
 			signed = append(signed, s)
 		}
 
-		if err := n.broadcastUntil(ctx, moved, signed[len(signed)-1]); err != nil {
+		if err := n.broadcastAndWait(ctx, moved, signed[len(signed)-1]); err != nil {
 			return repo.DirectoryChangeResult{}, err
 		}
 	}
@@ -59,33 +60,53 @@ func (n *Node) GovernSigned(ctx context.Context, s repo.Submission) (repo.Direct
 		if out, done, err := n.opts.Repo.DirectoryDecided(ctx, s); err != nil || done {
 			return out, err
 		}
-		if err := n.opts.Repo.CheckDirectoryChange(ctx, s); err != nil {
+		if err := n.checkChange(ctx, s); err != nil {
 			return repo.DirectoryChangeResult{}, err
 		}
-		if err := n.broadcastUntil(ctx, moved, s); err != nil {
+		if err := n.broadcastAndWait(ctx, moved, s); err != nil {
 			return repo.DirectoryChangeResult{}, err
 		}
 	}
 }
 
-// broadcastUntil sends a signed change to all nodes once a round until the final Directory changes.
-func (n *Node) broadcastUntil(ctx context.Context, moved <-chan struct{}, s repo.Submission) error {
-	round := n.slotDuration() * time.Duration(n.rules.Load().Genesis().RoundSlots)
-	again := time.NewTicker(max(round, 100*time.Millisecond))
-	defer again.Stop()
-	for {
-		n.changes.add([]repo.Submission{s})
-		n.broadcastSubmissions([]repo.Submission{s})
-		n.notifyWork()
-		select {
-		case <-again.C: // the message may have been lost
-		case <-moved:
-			return nil
-		case <-n.quit:
-			return fmt.Errorf("%w: %w", ErrUndecided, ErrStopped)
-		case <-ctx.Done():
-			return fmt.Errorf("%w: %w", ErrUndecided, ctx.Err())
+// sign signs a change of the Directory. If a governor has seated the delegates, they are the voters of an
+// amendment that the change proposes.
+func (n *Node) sign(ctx context.Context, by *repo.Repo, req repo.DirectoryChange) (repo.Submission, error) {
+	if seated := n.headRoll.Load().Delegates(); seated != nil {
+		d, err := admin.CurrentDirectory(ctx, by.Inside())
+		if err != nil {
+			return repo.Submission{}, err
 		}
+		req = admin.WithVoters(req, d, seated)
+	}
+	return by.SignDirectory(ctx, req)
+}
+
+// checkChange returns nil if the next block of the Directory could hold a signed change.
+func (n *Node) checkChange(ctx context.Context, s repo.Submission) error {
+	if err := n.opts.Repo.CheckDirectoryChange(ctx, s); err != nil {
+		return err
+	}
+	return n.opts.Repo.CheckVoters(ctx, s, n.headRoll.Load().Delegates())
+}
+
+// broadcastAndWait sends a signed change to all nodes, and waits until the final Directory changes. It
+// returns after a round too, because the message may have been lost, or the voters may have lost their seats.
+func (n *Node) broadcastAndWait(ctx context.Context, moved <-chan struct{}, s repo.Submission) error {
+	n.changes.add([]repo.Submission{s})
+	n.broadcastSubmissions([]repo.Submission{s})
+	n.notifyWork()
+
+	round := n.slotDuration() * time.Duration(n.rules.Load().Genesis().RoundSlots)
+	select {
+	case <-time.After(max(round, 100*time.Millisecond)):
+		return nil
+	case <-moved:
+		return nil
+	case <-n.quit:
+		return fmt.Errorf("%w: %w", ErrUndecided, ErrStopped)
+	case <-ctx.Done():
+		return fmt.Errorf("%w: %w", ErrUndecided, ctx.Err())
 	}
 }
 

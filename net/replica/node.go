@@ -133,7 +133,8 @@ type Node struct {
 
 	directoryChanged   notifier
 	seated             atomic.Bool
-	hasOpenSubmissions atomic.Bool // a submission accepted here may not be final yet
+	headRoll           atomic.Pointer[term.Roll] // roll after the head
+	hasOpenSubmissions atomic.Bool               // a submission accepted here may not be final yet
 }
 
 // blockState is the state of the repository after a block of the delegates' chain.
@@ -380,6 +381,7 @@ func (n *Node) resume(ctx context.Context, base *journalBase, entries []journalE
 	if n.states[s.Head] == nil || n.states[s.Final] == nil {
 		return fmt.Errorf("%w: it lacks blocks that the consensus engine needs", ErrDamaged)
 	}
+	n.headRoll.Store(n.head.roll)
 	n.recentFinal = n.finalize(n.states[s.Final])
 	n.seated.Store(n.hasSeat())
 	n.log.Info("network", "height", s.HeadHeight, "final", s.FinalHeight, "epoch", rules.height)

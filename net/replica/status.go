@@ -134,6 +134,9 @@ func (n *Node) moveHead(to *blockState) {
 		}
 	}
 	n.head = to
+	if to != nil {
+		n.headRoll.Store(to.roll)
+	}
 }
 
 func (q *callQueue) len() int {

@@ -90,8 +90,10 @@ func (n *Node) effectOf(ctx context.Context, before, after *directorytree.Tree, 
 	// The state machine lets the default branch move only together with the calls that are due.
 	from, _ := before.Branch(before.Default)
 	to, _ := after.Branch(before.Default)
-	e.outcome = term.Outcome{Election: now.Election, Closing: isClosing, Called: from.Head != to.Head || len(old.TermCalls(roll.Due())) == 0}
-	if roll.NeedsRanking(e.outcome) {
+	isCalled := from.Head != to.Head || len(old.TermCalls(roll.Due())) == 0
+	e.outcome = term.Outcome{Election: now.Election, Closing: isClosing, Called: isCalled}
+	e.outcome.Originated, err = n.opts.Repo.CountOrigins(ctx, before, after)
+	if err == nil && roll.NeedsRanking(e.outcome) {
 		e.outcome.Election, _, err = now.AskElection(ctx)
 	}
 	return e, err
@@ -115,9 +117,14 @@ func (e *blockEffect) change(roll *term.Roll) consensus.Change {
 // roll has counted the header of that next block, and may be nil.
 func (n *Node) sandboxForTurn(ctx context.Context, parent *blockState, roll *term.Roll) (*statemachine.Sandbox, error) {
 	sandbox, err := n.sandboxAt(ctx, parent.tree)
-	if err != nil || roll == nil {
-		return sandbox, err
+	if err != nil {
+		return nil, err
 	}
+	sandbox.SetSeated(roll.Delegates())
+	if roll == nil {
+		return sandbox, nil
+	}
+
 	c, err := n.opts.Repo.CharterOf(ctx, parent.tree)
 	if err != nil {
 		return nil, err
@@ -158,7 +165,10 @@ func newElectionWatch(p consensus.Protocol) electionWatch {
 
 // hasElectionWork reports whether a block is needed after s to convict a delegate or to change the seats.
 func (n *Node) hasElectionWork(s *blockState, atMillis uint64) bool {
-	return s != nil && s.roll != nil && s.charter != nil && !n.isClosed(s) && n.elections.pool.HasWork(s.roll, s.charter.Election, atMillis)
+	if s == nil || s.roll == nil || s.charter == nil || n.isClosed(s) {
+		return false
+	}
+	return n.elections.pool.HasWork(s.roll, s.charter.Election, atMillis)
 }
 
 // maxPresentLag is the number of final blocks that a candidate's node may lack and still count as present.

@@ -16,6 +16,7 @@ import (
 	"aergo/internal/test/must"
 	"aergo/internal/test/random"
 	"aergo/internal/test/repotest"
+	"aergo/internal/test/tier"
 	"aergo/repo"
 	"aergo/repo/key"
 	"aergo/repo/object"
@@ -193,46 +194,59 @@ func (m *member) signTwice(delegate string) {
 	m.node.Receive(m.w.member(delegate).id, wrapInEpoch(rules.height, consensusMessage(accuse, nil)))
 }
 
-// TestGovernorElects has a governor seat a candidate without votes, with each engine. The roll survives
-// crashes, a snapshot and the next epoch.
-func TestGovernorElects(t *testing.T) {
-	for _, engine := range directory.Engines() {
+// forEngines runs a test with each of some engines in the long tier, and otherwise with the first.
+func forEngines(t *testing.T, test func(t *testing.T, engine string), engines ...string) {
+	for _, engine := range engines[:tier.Rounds(t, len(engines))] {
 		t.Run(engine, func(t *testing.T) {
-			inOwnTime(t, func(t *testing.T) {
-				w, rng := newRecorded(t, engine), random.New(t)
-				first, newcomer, want := w.member("d0"), w.member("d4"), "d0 d1 d2 d4"
-				if engine == directory.Solo {
-					want = "d4"
-				}
-				first.call("d0", "council.choose", []string{"d4", "d0", "d1", "d2", "d3"})
-				first.writeUntilSeated(want)
-
-				for _, name := range []string{"d1", "d4"} {
-					w.member(name).kill(rng)
-					w.member(name).start()
-				}
-				must.Become(t, "the newcomer is back", newcomer.node.Seated)
-				must.Do(t, newcomer.chair("choose", `["d4","d0","d1","d2"]`))
-				newcomer.writeUntil("a report names the newcomer", func() bool { return newcomer.has("reports", "d4", "made", "!0") })
-				if f := newcomer.proves(); len(f.Changes) == 0 {
-					t.Error("a light client sees no change of delegates")
-				}
-
-				w.amend("term_rounds=2")
-				late := w.join("late")
-				w.names = append(w.names, "late")
-				reports := len(first.table("reports"))
-				first.writeUntil("a late node follows the next report", func() bool { return len(late.table("reports")) > reports })
-				if got := late.delegates(); got != want {
-					t.Errorf("in the next epoch %s sit, want %s", got, want)
-				}
-				w.settled()
-			})
+			inOwnTime(t, func(t *testing.T) { test(t, engine) })
 		})
 	}
 }
 
-// TestAbsentNodeProvesAHandover starts a node long after a handover that it has missed.
+// TestGovernorElects has a governor seat a candidate without votes, with each engine. The roll survives
+// crashes, a snapshot and the next epoch.
+func TestGovernorElects(t *testing.T) {
+	forEngines(t, func(t *testing.T, engine string) {
+		w, rng := newRecorded(t, engine), random.New(t)
+		first, newcomer, want := w.member("d0"), w.member("d4"), "d0 d1 d2 d4"
+		if engine == directory.Solo {
+			want = "d4"
+		}
+		first.call("d0", "council.choose", []string{"d4", "d0", "d1", "d2", "d3"})
+		first.writeUntilSeated(want)
+
+		for _, name := range []string{"d1", "d4"} {
+			w.member(name).kill(rng)
+			w.member(name).start()
+		}
+		must.Become(t, "the newcomer is back", newcomer.node.Seated)
+		must.Do(t, newcomer.chair("choose", `["d4","d0","d1","d2"]`))
+		newcomer.writeUntil("a report names the newcomer", func() bool { return newcomer.has("reports", "d4", "made", "!0") })
+		newcomer.writeUntil("its submissions count", func() bool { return newcomer.has("reports", "d4", "originated", "!0") })
+		if first.has("reports", "d2", "originated", "!0") {
+			t.Errorf("a delegate without submissions is credited: %v", first.table("reports"))
+		}
+		if f := newcomer.proves(); len(f.Changes) == 0 {
+			t.Error("a light client sees no change of delegates")
+		}
+
+		w.amend("term_rounds=2")
+		if voters := strings.Join(first.directory().Amendments[1].Voters, " "); voters != want {
+			t.Errorf("%s have voted, want %s", voters, want)
+		}
+		late := w.join("late")
+		w.names = append(w.names, "late")
+		reports := len(first.table("reports"))
+		first.writeUntil("a late node follows the next report", func() bool { return len(late.table("reports")) > reports })
+		if got := late.delegates(); got != want {
+			t.Errorf("in the next epoch %s sit, want %s", got, want)
+		}
+		w.settled()
+	}, directory.Instant, directory.DPoS, directory.Raft, directory.Solo)
+}
+
+// TestAbsentNodeProvesAHandover starts a node long after a handover that it has missed. It catches up block
+// by block.
 func TestAbsentNodeProvesAHandover(t *testing.T) {
 	inOwnTime(t, func(t *testing.T) {
 		w := newRecorded(t, directory.DPoS)
@@ -253,30 +267,26 @@ func TestAbsentNodeProvesAHandover(t *testing.T) {
 // TestDoubleSigningCostsTheSeat convicts a delegate of a resting network. The first backup takes over without
 // any write.
 func TestDoubleSigningCostsTheSeat(t *testing.T) {
-	for _, engine := range []string{directory.DPoS, directory.Instant} {
-		t.Run(engine, func(t *testing.T) {
-			inOwnTime(t, func(t *testing.T) {
-				w := newRecorded(t, engine)
-				first := w.member("d0")
-				first.call("d0", "council.choose", w.names)
-				first.writeUntil("the ranking counts", func() bool { return first.status().Election.IsRanked })
+	forEngines(t, func(t *testing.T, engine string) {
+		w := newRecorded(t, engine)
+		first := w.member("d0")
+		first.call("d0", "council.choose", w.names)
+		first.writeUntil("the ranking counts", func() bool { return first.status().Election.IsRanked })
 
-				first.signTwice("d1")
-				must.Become(t, "the backup sits", func() bool { return first.delegates() == "d0 d2 d3 d4" })
-				must.Become(t, "the governor is told", func() bool { return len(first.table("convicts")) == 1 })
-				first.writeUntil("the report repeats it", func() bool { return first.has("reports", "d1", "convicted", "true") })
+		first.signTwice("d1")
+		must.Become(t, "the backup sits", func() bool { return first.delegates() == "d0 d2 d3 d4" })
+		must.Become(t, "the governor is told", func() bool { return len(first.table("convicts")) == 1 })
+		first.writeUntil("the report repeats it", func() bool { return first.has("reports", "d1", "convicted", "true") })
 
-				// Once all nodes have seen that their submissions are final, the end of a term makes no block.
-				<-time.After(30 * slot)
-				before := first.status().FinalWork
-				<-time.After(30 * slot)
-				if after := first.status().FinalWork; after != before {
-					t.Errorf("a resting network has gone from block %d to %d", before, after)
-				}
-				w.settled()
-			})
-		})
-	}
+		// Once all nodes have seen that their submissions are final, the end of a term makes no block.
+		<-time.After(30 * slot)
+		before := first.status().FinalWork
+		<-time.After(30 * slot)
+		if after := first.status().FinalWork; after != before {
+			t.Errorf("a resting network has gone from block %d to %d", before, after)
+		}
+		w.settled()
+	}, directory.Instant, directory.DPoS)
 }
 
 // TestNoGovernorStalls goes through governors that would stop the network if it obeyed them, and votes the
@@ -286,6 +296,7 @@ func TestNoGovernorStalls(t *testing.T) {
 	governors := []string{
 		`CREATE FUNCTION delegates() RETURNS LIST AS RETURN ['d4', 'nobody', 'd4']; END;
 		 CREATE FUNCTION seats() RETURNS INTEGER AS RETURN 1; END;`,
+		`CREATE FUNCTION may_sit(who TEXT) RETURNS BOOLEAN AS RETURN who = 'd4'; END;`,
 		`CREATE FUNCTION delegates() RETURNS LIST AS RETURN [1, NULL]; END;
 		 CREATE FUNCTION seats() RETURNS INTEGER AS RETURN -1; END;
 		 CREATE FUNCTION end_term(only TEXT) AS DELETE FROM ranks WHERE id = 1; END;`,
@@ -296,27 +307,45 @@ func TestNoGovernorStalls(t *testing.T) {
 		 CREATE FUNCTION may_change(setting TEXT, wanted TEXT) RETURNS BOOLEAN AS RETURN FALSE; END;`,
 	}
 
-	for _, engine := range []string{directory.DPoS, directory.Instant} {
-		t.Run(engine, func(t *testing.T) {
-			inOwnTime(t, func(t *testing.T) {
-				w := newRecorded(t, engine)
-				first := w.member("d0")
-				w.member("d4").stop()
-				for i, source := range governors {
-					w.setGovernor("CREATE TABLE ranks (id INTEGER PRIMARY KEY, names LIST) CLOSED;\n" + source)
-					last := first.status().Election.Term + 2
-					first.writeUntil("two terms end", func() bool { return first.status().Election.Term >= last })
-					if info, err := first.repo.Network(t.Context()); err != nil || (len(info.Notices) == 0) != (i == 0) {
-						t.Errorf("governor %d has the notices %q: %v", i, info.Notices, err)
-					}
-				}
+	forEngines(t, func(t *testing.T, engine string) {
+		w := newRecorded(t, engine)
+		first := w.member("d0")
+		must.Do(t, first.govern(directory.Change{Vote: &directory.Vote{Name: "d4", Stake: 1, For: "d4"}}))
+		w.member("d4").stop()
+		<-time.After(20 * slot) // its last presence expires
+		for i, source := range governors {
+			w.setGovernor("CREATE TABLE ranks (id INTEGER PRIMARY KEY, names LIST) CLOSED;\n" + source)
+			last := first.status().Election.Term + 2
+			first.writeUntil("two terms end", func() bool { return first.status().Election.Term >= last })
+			if info, err := first.repo.Network(t.Context()); err != nil || (len(info.Notices) == 0) != (i < 2) {
+				t.Errorf("governor %d has the notices %q: %v", i, info.Notices, err)
+			}
+		}
 
-				w.amend("governor=")
-				first.writeUntilSeated("d0 d1 d2 d3")
-				w.settled()
-			})
-		})
-	}
+		w.amend("governor=")
+		first.writeUntilSeated("d0 d1 d2 d3")
+		w.settled()
+	}, directory.Instant, directory.DPoS)
+}
+
+// TestGovernorIsVotedOutWithoutVotes removes a governor after all founders have withdrawn their votes in the
+// Directory. The delegates stay.
+func TestGovernorIsVotedOutWithoutVotes(t *testing.T) {
+	inOwnTime(t, func(t *testing.T) {
+		w := newRecorded(t, directory.Instant)
+		first := w.member("d0")
+		first.call("d0", "council.choose", []string{"d4", "d0", "d1", "d2"})
+		first.writeUntilSeated("d0 d1 d2 d4")
+		for _, name := range w.names[:4] {
+			must.Do(t, first.govern(directory.Change{Allot: &directory.Allotment{Name: name}}))
+		}
+
+		w.amend("governor=")
+		first.submitFinal("d0", repotest.PutLine("without a governor", 1))
+		if got := first.delegates(); got != "d0 d1 d2 d4" {
+			t.Errorf("%s sit", got)
+		}
+	})
 }
 
 // TestFalseRollIsRefused has a delegate appoint itself, and then overstate its blocks in a report.

@@ -105,5 +105,5 @@ func (n *Node) sweepTask(ctx context.Context, isFullDue bool) func() {
 
 // filterApplicable returns the Directory changes that the next block could still include.
 func (n *Node) filterApplicable(ctx context.Context, changes []repo.Submission) []repo.Submission {
-	return slices.DeleteFunc(changes, func(s repo.Submission) bool { return n.opts.Repo.CheckDirectoryChange(ctx, s) != nil })
+	return slices.DeleteFunc(changes, func(s repo.Submission) bool { return n.checkChange(ctx, s) != nil })
 }

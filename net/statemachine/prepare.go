@@ -121,6 +121,7 @@ func (s *Sandbox) checkProposal(ctx context.Context, before, next *directorytree
 	}
 	t := transition{ledger: l, repo: s.repo, from: s.at, to: next, producer: key.Public(sealer.Identity.Key), isUnfinished: true}
 	t.maxBlocks = s.home.Opts.Limits.TurnBlocks - 1 // PrepareProposal may add one more to each branch
+	t.seated = s.seated
 	if err := t.check(ctx, &change); err != nil {
 		return err
 	}
@@ -403,7 +404,8 @@ func (s *Sandbox) sealDirectory(ctx context.Context, changes []repo.Submission) 
 		if c.Branch != "" || mayEnact(c) {
 			continue
 		}
-		if a, err := mempool.ReadBatch(ctx, s.repo, c); err == nil && admin.CheckRules(ctx, s.repo, a) == nil {
+		a, err := mempool.ReadBatch(ctx, s.repo, c)
+		if err == nil && admin.CheckRules(ctx, s.repo, a) == nil && admin.CheckVoters(ctx, s.repo, a, s.seated) == nil {
 			open = append(open, a)
 		}
 	}

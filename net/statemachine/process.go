@@ -89,6 +89,7 @@ func (s *Sandbox) process(
 			return err
 		}
 		t := transition{ledger: rc.Ledger, repo: r, from: s.at, to: next, producer: producer, maxBlocks: r.Opts.Limits.TurnBlocks, due: s.due}
+		t.seated = s.seated
 		if err := t.check(ctx, &change); err != nil {
 			return err
 		}

@@ -17,6 +17,7 @@ import (
 	"aergo/ops/governance"
 	"aergo/ops/plumbing"
 	"aergo/ops/walk"
+	"aergo/repo/key"
 	"aergo/repo/object"
 	"aergo/repo/ref"
 )
@@ -34,6 +35,7 @@ type Sandbox struct {
 
 	erasing  []ref.Tag               // that may hold erasures which are not final here, see IsErasing
 	due      []governance.SystemCall // see SetDue
+	seated   []key.Public            // see SetSeated
 	payments []payment               // for the operations of this turn
 
 	refs      *directorytree.Tree // the refs when current has last read them

@@ -27,6 +27,7 @@ type transition struct {
 	producer  key.Public // the delegate whose turn it is
 	maxBlocks int        // new blocks on one branch
 	due       []governance.SystemCall
+	seated    []key.Public // see Sandbox.SetSeated
 	// isUnfinished is set if the producer is yet to add submissions and the system block.
 	isUnfinished bool
 
@@ -55,6 +56,9 @@ func (t *transition) check(ctx context.Context, change *directorytree.Change) er
 		if err := t.checkRemoved(ctx, name); err != nil {
 			return fmt.Errorf("%s: %w", name, err)
 		}
+	}
+	if err := t.checkVoters(ctx); err != nil {
+		return err
 	}
 	if !change.Service.IsZero() || len(change.Removed) > 0 {
 		if err := t.checkProtected(ctx); err != nil {

@@ -12,6 +12,7 @@ import (
 	"aergo/ops/governance"
 	"aergo/ops/mempool"
 	"aergo/ops/plumbing"
+	"aergo/repo/key"
 	"aergo/repo/object"
 	"aergo/repo/store"
 )
@@ -134,6 +135,35 @@ func checkGovernorVotes(ctx context.Context, r *plumbing.Repository, l *branch.L
 		return err
 	}
 	return governance.CheckVotes(ctx, l, head, after.Amendments())
+}
+
+// CheckVoters is governance.CheckVoters for a signed change.
+func CheckVoters(ctx context.Context, r *plumbing.Repository, a *branch.AcceptedBatch, seated []key.Public) error {
+	if !slices.ContainsFunc(a.Chunks, func(c *object.Chunk) bool { return slices.Contains(c.Names, directory.TableAmendments) }) {
+		return nil
+	}
+	l, err := r.Ledger(ctx)
+	if err != nil {
+		return err
+	}
+	after, err := previewDirectory(ctx, r, l, a)
+	if err != nil {
+		return err
+	}
+	return governance.CheckVoters(l.Directory, after.Amendments(), seated)
+}
+
+// WithVoters returns a request in which the delegates with some keys vote on the proposed amendments.
+func WithVoters(req DirectoryChange, d *directory.Directory, delegates []key.Public) DirectoryChange {
+	req.Changes = slices.Clone(req.Changes)
+	for i, c := range req.Changes {
+		if c.Propose != nil {
+			proposal := *c.Propose
+			proposal.Voters = d.NamesOf(delegates)
+			req.Changes[i].Propose = &proposal
+		}
+	}
+	return req
 }
 
 // loadSubmission returns a stored batch with its signature and chunks.

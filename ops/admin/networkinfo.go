@@ -51,6 +51,16 @@ type NetworkInfo struct {
 	Behind    uint64        // blocks that are final at other delegates, and not here
 	BehindFor time.Duration // since the node has learned of a final block that it still lacks
 	Producers []string      // to whom the governing contract gives the next block of the default branch; nil for all
+
+	Election *NetworkElection `json:",omitempty"` // nil unless the network counts terms for a governor
+}
+
+// NetworkElection describes the current term of a network that counts terms for a governor.
+type NetworkElection struct {
+	IsRanked bool   // the governor ranks the candidates; otherwise the Directory's votes do
+	Seats    int    // to fill in this term
+	End      uint64 // last slot of the term, or its last height
+	BySlot   bool   // End is a slot
 }
 
 // NetworkQueue is what waits at a node to become final.
@@ -89,6 +99,7 @@ type NetworkDelegate struct {
 	Jailed   bool // convicted by evidence
 	Awaited  bool // the node has never been in touch with it
 	Replaced bool // the identity has another key now, so its node does not vote with this one
+	Rank     int  `json:",omitempty"` // in the governor's ranking, from 1; 0 if that does not name it
 }
 
 // Label returns the name, or the first digits of the key if there is none.

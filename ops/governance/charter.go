@@ -193,7 +193,7 @@ func (c *Charter) findDue(ctx context.Context, height uint64) error {
 // delayReason returns why an adopted amendment has to wait, and an empty string if it need not. The governor
 // has no say about who governs: so the delegates can always get rid of it.
 func (c *Charter) delayReason(ctx context.Context, a *directory.Amendment) (string, error) {
-	if len(c.Directory.Ranking()) == 0 {
+	if len(c.Directory.Ranking()) == 0 && !c.NeedsTerms() {
 		return "no candidate could be elected", nil
 	}
 	if c.governor == nil {
@@ -254,7 +254,7 @@ func (c *Charter) producers(ctx context.Context, height uint64) ([]*directory.Id
 			fmt.Sprintf("with the engine %s only the leader makes blocks, so %s is used and %s is ignored", n.Engine, maySit, mayProduce),
 		}
 	}
-	if c.NeedsTerms() && c.governor.hasFunction(mayProduce) {
+	if c.followsTerms() && c.governor.hasFunction(mayProduce) {
 		return nil, noAnswerError{fmt.Sprintf("every delegate must be able to end a term, so %s is ignored", mayProduce)}
 	}
 	return c.governor.filterAllowed(ctx, mayProduce, c.seated, encodeUint(height))

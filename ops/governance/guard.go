@@ -110,10 +110,20 @@ func findInputs(ctx context.Context, l *branch.Ledger, head branch.Block, govern
 	if governor == "" || !knowsContracts {
 		return nil, nil
 	}
-	found, err := runtime.Inputs(branch.NewOverlay(ctx, runtime, l.State(head)), governor, governorFunctions())
+	view := branch.NewOverlay(ctx, runtime, l.State(head))
+	found, err := runtime.Inputs(view, governor, governorFunctions())
+	if err != nil {
+		return nil, err
+	}
+	// The hooks of terms call optional contracts through a variable. Such a call of a closed contract reaches
+	// only closed contracts.
+	ofHooks, err := runtime.NamedInputs(view, governor, termHooks())
+
 	var inputs []input
-	for _, in := range found {
-		inputs = append(inputs, input{in, governor, by})
+	for _, in := range slices.Concat(found, ofHooks) {
+		if next := (input{in, governor, by}); !slices.Contains(inputs, next) {
+			inputs = append(inputs, next)
+		}
 	}
 	return inputs, err
 }

@@ -3,11 +3,15 @@ package governance
 import (
 	"context"
 	"errors"
+	"fmt"
 	"maps"
 	"slices"
+	"strings"
 
 	"aergo/consensus/directory"
 	"aergo/consensus/term"
+	"aergo/internal/hint"
+	"aergo/repo/key"
 	"aergo/table/value"
 )
 
@@ -28,9 +32,12 @@ const (
 	convictSteps = 500_000
 )
 
-// NeedsTerms reports whether the governor has a function for which the network must count terms. From then on
-// package term holds the network's elections.
-func (c *Charter) NeedsTerms() bool {
+// NeedsTerms reports whether the governor has a say in who sits, or is told of terms. From then on package
+// term holds the network's elections, so that the governor cannot seat delegates who are absent.
+func (c *Charter) NeedsTerms() bool { return c.HasHook(maySit) || c.followsTerms() }
+
+// followsTerms reports whether the governor ranks the candidates of each term, or is told of their conduct.
+func (c *Charter) followsTerms() bool {
 	return c.HasHook(askDelegates) || c.HasHook(hookEndTerm) || c.HasHook(hookConvict)
 }
 
@@ -147,4 +154,22 @@ func (c *Charter) encodeReport(records []term.Record) []byte {
 			encodeText(name), encodeUint(r.Made), encodeUint(r.Missed), value.AppendBool(nil, r.Convicted), encodeUint(r.Originated)))
 	}
 	return value.AppendList(nil, lines...)
+}
+
+// CheckVoters fails with directory.ErrBadChange unless the delegates are the voters of each amendment that a
+// change of the Directory d proposes. after are the amendments after the change. seated are the delegates
+// that package term has elected, and nil if the chain has no terms.
+func CheckVoters(d *directory.Directory, after []directory.Amendment, seated []key.Public) error {
+	for _, a := range after[min(len(d.Amendments()), len(after)):] {
+		want := d.Voters()
+		if seated != nil {
+			want = d.NamesOf(seated)
+		}
+		if !slices.Equal(a.Voters, want) {
+			names := strings.Join(want, ", ")
+			err := fmt.Errorf("change %d: %w: its voters are not the delegates, %s", a.Number, directory.ErrBadChange, names)
+			return hint.With(err, "the delegates have changed; run aergo network change again in the folder of a node")
+		}
+	}
+	return nil
 }

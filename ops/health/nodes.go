@@ -42,6 +42,9 @@ func Nodes(n admin.NetworkInfo) []Node {
 
 		one := describeNode(peers[d.Name])
 		one.Name, one.Seat, one.Votes, one.Missed = words.Clean(d.Label()), describeSeat(d), formatNumber(d.Weight), formatNumber(d.Lost)
+		if n.Election != nil && n.Election.IsRanked {
+			one.Votes = describeRank(d)
+		}
 		switch {
 		case d.Name == n.Self && n.Self != "":
 			one.There, one.Reached, one.At = true, "this node", ""
@@ -98,8 +101,36 @@ func describeSeat(d admin.NetworkDelegate) string {
 		return "soon"
 	case d.Resigned:
 		return "has resigned"
+	case d.Rank > 0:
+		return "backup"
 	}
 	return "candidate"
+}
+
+// describeRank takes the place of the Directory's votes, which do not count while a governor ranks.
+func describeRank(d admin.NetworkDelegate) string {
+	if d.Rank == 0 {
+		return "no rank"
+	}
+	return fmt.Sprintf("rank %d", d.Rank)
+}
+
+// Election returns a sentence about the seats and the current term. It is empty unless the network counts
+// terms for a governor.
+func Election(n admin.NetworkInfo) string {
+	e := n.Election
+	if e == nil {
+		return ""
+	}
+
+	elector, unit := "The Directory's votes fill", "block"
+	if e.IsRanked {
+		elector = "The governor fills"
+	}
+	if e.BySlot {
+		unit = "slot"
+	}
+	return fmt.Sprintf("%s %s; the term ends with %s %s", elector, words.Count(int64(e.Seats), "seat", ""), unit, formatNumber(e.End))
 }
 
 // MaxBranches is how many branches people are shown.

@@ -5,6 +5,7 @@ import (
 
 	"aergo/branch"
 	"aergo/branch/dirtyrows"
+	"aergo/consensus/directory"
 	"aergo/ops/plumbing"
 	"aergo/repo/object"
 	"aergo/repo/ref"
@@ -16,6 +17,7 @@ type BaseState struct {
 	Mark    branch.Block // that the batch names: nobody takes it back
 	Head    branch.Block
 	Changes *dirtyrows.Rows // nil for none
+	Origin  directory.Key   // of the node that gets the batch, see OriginAt; zero for none
 }
 
 // publishedBase is the base state of the next operations, as far as it is known without the pool's lock.
@@ -79,7 +81,7 @@ func tipAndBase(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, n
 		return at, BaseState{}, err
 	}
 	mark, err := l.Block(ctx, at.branch.Head)
-	return at, BaseState{Mark: mark, Head: at.head}, err
+	return at, BaseState{Mark: mark, Head: at.head, Origin: OwnOrigin(r, l.Directory)}, err
 }
 
 // continuesFrom reports whether the rehearsal continues from a tip.

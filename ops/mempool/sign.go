@@ -130,18 +130,18 @@ func SignLines(
 	if !req.Date.IsZero() {
 		at = uint64(max(req.Date.UnixMilli(), 0))
 	}
-	s, err = w.sign(ctx, signer, req, on.Mark, at)
+	s, err = w.sign(ctx, signer, req, on, at)
 	return s, out, err
 }
 
 // sign returns the closed chunks as a submission whose batch names a block and a time.
 func (w *lineWriter) sign(
-	ctx context.Context, by branch.Signer, req SubmitRequest, mark branch.Block, atMillis uint64,
+	ctx context.Context, by branch.Signer, req SubmitRequest, on BaseState, atMillis uint64,
 ) (Submission, error) {
-	p := w.pending
+	p, mark := w.pending, on.Mark
 	_, record, seal, err := branch.SignBatch(&object.Batch{
 		Lineage: w.ledger.Directory.Lineage, Message: req.Message, TimeMillis: atMillis, Mark: object.Mark{Block: mark.ID, Height: mark.Height},
-		Count: p.Count(), Chunks: p.Closed, Extensions: req.Offer.AddTo(p.Extensions()),
+		Count: p.Count(), Chunks: p.Closed, Extensions: req.Offer.AddTo(on.AppendOrigin(p.Extensions())),
 	}, by)
 	if err != nil {
 		return Submission{}, err

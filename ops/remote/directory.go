@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/go-git/go-billy/v5"
 
@@ -119,6 +120,32 @@ func (d *Directory) ChangeDirectory(ctx context.Context, req admin.DirectoryChan
 				plumbing.ErrNotPermitted),
 			"run the command on the machine that has the repository, in its folder")
 	}
+
+	out, err := d.govern(ctx, to, req)
+	// If a governor has seated the delegates, they vote on a proposal. The Directory does not name them, but
+	// the last certificate does.
+	isProposal := slices.ContainsFunc(req.Changes, func(c directory.Change) bool { return c.Propose != nil })
+	if f := d.peer.attestation.Finality; isProposal && f != nil && isAboutVoters(err) {
+		out, err = d.govern(ctx, to, admin.WithVoters(req, d.Newest, f.Last.Keys))
+	}
+	if err != nil || !isProposal && !slices.ContainsFunc(req.Changes, func(c directory.Change) bool { return c.Ballot != nil }) {
+		return out, err
+	}
+
+	// The caller goes on to show the votes.
+	if err := d.peer.refresh(ctx); err != nil {
+		return out, err
+	}
+	return out, d.fetch(ctx)
+}
+
+// isAboutVoters reports whether other voters could make a refused proposal valid.
+func isAboutVoters(err error) bool {
+	return errors.Is(err, directory.ErrBadChange) || errors.Is(err, directory.ErrInvalid)
+}
+
+// govern signs a change and submits it, until no concurrent change conflicts with it.
+func (d *Directory) govern(ctx context.Context, to admin.Governor, req admin.DirectoryChange) (admin.DirectoryChangeResult, error) {
 	for {
 		s, err := admin.SignDirectory(ctx, d.scratch, req)
 		if err != nil {

@@ -134,7 +134,7 @@ func openSubmitTarget(
 		on, err = mempool.BaseStateOf(ctx, r, name)
 		return localRemote{repo: r}, on, func() {}, err
 	}
-	tracked, _, err := lookUp(r, remote)
+	tracked, address, err := lookUp(r, remote)
 	if err == nil && tracked == "" {
 		err = hint.With(fmt.Errorf("%q: %w: give a remote that you have fetched from", remote, ErrNoRemote),
 			"run aergo remote add NAME ADDRESS and aergo fetch NAME, then submit with --to NAME")
@@ -150,7 +150,14 @@ func openSubmitTarget(
 	if err != nil {
 		return nil, on, nil, err
 	}
+	cited, err := l.DirectoryAt(ctx, on.Head.Directory)
+	if err != nil {
+		return nil, on, nil, err
+	}
 	on.Mark = on.Head
+	if cited.Network() != nil {
+		on.Origin = mempool.OriginAt(cited, cited.ServerAt(address))
+	}
 	to, done, err = dialSubmitter(ctx, r, remote)
 	return to, on, done, err
 }

@@ -151,7 +151,7 @@ func (d *Session) sign(ctx context.Context, f *draft.Draft, message string) (_ m
 		return mempool.Submission{}, 0, err
 	}
 
-	on := mempool.BaseState{Mark: d.head, Head: d.head}
+	on := mempool.BaseState{Mark: d.head, Head: d.head, Origin: mempool.OwnOrigin(d.r, d.ledger.Directory)}
 	req := mempool.SubmitRequest{Branch: d.Branch, Message: message, Author: d.Who.Name}
 	s, _, err := mempool.SignLines(ctx, d.r, d.ledger, on, bytes.NewReader(lines), req)
 	if at := new(mempool.LineError); errors.As(err, &at) {

@@ -200,6 +200,9 @@ type Rules struct {
 	FollowsUpstream bool
 	// Amendments lets delegates change their network's settings by vote, and adds more consensus engines.
 	Amendments bool
+	// SeatedVoters lets the delegates that a governor has seated vote on amendments, in place of the
+	// candidates with the most votes in the Directory.
+	SeatedVoters bool
 	// ProtectedBranches lets the Directory require approvals for merges into a branch.
 	ProtectedBranches bool
 	// CountsHolders treats a program and the people who can sign as it as one person when approvals are
@@ -327,6 +330,7 @@ var table = [Latest + 1]Rules{
 		PrivateFiles:     true,
 		CountsHolders:    true,
 		FoundingFiles:    true,
+		SeatedVoters:     true,
 
 		KeepsUnseenWrites: true,
 

@@ -53,6 +53,16 @@ type NetworkStatus struct {
 	Engine  string      `json:"engine"`
 	Behind  uint64      `json:"behind"`  // blocks that are final at other delegates, and not here
 	Changes []Amendment `json:"changes"` // that are open, or adopted and not in force yet
+
+	Election *NetworkElection `json:"election"` // null unless the network counts terms for a governor
+}
+
+// NetworkElection describes the current term of a network that counts terms for a governor.
+type NetworkElection struct {
+	IsRanked bool   `json:"ranked"` // by the governor; otherwise the Directory's votes count
+	Seats    int    `json:"seats"`
+	End      uint64 `json:"term_end"` // last slot of the term, or its last height
+	BySlot   bool   `json:"by_slot"`
 }
 
 // NetworkHealth is the verdict on a network.
@@ -110,6 +120,7 @@ type NetworkDelegate struct {
 	ExcludedUntil uint64 `json:"excluded_until"` // round; 0 if it has turns
 	Resigned      bool   `json:"resigned"`
 	Jailed        bool   `json:"jailed"`
+	Rank          int    `json:"rank"` // by the governor, from 1; 0 for none
 }
 
 // NetworkPeer is another node.
@@ -137,6 +148,7 @@ func OfNetworkStatus(n repo.NetworkInfo) NetworkStatus {
 	for _, a := range n.Changes {
 		out.Changes = append(out.Changes, OfAmendment(a, time.UnixMilli(0))) // none has expired
 	}
+	out.Election = (*NetworkElection)(n.Election)
 	if n.Running {
 		_, _, out.Quorum = n.Presence()
 	}
@@ -149,7 +161,7 @@ func OfNetworkStatus(n repo.NetworkInfo) NetworkStatus {
 	for _, d := range n.Delegates {
 		out.Delegates = append(out.Delegates, NetworkDelegate{
 			Name: d.Name, Key: hex.EncodeToString(d.Key[:]), Sits: d.Sits, Comes: d.Comes, Votes: d.Weight, Lost: d.Lost, Missed: d.Missed,
-			ExcludedUntil: d.Excluded, Resigned: d.Resigned, Jailed: d.Jailed,
+			ExcludedUntil: d.Excluded, Resigned: d.Resigned, Jailed: d.Jailed, Rank: d.Rank,
 		})
 	}
 	for _, p := range n.Peers {

@@ -170,6 +170,9 @@ func heading(s *ui.Streams, n repo.NetworkInfo) string {
 	if n.Settings.Engine != "" {
 		text += ", engine " + n.Settings.Engine
 	}
+	if n.Election != nil {
+		text += "\n" + health.Election(n)
+	}
 	return text + "\n"
 }
 

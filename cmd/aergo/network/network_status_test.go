@@ -61,6 +61,23 @@ func TestNetworkStatusInWords(t *testing.T) {
 	}
 }
 
+func TestNetworkStatusOfAnElection(t *testing.T) {
+	delegates := []repo.NetworkDelegate{{Name: "ada", Sits: true, Weight: 5}, {Name: "eve", Rank: 5}}
+	for want, e := range map[string]repo.NetworkElection{
+		"The governor fills 4 seats; the term ends with slot 50":        {IsRanked: true, Seats: 4, End: 50, BySlot: true},
+		"The Directory's votes fill 1 seat; the term ends with block 9": {Seats: 1, End: 9},
+		"eve backup rank 5": {IsRanked: true},
+		"ada yes no rank":   {IsRanked: true},
+		"ada yes 5":         {},
+	} {
+		var out bytes.Buffer
+		printNetworkStatus(&ui.Streams{Out: &out}, repo.NetworkInfo{Running: true, Delegates: delegates, Election: &e})
+		if said := strings.Join(strings.Fields(out.String()), " "); !strings.Contains(said, want) {
+			t.Errorf("no %q in\n%s", want, &out)
+		}
+	}
+}
+
 // TestNetworkStatusOfManyBranches shows those that something happens on, and says how many there are
 // besides.
 func TestNetworkStatusOfManyBranches(t *testing.T) {

@@ -54,6 +54,8 @@ func TestOnlyClosedGovernorsGetVotes(t *testing.T) {
 		{sitsIf + "LET sits = CALL who.may_sit(who); RETURN sits; END;", "through a variable"},
 		{barredTable + ";" + readsBarred, "reads table barred"},
 		{readsBarred, "reads table barred"},
+		{barredTable + "; CREATE FUNCTION convict(who TEXT) AS DELETE FROM barred; END;" + allowsAll, "table barred"},
+		{"CREATE FUNCTION convict(who TEXT) AS CALL who.convict(who); END;" + allowsAll, ""},
 		{sitsIf + "FOR r IN (SELECT 1 AS n UNION SELECT 1 FROM barred) LOOP RETURN false; END LOOP; RETURN true; END;", "reads table barred"},
 		{"CREATE PRIVATE FUNCTION rows_in() RETURNS INTEGER AS RETURN (SELECT count(*) FROM barred); END;" +
 			"CREATE FUNCTION priority(who TEXT) RETURNS INTEGER AS LET n = CALL rows_in(); RETURN n; END;", "reads table barred"},

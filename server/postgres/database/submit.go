@@ -61,7 +61,7 @@ func Sign(
 	}
 	_, record, seal, err := branch.SignBatch(&object.Batch{
 		Lineage: on.Ledger.Directory.Lineage, Message: message, TimeMillis: in.Now(), Count: p.Count(), Chunks: p.Closed,
-		Mark: object.Mark{Block: ground.Mark.ID, Height: ground.Mark.Height}, Extensions: p.Extensions(),
+		Mark: object.Mark{Block: ground.Mark.ID, Height: ground.Mark.Height}, Extensions: ground.AppendOrigin(p.Extensions()),
 	}, signer)
 	s.Batch, s.Seal, s.Chunks = record, seal[:], chunks
 	out.Branch, out.Transactions = name, p.Count()

@@ -3,11 +3,17 @@
 package replica
 
 import (
+	"fmt"
+	"slices"
+	"strings"
 	"testing"
+	"time"
 
 	"aergo/consensus/directory"
 	"aergo/contract/templates"
 	"aergo/internal/test/must"
+	"aergo/internal/test/random"
+	"aergo/internal/test/repotest"
 	"aergo/repo"
 	"aergo/table/value"
 )
@@ -28,7 +34,7 @@ func newStaking(t *testing.T, engine string) *world {
 		return nil
 	}))
 
-	for setting, value := range map[string]int{"seats": 4, "tiers": 2, "absence_slots": 1, "block_reward": 100_000} {
+	for setting, value := range map[string]int{"seats": 4, "tiers": 2, "absence_slots": 1, "block_reward": 100_000, "seat_growth": 1} {
 		first.call("d0", "treasury.configure", setting, value)
 	}
 	for _, name := range []string{"d0", "d4"} {
@@ -73,6 +79,58 @@ func TestLongStakes(t *testing.T) {
 				}
 				w.settled()
 				first.proves()
+			})
+		})
+	}
+}
+
+// TestLongSeatsGrow stops a network for a year, after which it has one more seat.
+func TestLongSeatsGrow(t *testing.T) {
+	inOwnTime(t, func(t *testing.T) {
+		w := newStaking(t, directory.DPoS)
+		first := w.member("d0")
+		first.call("d4", "stake.nominate", 1000, 10)
+		first.writeUntil("a backup", func() bool { return first.has("stake_ranks", "d4", "rank", "5") })
+		first.writeUntilSeated("d0 d1 d2 d3")
+
+		for _, name := range w.names {
+			w.member(name).stop()
+		}
+		<-time.After(365 * 24 * time.Hour)
+		for _, name := range w.names {
+			w.member(name).start()
+		}
+		first.writeUntilSeated("d0 d1 d2 d3 d4")
+	})
+}
+
+// TestLongElectionsSurviveCrashes keeps changing the ranking while nodes crash and catch up from snapshots.
+func TestLongElectionsSurviveCrashes(t *testing.T) {
+	for _, engine := range []string{directory.DPoS, directory.Instant, directory.Raft} {
+		t.Run(engine, func(t *testing.T) {
+			inOwnTime(t, func(t *testing.T) {
+				w, rng := newRecorded(t, engine), random.New(t)
+				first, ranking := w.member("d0"), slices.Clone(w.names)
+				for range 6 {
+					rng.Shuffle(len(ranking), func(i, j int) { ranking[i], ranking[j] = ranking[j], ranking[i] })
+					first.call("d0", "council.choose", ranking)
+
+					crashed := w.member(w.names[1+rng.IntN(len(w.names)-1)])
+					crashed.kill(rng)
+					for range rng.IntN(8) {
+						first.submitFinal("d0", repotest.PutLine(fmt.Sprint("row ", first.rows()), 1))
+					}
+					crashed.farBehind = 4
+					crashed.start()
+				}
+
+				first.writeUntilSeated(strings.Join(slices.Sorted(slices.Values(ranking[:4])), " "))
+				first.submitFinal("d0", repotest.PutLine("the last row", 1))
+				w.settled()
+				for _, name := range w.names {
+					w.member(name).proves()
+				}
+				w.sound()
 			})
 		})
 	}

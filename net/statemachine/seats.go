@@ -1,0 +1,97 @@
+package statemachine
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+
+	"aergo/branch"
+	"aergo/consensus/directorytree"
+	"aergo/ops/admin"
+	"aergo/ops/governance"
+	"aergo/ops/mempool"
+	"aergo/repo"
+	"aergo/repo/key"
+)
+
+// SetSeated sets the delegates that package term has elected, who vote on the amendments that the next turn
+// proposes. It is nil, as at first, while the chain has no terms.
+func (s *Sandbox) SetSeated(delegates []key.Public) { s.seated = delegates }
+
+// CheckVoters fails if a signed change proposes an amendment whose voters are not the delegates. seated is as
+// for SetSeated.
+func (m Machine) CheckVoters(ctx context.Context, s repo.Submission, seated []key.Public) error {
+	a, err := mempool.ReadBatch(ctx, m.Inside(), s)
+	if err != nil {
+		return err
+	}
+	return admin.CheckVoters(ctx, m.Inside(), a, seated)
+}
+
+// checkVoters checks the voters of the amendments in the new blocks of the Directory.
+func (t *transition) checkVoters(ctx context.Context) error {
+	for _, b := range t.blocks {
+		if !b.Branch.IsZero() {
+			continue
+		}
+		before, err := t.ledger.DirectoryAt(ctx, b.Parent)
+		if err != nil {
+			return err
+		}
+		after, err := t.ledger.DirectoryAt(ctx, b.ID)
+		if err != nil {
+			return err
+		}
+		if err := governance.CheckVoters(before, after.Amendments(), t.seated); err != nil {
+			return fmt.Errorf("%w: %w", directorytree.ErrInvalid, err)
+		}
+	}
+	return nil
+}
+
+// CountOrigins returns how many batches of a valid turn name each server as their origin. Batches that come
+// by a merge were counted on the branch to which they were submitted.
+func (m Machine) CountOrigins(ctx context.Context, from, to *directorytree.Tree) (map[key.Public]uint64, error) {
+	l, err := m.Inside().Ledger(ctx)
+	if err != nil {
+		return nil, err
+	}
+
+	counts := map[key.Public]uint64{}
+	for _, moved := range directorytree.Diff(from, to).Branches {
+		old, _ := from.Branch(moved.Name)
+		for at := moved.Head; at != cmp.Or(old.Head, moved.Root); {
+			b, err := l.Block(ctx, at)
+			if err != nil {
+				return nil, err
+			}
+			if err := countOriginsIn(ctx, l, b, counts); err != nil {
+				return nil, err
+			}
+			at = b.Parent
+		}
+	}
+	return counts, nil
+}
+
+func countOriginsIn(ctx context.Context, l *branch.Ledger, b branch.Block, counts map[key.Public]uint64) error {
+	body, err := l.Body(ctx, b)
+	if err != nil {
+		return err
+	}
+	for i := range body.Entries {
+		// A batch may be spread over several entries or blocks, and counts with its first transaction.
+		entry := &body.Entries[i]
+		if entry.Order != 0 || len(entry.Runs) == 0 || entry.Runs[0].First != 0 {
+			continue
+		}
+		batch, err := l.Batch(ctx, entry.Batch)
+		if err != nil {
+			return err
+		}
+		if origin, ok := batch.Origin(); ok {
+			counts[origin]++
+		}
+	}
+	return nil
+}
