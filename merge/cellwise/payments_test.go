@@ -29,7 +29,8 @@ CREATE FUNCTION tithe(payer TEXT, payee TEXT, amount INTEGER) AS
 END;
 CREATE FUNCTION freeze(owner TEXT, unused TEXT, amount INTEGER) AS
   UPDATE accounts SET balance = balance - amount, locked = locked + amount WHERE id = owner;
-END;`
+END;
+CREATE FUNCTION shut(owner TEXT) AS DELETE FROM accounts WHERE id = owner; END;`
 
 var (
 	accounts     = []string{"a", "b", "c"}
@@ -299,4 +300,25 @@ func TestPaymentsAndTheirRevertsKeepTheSum(t *testing.T) {
 			}
 		}
 	}
+}
+
+// The target attributes the deletion to its last call. After the first merge, that is the source's call,
+// which has seen the transfer but has deleted nothing.
+func TestTransferFromRowThatCallHasDeletedKeepsWaiting(t *testing.T) {
+	b := newBank(t)
+	repotest.Checkout(t, b.r, "ann")
+	must.Do(t, b.commit(`{"call":"bank.shut","args":["a"]}`))
+
+	b.play("ben move a b 68")
+	b.play("ben freeze c c 1")
+	repotest.Checkout(t, b.r, "ann")
+	for round := range 3 {
+		if _, err := b.r.Merge(t.Context(), repo.MergeRequest{Source: "ben"}); !errors.Is(err, repo.ErrNothing) {
+			must.Do(t, err)
+		}
+		if got := repotest.Field(t, b.r, "accounts", "b", "balance"); got != "100" {
+			t.Fatalf("after merge %d, b has %s, want 100", round+1, got)
+		}
+	}
+	repotest.Verify(t, b.r)
 }

@@ -46,6 +46,15 @@ func (c *cellMerge) incrementTarget() Cell {
 	return c.rowAt(c.Ours).cell(c.field).withAdditions(slices.Concat(c.invertExcluded(c.own[0].forField(c.field)), brought))
 }
 
+// standsForCalls reports whether the deletion of the row is attributed to tx only because tx is the target's
+// last call. An earlier call may have deleted the row, so the history that tx saw proves nothing.
+func (r *rowMerge) standsForCalls(tx Tx) bool {
+	if !r.Options(r.key).KeepsWritesAfterCalls || !r.Has(r.Ours, tx) || r.lastCall(r.Ours, r.Before(tx)) == (Tx{}) {
+		return false
+	}
+	return !slices.ContainsFunc(r.opsOnlyIn(r.Ours, r.Before(tx)).forField(Existence), func(a *CellOp) bool { return a.Tx == tx })
+}
+
 // To undo a transaction that the target has, replay starts from a block without it. That block must have
 // exactly the target's calls: a call that it lacks would be lost, and a call of the source would count twice.
 // The functions below handle the cells for which findStart has found no such block.

@@ -209,7 +209,9 @@ func (r *RowResult) blockingField(a *CellOp) (field string, blocked bool) {
 	case cell == nil:
 		return "", false
 	case r.IsHidden() && !a.deletesRow():
-		isErased := func(x Alternative) bool { return x.Value == nil && x.By != (Tx{}) && m.Saw(x.By, a.Tx) }
+		isErased := func(x Alternative) bool {
+			return x.Value == nil && x.By != (Tx{}) && m.Saw(x.By, a.Tx) && !m.standsForCalls(x.By)
+		}
 		return Existence, counts() && !slices.ContainsFunc(r.Cells[Existence], isErased)
 	case a.Exact && (a.Field != Existence || a.deletesRow()) && counts() && !r.matchesSource(a):
 		return a.Field, true
