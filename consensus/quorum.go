@@ -9,8 +9,11 @@ import (
 	"aergo/repo/object"
 )
 
-// MaxDelegates bounds the size of a set of delegates.
-const MaxDelegates = 64
+// Bounds of the size of a set of delegates.
+const (
+	MaxDelegates         = 128
+	MaxDelegatesEdition2 = 64 // for networks, and links to them, without editions.Rules.LargeNetworks
+)
 
 // Quorum returns the smallest number above two thirds of n. Any two quorums have an honest delegate in
 // common if fewer than a third are faulty.

@@ -204,6 +204,8 @@ func (d *Directory) checkAmendments(edition, timeMillis uint64, after *View) err
 		return fmt.Errorf("a block of edition %d has an amendment, or the engine %s", edition, n.EngineName())
 	case d.network == nil && (len(after.amendments) > 0 || n.Governor != "" && !editions.Of(edition).FoundingFiles):
 		return fmt.Errorf("a new network cannot have amendments, or a governor before edition 3")
+	case n.isLarge() && !editions.Of(edition).LargeNetworks:
+		return fmt.Errorf("a block of edition %d has %d seats", edition, n.Seats)
 	case len(after.amendments) < len(d.amendments):
 		return fmt.Errorf("an amendment was removed")
 	}

@@ -132,7 +132,7 @@ func TestWith(t *testing.T) {
 		t.Errorf("with its own settings: %+v, %v", same, err)
 	}
 	for s, want := range map[Setting]error{
-		{SettingSeats, "65"}: ErrBadChange, {SettingSeats, "-1"}: ErrBadChange,
+		{SettingSeats, "129"}: ErrBadChange, {SettingSeats, "-1"}: ErrBadChange,
 		{SettingSlot, "19"}: ErrBadChange, {SettingTerm, "1048577"}: ErrBadChange,
 		{SettingTolerance, "1000"}: ErrBadChange, {SettingEngine, "paxos"}: ErrUnknownSetting, {"founded", "1"}: ErrUnknownSetting,
 	} {
@@ -176,5 +176,20 @@ func TestServerAt(t *testing.T) {
 		if got := d.ServerAt(address) == d.identities["hal"]; got != want {
 			t.Errorf("%s leads to hal: %v", address, got)
 		}
+	}
+}
+
+func TestMoreThan64SeatsNeedEdition3(t *testing.T) {
+	d, after := voting(t), voting(t)
+	after.network.Seats = 65
+	wantRefusal(t, "block", d.CheckAmendments(2, 1, &after.View), ErrInvalid, "65 seats")
+	must.Do(t, d.CheckAmendments(3, 1, &after.View))
+
+	for _, c := range []Change{
+		{Found: &NetworkSpec{Network: Network{Seats: 65}}},
+		{Propose: &Amendment{Settings: []Setting{{Name: SettingSeats, Value: "65"}}}},
+	} {
+		wantRefusal(t, "change", d.Allows(2, c), ErrEdition, "more than 64 seats")
+		must.Do(t, d.Allows(3, c))
 	}
 }

@@ -173,7 +173,7 @@ func TestRowsThatContradictEachOther(t *testing.T) {
 		{"key of a stranger", func(d *Directory) { delete(d.identities, "fay") }, `unknown identity "fay"`},
 		{"key without a row", func(d *Directory) { delete(d.keys, keyOf(6)) }, "not in the table of keys"},
 		{"another's key", func(d *Directory) { d.identities["dan"].Key = keyOf(2) }, "not in the table of keys"},
-		{"too many seats", func(d *Directory) { d.settings[SettingSeats] = maxSeats + 1 }, "65 seats, but the limit is 64"},
+		{"too many seats", func(d *Directory) { d.settings[SettingSeats] = maxSeats + 1 }, "129 seats, but the limit is 128"},
 		{"amendments without a network", func(d *Directory) { clear(d.settings) }, "amendments, but no network"},
 		{"ballot of a client", func(d *Directory) { d.amendmentRows.ballots[0].Name = "ben" }, "ben may not vote"},
 		{"ballot on no amendment", func(d *Directory) { d.amendmentRows.ballots[0].Number = 2 }, "ada may not vote"},

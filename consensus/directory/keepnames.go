@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strings"
 
+	"aergo/consensus"
 	"aergo/internal/hint"
 	"aergo/internal/problem"
 	"aergo/repo/editions"
@@ -39,6 +40,10 @@ func (d *Directory) Allows(edition uint64, c Change) error {
 
 	if !editions.Of(edition).FoundingFiles && (c.Volume != nil || c.FoundingFile != "" || c.Found != nil && c.Found.Governor != "") {
 		return fmt.Errorf("listed volumes, founding files, and a governor for a new network: %w", ErrEdition)
+	}
+
+	if !editions.Of(edition).LargeNetworks && d.makesLarge(c) {
+		return fmt.Errorf("more than %d seats: %w", consensus.MaxDelegatesEdition2, ErrEdition)
 	}
 
 	if editions.Of(edition).PermanentNames {

@@ -5,13 +5,14 @@ import (
 	"fmt"
 	"slices"
 
+	"aergo/consensus"
 	"aergo/repo/object"
 	rowkey "aergo/repo/state/key"
 )
 
 // Bounds of network parameters.
 const (
-	maxSeats      = 64
+	maxSeats      = consensus.MaxDelegates
 	minSlotMillis = 20
 	maxSlotMillis = 60 * 60 * 1000
 )
@@ -52,6 +53,18 @@ func (n Network) HasLeader() bool { return n.Engine == Solo || n.Engine == Raft 
 // isOfFirstEditions reports whether programs that know no edition after the first know the parameters.
 func (n Network) isOfFirstEditions() bool {
 	return (n.Engine == "" || n.Engine == Solo) && n.Governor == ""
+}
+
+// isLarge reports whether the network has more seats than edition 2 allows.
+func (n Network) isLarge() bool { return n.Seats > consensus.MaxDelegatesEdition2 }
+
+// makesLarge reports whether c founds or proposes a network that isLarge.
+func (d *Directory) makesLarge(c Change) bool {
+	if c.Propose != nil && d.network != nil {
+		proposed, err := d.network.With(c.Propose.Settings...)
+		return err == nil && proposed.isLarge()
+	}
+	return c.Found != nil && c.Found.isLarge()
 }
 
 // setting is a row of the table settings.

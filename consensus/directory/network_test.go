@@ -58,7 +58,7 @@ func TestNetworksThatMakeNoSense(t *testing.T) {
 	}{
 		{"a setting is missing", "6 settings, but needs 7", func(d *Directory) { delete(d.settings, "seats") }},
 		{"no seats", "0 seats", func(d *Directory) { d.settings["seats"] = 0 }},
-		{"too many seats", "65 seats", func(d *Directory) { d.settings["seats"] = 65 }},
+		{"too many seats", "129 seats", func(d *Directory) { d.settings["seats"] = 129 }},
 		{"more seats than numbers", "seats", func(d *Directory) { d.settings["seats"] = 1 << 63 }},
 		{"short slots", "slot is 19 ms", func(d *Directory) { d.settings["slot_millis"] = 19 }},
 		{"long slots", "slot is 3600001 ms", func(d *Directory) { d.settings["slot_millis"] = 3600001 }},

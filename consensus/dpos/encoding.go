@@ -178,9 +178,9 @@ func (v *voteCounter) append(b []byte, sitting *Set) []byte {
 		b = object.AppendUint(b, t.slot)
 		b = object.AppendUint(b, t.maxProduced)
 		b = object.AppendBytes(b, t.producer[:])
-		b = object.AppendUint(b, t.prevotes)
-		b = object.AppendUint(b, t.precommits)
-		b = object.AppendUint(b, t.nextPrevotes)
+		b = v.set.appendVoters(b, t.prevotes)
+		b = v.set.appendVoters(b, t.precommits)
+		b = v.next.appendVoters(b, t.nextPrevotes)
 	}
 	return b
 }
@@ -196,7 +196,7 @@ func readVotes(r *object.Reader, sitting *Set) voteCounter {
 		r.ArrayOf(6)
 		t := tally{
 			slot: r.Uint(), maxProduced: r.Uint(), producer: consensus.ReadKey(r),
-			prevotes: r.UintMax(v.set.allBits()), precommits: r.UintMax(v.set.allBits()), nextPrevotes: r.UintMax(v.next.allBits()),
+			prevotes: v.set.readVoters(r), precommits: v.set.readVoters(r), nextPrevotes: v.next.readVoters(r),
 		}
 		if t.slot <= slot {
 			r.Fail("slot %d after slot %d", t.slot, slot)
@@ -213,9 +213,6 @@ func readVotes(r *object.Reader, sitting *Set) voteCounter {
 	}
 	return v
 }
-
-// allBits returns the bit set of all delegates in s.
-func (s *Set) allBits() uint64 { return 1<<s.Len() - 1 }
 
 // append writes a set, or an empty array if it equals known, which the reader has already decoded.
 func (s *Set) append(b []byte, known *Set) []byte {

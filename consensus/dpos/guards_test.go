@@ -48,7 +48,7 @@ func TestGenesisRefusals(t *testing.T) {
 		words  string
 	}{
 		{"no seats", func(g *Genesis) { g.Params.Seats = 0 }, "0 seats"},
-		{"too many seats", func(g *Genesis) { g.Params.Seats = consensus.MaxDelegates + 1 }, "65 seats"},
+		{"too many seats", func(g *Genesis) { g.Params.Seats = consensus.MaxDelegates + 1 }, "129 seats"},
 		{"tolerance of a whole slot", func(g *Genesis) { g.Params.ToleranceMillis = g.Params.SlotMillis }, "with a tolerance"},
 		{"no term", func(g *Genesis) { g.Params.TermRounds = 0 }, "a parameter is zero"},
 		{"no window", func(g *Genesis) { g.Params.WindowRounds = 0 }, "a parameter is zero"},

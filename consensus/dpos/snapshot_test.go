@@ -273,8 +273,8 @@ func TestTallies(t *testing.T) {
 		list.add(tally{slot: i})
 		plain = append(plain, tally{slot: i})
 		for j := 0; j < list.count; j += 1 + int(i%37) {
-			list.edit(j).prevotes += i
-			plain[j].prevotes += i
+			list.edit(j).prevotes[0] += i
+			plain[j].prevotes[0] += i
 		}
 		if i%50 == 49 {
 			list.cut(int(i % 41))

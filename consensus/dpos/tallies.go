@@ -12,9 +12,9 @@ type tally struct {
 	slot         uint64
 	maxProduced  uint64
 	producer     key.Public
-	prevotes     uint64 // by delegates of voteCounter.set
-	precommits   uint64 // by delegates of voteCounter.set
-	nextPrevotes uint64 // by delegates of voteCounter.next; only above the barrier
+	prevotes     voterBits // by delegates of voteCounter.set
+	precommits   voterBits // by delegates of voteCounter.set
+	nextPrevotes voterBits // by delegates of voteCounter.next; only above the barrier
 }
 
 // tallyRun is the number of tallies that are copied together.

@@ -2,7 +2,6 @@ package dpos
 
 import (
 	"cmp"
-	"math/bits"
 
 	"aergo/repo/key"
 )
@@ -76,7 +75,7 @@ func (v voteCounter) add(block tally) voteCounter {
 	// in its header that it knows no chain of higher rank.
 	for i := range v.tallies.count {
 		if t := v.tallies.at(i); t.slot > foreignSlot && v.set.hasQuorum(t.prevotes) {
-			v.tallies.edit(i).precommits |= bit
+			v.tallies.edit(i).precommits = t.precommits.union(bit)
 		}
 	}
 
@@ -85,9 +84,9 @@ func (v voteCounter) add(block tally) voteCounter {
 			continue
 		}
 		t := v.tallies.edit(i)
-		t.prevotes |= bit
+		t.prevotes = t.prevotes.union(bit)
 		if v.inHandover() && v.final+uint64(i)+1 > v.barrier {
-			t.nextPrevotes |= nextBit
+			t.nextPrevotes = t.nextPrevotes.union(nextBit)
 		}
 	}
 	return v.finalize().updateRank()
@@ -122,8 +121,8 @@ func (v voteCounter) finalize() voteCounter {
 		for j := range v.tallies.count {
 			t := v.tallies.edit(j)
 			t.prevotes = t.nextPrevotes
-			t.precommits = 0
-			t.nextPrevotes = 0
+			t.precommits = voterBits{}
+			t.nextPrevotes = voterBits{}
 		}
 		return v
 	}
@@ -160,14 +159,3 @@ func (v *voteCounter) lastSlotOf(k key.Public) uint64 {
 	}
 	return 0
 }
-
-// bit returns the bit that represents a delegate in a tally, or 0 if k is not in the set.
-func (s *Set) bit(k key.Public) uint64 {
-	if i := s.index(k); i >= 0 {
-		return 1 << i
-	}
-	return 0
-}
-
-// hasQuorum reports whether a bit set of votes is a quorum of s.
-func (s *Set) hasQuorum(votes uint64) bool { return bits.OnesCount64(votes) >= s.Quorum() }

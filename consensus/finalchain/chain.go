@@ -29,7 +29,7 @@ func NewChain(g consensus.Genesis, seats int, e consensus.Electorate, quorum fun
 	if seats < 1 || seats > consensus.MaxDelegates || g.SlotMillis == 0 {
 		return nil, problem.Explain(fmt.Errorf("genesis: %w: %d seats and slots of %d ms", consensus.ErrInvalid, seats, g.SlotMillis),
 			"the network's settings are invalid",
-			"give --seats a number from 1 to 64, and --slot a time above 0, such as 250ms")
+			"give --seats a number from 1 to 128, and --slot a time above 0, such as 250ms")
 	}
 	c := &Chain{seats: seats, quorum: quorum, first: e.Elect(seats)}
 	if len(c.first) == 0 {

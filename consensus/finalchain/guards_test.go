@@ -20,7 +20,7 @@ func TestGenesisRefusals(t *testing.T) {
 	}{
 		{"valid", consensus.MaxDelegates, 1, 1, ""},
 		{"no seats", 0, 1, 1, "0 seats"},
-		{"too many seats", consensus.MaxDelegates + 1, 1, 1, "65 seats"},
+		{"too many seats", consensus.MaxDelegates + 1, 1, 1, "129 seats"},
 		{"empty slots", 1, 0, 1, "slots of 0 ms"},
 		{"no votes", 1, 1, 0, "no candidate has a vote"},
 	} {

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"slices"
 
+	"aergo/consensus"
 	"aergo/consensus/lightclient"
 	"aergo/contract/builtin"
 	"aergo/contract/lang"
@@ -32,11 +33,19 @@ func (k Ledger) DecodeProof(data []byte) (*Proof, error) {
 	p, err := DecodeProof(data)
 	p.kind = k
 	isTooNew := len(p.Trail) > 0 && !k.Rules.ContinuousHeads || p.Range != nil && !k.Rules.CompleteQuotes ||
-		p.Statement != nil && !k.Rules.SignedRows || p.Sealers != nil && !k.Rules.LinksTrustWriters
+		p.Statement != nil && !k.Rules.SignedRows || p.Sealers != nil && !k.Rules.LinksTrustWriters || !allowsDelegates(k.Rules, p.Finality)
 	if err == nil && isTooNew {
 		err = fmt.Errorf("%w: the proof needs a later edition", object.ErrMalformed)
 	}
 	return p, err
+}
+
+// allowsDelegates reports whether the rules know networks as large as that of f, which may be nil.
+func allowsDelegates(rules editions.Rules, f *lightclient.Finality) bool {
+	isLarge := func(c lightclient.CertifiedHeader) bool {
+		return max(len(c.Keys), len(c.Certificate.Signed)) > consensus.MaxDelegatesEdition2
+	}
+	return rules.LargeNetworks || f == nil || !isLarge(f.Last) && !slices.ContainsFunc(f.Changes, isLarge)
 }
 
 // Trust is whom a link of the kind Aergo believes: an owner or delegates.
@@ -294,7 +303,7 @@ func followDelegateChanges(c *builtin.Call) error {
 	}
 	t, err := ParseTrust(l.Trust)
 	f, malformed := lightclient.DecodeFinality([]byte(c.Args[1].Text()))
-	if err != nil || malformed != nil || l.Kind != Aergo {
+	if err != nil || malformed != nil || l.Kind != Aergo || !allowsDelegates(c.Rules(), f) {
 		return lang.Refuse("this is not a proof for link %s", l.Name)
 	}
 

@@ -13,6 +13,7 @@ import (
 	"aergo/internal/test/chains"
 	"aergo/internal/test/contracttest"
 	"aergo/internal/test/must"
+	"aergo/repo/editions"
 	"aergo/repo/key"
 	"aergo/repo/object"
 	"aergo/repo/ref"
@@ -252,6 +253,19 @@ func TestDecodeProofRefuses(t *testing.T) {
 	} {
 		if _, err := link.DecodeProof(data); !errors.Is(err, object.ErrMalformed) {
 			t.Errorf("%s: got %v, want %v", name, err, object.ErrMalformed)
+		}
+	}
+}
+
+func TestEdition2FollowsAtMost64Delegates(t *testing.T) {
+	f := newDelegateProof(t)
+	f.proof.Finality.Last.Keys = nil
+	for i := range byte(65) {
+		f.proof.Finality.Last.Keys = append(f.proof.Finality.Last.Keys, key.Public{i})
+	}
+	for edition, want := range map[uint64]error{editions.Edition2: object.ErrMalformed, editions.Edition3: nil} {
+		if _, err := (link.Ledger{Rules: editions.Of(edition)}).DecodeProof(f.proof.Encode()); !errors.Is(err, want) {
+			t.Errorf("edition %d: %v, want %v", edition, err, want)
 		}
 	}
 }

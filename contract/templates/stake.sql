@@ -164,8 +164,8 @@ END;
 -- then: seats()  answers 3
 -- then: end_term(2, [], x'00', 0) by contract:governor after 1 day
 -- then: seats()  answers 5
--- then: end_term(3, [], x'00', 0) by contract:governor after 20000 days
--- then: seats()  answers 64
+-- then: end_term(3, [], x'00', 0) by contract:governor after 30000 days
+-- then: seats()  answers 128
 CREATE FUNCTION seats() RETURNS INTEGER AS
   RETURN (SELECT seats FROM stake_about WHERE id = 1);
 END;
@@ -680,13 +680,13 @@ CREATE PRIVATE FUNCTION isAbsent(line LIST) RETURNS BOOLEAN AS
   RETURN line[3] > line[2] AND (SELECT absence_slots BETWEEN 1 AND line[3] FROM stake_about WHERE id = 1);
 END;
 
--- The seats grow after each 365 days since this contract was set, up to the 64 that a network can have.
+-- The seats grow after each 365 days since this contract was set, up to the 128 that a network can have.
 CREATE PRIVATE FUNCTION readSettings() AS
   LET years = CALL part(greatest(0, block_time() - (SELECT founded FROM stake_about WHERE id = 1)), 1, 365 * 86400000);
   LET growth = years * (SELECT value FROM treasury_settings WHERE name = 'seat_growth');
   LET chosen = (SELECT value FROM treasury_settings WHERE name = 'seats');
   UPDATE stake_about SET
-    seats = greatest(chosen, least(64, chosen + growth)),
+    seats = greatest(chosen, least(128, chosen + growth)),
     tiers = (SELECT value FROM treasury_settings WHERE name = 'tiers'),
     absence_slots = (SELECT value FROM treasury_settings WHERE name = 'absence_slots')
     WHERE id = 1;

@@ -214,6 +214,8 @@ type Rules struct {
 	// FoundingFiles lets a ledger be founded from a file: the Directory holds that file and lists volumes,
 	// headers have extra fields, a new network has a governor, and the governor limits the contracts.
 	FoundingFiles bool
+	// LargeNetworks lets a network have up to 128 delegates instead of 64, and lets links follow it.
+	LargeNetworks bool
 }
 
 // table has one row per edition. A row lists the behaviours that it inherits, then its new ones.
@@ -330,6 +332,7 @@ var table = [Latest + 1]Rules{
 		PrivateFiles:     true,
 		CountsHolders:    true,
 		FoundingFiles:    true,
+		LargeNetworks:    true,
 		SeatedVoters:     true,
 
 		KeepsUnseenWrites: true,

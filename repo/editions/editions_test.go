@@ -28,6 +28,7 @@ var introduced = [Latest + 1][]string{
 		"SeatedVoters",
 		"CountsHolders", "PrivateFiles", "KeepsEthereumFailures", "BankQueries", "CompleteQuotes", "ContinuousHeads", "SignedRows",
 		"GuardedReferences", "GuardedRoutes", "GuardedSplits", "LinksTrustWriters", "WitnessedChains", "SystemCalls", "FoundingFiles",
+		"LargeNetworks",
 	},
 }
 

@@ -2,7 +2,12 @@
 
 package simulator_test
 
-import "testing"
+import (
+	"testing"
+
+	"aergo/internal/test/random"
+	"aergo/internal/test/simulator"
+)
 
 // TestMoreSeeds runs more clusters than anybody waits for who changes a line.
 func TestMoreSeeds(t *testing.T) {
@@ -17,3 +22,16 @@ func TestMoreSeeds(t *testing.T) {
 }
 
 func TestLongSizes(t *testing.T) { runSizes(t, 5, 6, 8, 9, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20) }
+
+// TestLongHundredDelegates runs clusters of 100, of which 33 have stopped or misbehave.
+func TestLongHundredDelegates(t *testing.T) {
+	for _, engine := range []string{"dpos", "instant"} {
+		for _, allSilent := range []bool{true, false} {
+			r := simulator.Run(random.Seed(t), simulator.Options{Engine: engine, Delegates: 100, Faults: 33, AllSilent: allSilent})
+			t.Logf("%s: %s; progress %.1f slots after the healing", engine, r, r.ResumedSlots)
+			if len(r.Violations) > 0 {
+				t.Fail()
+			}
+		}
+	}
+}

@@ -39,6 +39,7 @@ type Options struct {
 	Engine    string // "dpos", which is the default, "instant" or "raft"
 	Delegates int    // 0 draws 4 to 7, now and then up to 21; with raft two fewer
 	Faults    int    // 0 draws up to f; negative for none
+	AllSilent bool   // the faulty delegates have all stopped
 	// WithoutOracle leaves out what is computed again at the end: only what must hold of
 	// every engine is watched.
 	WithoutOracle bool
@@ -128,6 +129,10 @@ func (p *plan) drawFaults(n int, o Options) {
 	most, kinds := n-consensus.Quorum(n), []fault{silent, withholding, twins, lying, skewed}
 	if o.Engine == "raft" { // it bears more that fail, and none that lies
 		most, kinds = n-consensus.Majority(n), []fault{silent, withholding, skewed}
+	}
+
+	if o.AllSilent {
+		kinds = []fault{silent}
 	}
 
 	count := p.rng.IntN(most + 1)

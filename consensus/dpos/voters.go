@@ -1,0 +1,63 @@
+package dpos
+
+import (
+	"math/bits"
+
+	"aergo/consensus"
+	"aergo/repo/key"
+	"aergo/repo/object"
+)
+
+const wordBits = 64
+
+// voterBits is a subset of a Set. Bit i stands for the delegate at index i, with the lowest word first.
+type voterBits [consensus.MaxDelegates / wordBits]uint64
+
+func (v voterBits) union(other voterBits) voterBits {
+	for i := range v {
+		v[i] |= other[i]
+	}
+	return v
+}
+
+// bit returns the subset that has only k, or the empty subset if k is not in s.
+func (s *Set) bit(k key.Public) (v voterBits) {
+	if i := s.index(k); i >= 0 {
+		v[i/wordBits] = 1 << (i % wordBits)
+	}
+	return v
+}
+
+// hasQuorum reports whether the voters are a quorum of s.
+func (s *Set) hasQuorum(v voterBits) bool {
+	count := 0
+	for _, word := range v {
+		count += bits.OnesCount64(word)
+	}
+	return count >= s.Quorum()
+}
+
+// appendVoters appends a subset of s: one number, or an array of all words if s needs more than one.
+func (s *Set) appendVoters(b []byte, v voterBits) []byte {
+	if s.Len() <= wordBits {
+		return object.AppendUint(b, v[0])
+	}
+	b = object.AppendArray(b, len(v))
+	for _, word := range v {
+		b = object.AppendUint(b, word)
+	}
+	return b
+}
+
+// readVoters reads a subset of s, and refuses bits that stand for no delegate.
+func (s *Set) readVoters(r *object.Reader) (v voterBits) {
+	words := 1
+	if s.Len() > wordBits {
+		words = len(v)
+		r.ArrayOf(words)
+	}
+	for i := range words {
+		v[i] = r.UintMax(1<<max(s.Len()-i*wordBits, 0) - 1)
+	}
+	return v
+}
