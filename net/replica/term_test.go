@@ -264,8 +264,8 @@ func TestAbsentNodeProvesAHandover(t *testing.T) {
 	})
 }
 
-// TestDoubleSigningCostsTheSeat convicts a delegate of a resting network. The first backup takes over without
-// any write.
+// TestDoubleSigningCostsTheSeat convicts a delegate of a resting network. The first backup takes over
+// without any write.
 func TestDoubleSigningCostsTheSeat(t *testing.T) {
 	forEngines(t, func(t *testing.T, engine string) {
 		w := newRecorded(t, engine)
