@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math"
 	"slices"
 
 	"golang.org/x/sync/errgroup"
@@ -140,6 +141,9 @@ func (x *Executor) relistStage(spans []Span) (*stage, func(i int, t *accesslist.
 	var declared []execution.Access
 	return &listed, func(i int, t *accesslist.Accesses) error {
 		it := s.txs[i]
+		if it.runsCall(&spans[it.span]) {
+			it.steps = uint32(min(s.results[i].cost, math.MaxUint32))
+		}
 		if it.runsCall(&spans[it.span]) && !it.changesDependency { // a list would hide the dependency from later transactions
 			it.list = x.discovered.Add(x.count+i, t)
 		}
@@ -197,7 +201,7 @@ func (x *Executor) buildTree(ctx context.Context) (dtt.Tree, error) {
 	if err != nil {
 		return dtt.Tree{}, err
 	}
-	return x.planner.Build(lists, nil, x.options), nil
+	return x.planner.Build(lists, s.costs(), x.options), nil
 }
 
 // discoveryView is the unconfined view that a transaction has during access discovery.

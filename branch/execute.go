@@ -329,7 +329,8 @@ const claimedRowBytes = 4 << 10
 // dependent transactions dominates the stage, it adds cuts, so that validators can run the chain in parallel.
 func (x *Executor) planAndRun(ctx context.Context, spans []Span, lists *dtt.Lists) (dtt.Tree, error) {
 	s := x.stage
-	tree := x.planner.Build(lists, nil, x.options)
+	costs := s.costs()
+	tree := x.planner.Build(lists, costs, x.options)
 	path := tree.CriticalPath(nil)
 	if int(path) < x.cutTransactions || int(path) < len(s.txs)/4 {
 		return tree, x.runTree(ctx, spans, tree, 0)
@@ -346,7 +347,7 @@ func (x *Executor) planAndRun(ctx context.Context, spans []Span, lists *dtt.List
 		return err == nil
 	}
 
-	cut := x.planner.Checkpoint(tree, lists, nil, options)
+	cut := x.planner.Checkpoint(tree, lists, costs, options)
 	if cut.Cuts() == 0 {
 		return tree, x.runTree(ctx, spans, tree, 0)
 	}

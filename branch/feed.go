@@ -302,7 +302,7 @@ func (f *feed) declare(it *stageTx, take func(execution.Access)) error {
 		return nil
 	}
 
-	err := f.declarer.Declare(it.tx, it.dict, span.resolver(), take)
+	err := f.declareTx(it, span, take)
 	ruling := span.ruling(it.index)
 	if err != nil || ruling == nil {
 		return err

@@ -21,6 +21,7 @@ type stageTx struct {
 	dict     any
 	span     int
 	index    uint64   // in its batch
+	steps    uint32   // of a call: predicted, or counted if it has run; see costs.go
 	alone    bool     // must not run in parallel with any other transaction
 	prefixes []string // key prefixes that it may scan
 	// changesDependency is set if the transaction may change a row that declarations depend on.

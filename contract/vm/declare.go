@@ -73,7 +73,8 @@ func (rt *Runtime) Declare(tx *object.Transaction, dict any, resolver execution.
 // Declare implements execution.Declarer.
 func (d *declarer) Declare(tx *object.Transaction, dict any, resolver execution.Resolver, add func(execution.Access)) error {
 	if tx.Kind == object.TransactionCall {
-		return d.declareCall(tx, dict, add)
+		_, err := d.DeclareCall(tx, dict, add)
+		return err
 	}
 	ruled := false
 	var err error
@@ -180,24 +181,25 @@ func (d *declarer) declareRules(ops []table.Op, resolver execution.Resolver, add
 // errAnything ends the prediction of a call whose accesses are known only at run time.
 var errAnything = errors.New("a call may touch any row")
 
-// declareCall declares what a call touches.
-func (d *declarer) declareCall(tx *object.Transaction, dict any, add func(execution.Access)) error {
+// DeclareCall implements execution.CallDeclarer.
+func (d *declarer) DeclareCall(tx *object.Transaction, dict any, add func(execution.Access)) (uint32, error) {
 	c, err := ReadCall(tx, dict)
 	if err != nil {
-		return nil //nolint:nilerr // it is excluded for that
+		return 0, nil //nolint:nilerr // it is excluded for that
 	}
 	limit := d.rt.stepLimit(tx, d.base)
 	if d.rt.isSystemCall(d.base, c) {
 		limit = lang.PredictionSteps
 	}
-	err = d.predict(c, limit, add)
+	limit = min(limit, lang.PredictionSteps)
+	f := &accessRecorder{base: d.base, add: add, steps: limit, tables: map[*lang.Table]*openTable{}}
+	err = d.predict(f, c)
 	if _, ok := errors.AsType[*lang.Refusal](err); ok {
-		return nil
+		err = nil
+	} else if errors.Is(err, errAnything) {
+		err = d.declareWholeTables(c, add)
 	}
-	if errors.Is(err, errAnything) {
-		return d.declareWholeTables(c, add)
-	}
-	return err
+	return uint32(limit - f.steps), err
 }
 
 // declareWholeTables declares all rows of the tables that a call may change.

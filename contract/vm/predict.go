@@ -34,10 +34,9 @@ func (p dependencyReader) Row(k []byte) ([]byte, bool, error) {
 	return p.Reader.Row(k)
 }
 
-// predict declares the accesses of a call that may take limit steps. It returns errAnything if they cannot be
-// predicted.
-func (d *declarer) predict(call *Call, limit int, add func(execution.Access)) error {
-	f := &accessRecorder{base: d.base, add: add, steps: min(limit, lang.PredictionSteps), tables: map[*lang.Table]*openTable{}}
+// predict records the accesses of a call in f. It returns errAnything if they cannot be predicted.
+func (d *declarer) predict(f *accessRecorder, call *Call) error {
+	add := f.add
 	f.callStack = callStack{rt: d.rt, reader: dependencyReader{d.base, f}}
 	c, fn, err := f.rt.findFunction(f.reader, call.Contract, call.Function)
 	if err != nil {

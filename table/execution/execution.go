@@ -151,6 +151,13 @@ type Declarer interface {
 	DeclareRuled(ruling *Ruling, add func(Access)) error
 }
 
+// CallDeclarer is a Declarer that also predicts how long calls run.
+type CallDeclarer interface {
+	Declarer
+	// DeclareCall is like Declare for a call, and returns an estimate of its steps.
+	DeclareCall(tx *object.Transaction, dict any, add func(Access)) (steps uint32, err error)
+}
+
 // PlainDeclarer is a Declarer that can recognize plain transactions without decoding them fully. A plain
 // transaction touches a single row, and apart from that only reads the schema of the row's table, with the
 // premise DependsOnRules. It may be malformed, and then touches nothing.

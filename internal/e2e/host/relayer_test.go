@@ -100,17 +100,21 @@ func (n *network) until(t testing.TB, holds func() bool) {
 	must.Do(t, err)
 }
 
+// follow links another network, which n's daemon then follows.
+func (n *network) follow(t testing.TB, name string, other *network) {
+	other.until(t, func() bool { // its delegates have certified a block
+		l := &link.Link{Address: other.node.Address()}
+		return other.client.Discover(t.Context(), l, link.Trust{}) == nil && strings.Contains(l.Trust, "delegates")
+	})
+	_, err := n.client.Add(t.Context(), &link.Link{Name: name, Address: other.node.Address()})
+	must.Do(t, err)
+}
+
 // linkedNetworks returns two networks that link each other as other, and relay for that.
 func linkedNetworks(t testing.TB, nodes int, parameters directory.Network) *network {
 	both := []*network{newNetwork(t, nodes, parameters), newNetwork(t, nodes, parameters)}
 	for i, n := range both {
-		to := both[1-i]
-		to.until(t, func() bool { // its delegates have certified a block
-			l := &link.Link{Address: to.node.Address()}
-			return to.client.Discover(t.Context(), l, link.Trust{}) == nil && strings.Contains(l.Trust, "delegates")
-		})
-		_, err := n.client.Add(t.Context(), &link.Link{Name: "other", Address: to.node.Address()})
-		must.Do(t, err)
+		n.follow(t, "other", both[1-i])
 		must.Do(t, relay.SetAlways(t.Context(), n.client, "other", true))
 	}
 	return both[0]

@@ -1,0 +1,34 @@
+package branch
+
+import "aergo/table/execution"
+
+// The planner balances a tree by the costs of its transactions. If all cost the same, a hundred long calls
+// share one leaf, and so one core. Validators accept any tree without conflicts, so costs are no part of an
+// edition. They depend only on the state and the transactions, so that equal inputs give equal blocks.
+
+// stepsPerCost is the number of steps that count as one more transaction: about those of a token transfer.
+const stepsPerCost = 256
+
+// declareTx calls take for the accesses of a transaction, and notes the steps that are predicted for a call.
+func (f *feed) declareTx(it *stageTx, span *Span, take func(execution.Access)) (err error) {
+	if predictor, ok := f.declarer.(execution.CallDeclarer); ok && it.runsCall(span) {
+		it.steps, err = predictor.DeclareCall(it.tx, it.dict, take)
+		return err
+	}
+	return f.declarer.Declare(it.tx, it.dict, span.resolver(), take)
+}
+
+// costs returns the costs of the stage's transactions for the planner, or nil if each costs 1.
+func (s *stage) costs() (costs []uint32) {
+	for i := range s.txs {
+		cost := s.txs[i].steps / stepsPerCost
+		if cost <= 1 {
+			continue
+		}
+		for len(costs) < i {
+			costs = append(costs, 1)
+		}
+		costs = append(costs, cost)
+	}
+	return costs
+}
