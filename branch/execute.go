@@ -261,6 +261,7 @@ func (x *Executor) run(
 	s.block = x.next.runtimeBlock()
 	in := newFeed(x.chain, x.runtime, x.declarer, spans, x.pool.Workers())
 	in.lists = &x.published
+	in.assigned = x.count
 	s.published = &x.published
 	if ranges != nil {
 		in.nextRange = ranges

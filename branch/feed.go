@@ -20,7 +20,7 @@ type feed struct {
 	declarer  execution.Declarer
 	plain     execution.PlainDeclarer // if not nil, portions of plain transactions are left undeclared
 	lists     *accesslist.Lists       // replace the declarations of calls
-	assigned  int                     // number of transactions assigned to portions
+	assigned  int                     // index in the block of the first transaction that no portion has
 	spans     []Span
 	nextRange func() (chunkRange, bool, error)
 	ahead     []*portion
@@ -44,7 +44,7 @@ type chunkRange struct {
 // portion is a group of chunk ranges that one goroutine reads.
 type portion struct {
 	ranges   []chunkRange
-	first    int // index in the feed of the first transaction
+	first    int // index in the block of the first transaction
 	txs      []stageTx
 	ends     []uint32 // end of each transaction's accesses
 	accesses []execution.Access

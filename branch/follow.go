@@ -27,19 +27,45 @@ func (x *Executor) Follow(ctx context.Context, spans []Span, published dtt.Tree)
 	}
 
 	x.publishedCount = published.Len()
-	err = x.run(ctx, spans, nil, func(stage int) (*dtt.Tree, error) {
-		if stage >= len(stages) {
-			return nil, fmt.Errorf("tree: %w: it ends before the block does, after %d transactions", FaultTreeLength, published.Len())
+	if before, closing := splitClosing(spans, stages); closing != nil {
+		if err := x.followStages(ctx, spans[:len(spans)-1], before); err != nil {
+			return err
 		}
-		return &stages[stage], nil
-	})
-	if err != nil {
+		spans, stages = spans[len(spans)-1:], closing
+	}
+	if err := x.followStages(ctx, spans, stages); err != nil {
 		return err
 	}
 	if x.count != published.Len() {
 		return fmt.Errorf("tree: %w: it runs %d transactions, but the block has %d", FaultTreeLength, published.Len(), x.count)
 	}
 	return nil
+}
+
+// followStages runs spans by the published trees of their stages.
+func (x *Executor) followStages(ctx context.Context, spans []Span, stages []dtt.Tree) error {
+	return x.run(ctx, spans, nil, func(stage int) (*dtt.Tree, error) {
+		if stage >= len(stages) {
+			return nil, fmt.Errorf("tree: %w: it ends before the block does, after %d transactions", FaultTreeLength, x.publishedCount)
+		}
+		return &stages[stage], nil
+	})
+}
+
+// splitClosing splits the tree of a block of one stage before the system batch that ends the block. The
+// producer has run that batch apart, too. In one stage with its calls, the other transactions could not take
+// the short path. The results are nil if there is no such batch, or the tree is no series there.
+func splitClosing(spans []Span, stages []dtt.Tree) (before, closing []dtt.Tree) {
+	last := len(spans) - 1
+	if len(stages) != 1 || last < 1 || spans[last].Order != 0 || !spans[last].Batch.IsSystem() {
+		return nil, nil
+	}
+	count := CountTransactions(spans[:last])
+	first, second := splitTree(stages[0], count)
+	if first.Len() != count || second.Len() == 0 {
+		return nil, nil
+	}
+	return []dtt.Tree{first}, []dtt.Tree{second}
 }
 
 // cutStages splits a block's transaction tree into one tree per stage, which is a group of stageTransactions

@@ -462,3 +462,28 @@ func TestIngestRunsAscendingRowsEarly(t *testing.T) {
 		slices.Reverse(rows)
 	}
 }
+
+// The calls that charge fees end a block, and must not cost its rows the short path.
+func TestShortPathEndsBeforeASystemBatch(t *testing.T) {
+	const n = 2 * portionTransactions
+	w := newTwoPaths(t, editions.Edition3)
+	spans := slices.Concat(w.batchOf(insertRows("free", 0, n)), w.batchOf(insertRows("child", 0, 1)))
+	rows := dtt.Par(dtt.Serial(n/2), dtt.Serial(n/2))
+
+	for _, c := range []struct {
+		isSystem bool
+		tree     dtt.Tree
+		want     int64
+	}{
+		{false, dtt.Seq(rows, dtt.Serial(1)), 0}, {true, dtt.Seq(rows, dtt.Serial(1)), n}, {true, dtt.Serial(n + 1), 0},
+	} {
+		if c.isSystem {
+			spans[1].Batch.Extensions = []object.Extension{{ID: object.ExtensionSystem, Critical: true}}
+		}
+		w.counter.short.Store(0)
+		must.Do(t, w.newExecutor(false).Follow(t.Context(), spans, c.tree))
+		if got := w.counter.short.Load(); got != c.want {
+			t.Errorf("%+v: %d transactions take the short path", c, got)
+		}
+	}
+}

@@ -130,6 +130,8 @@ func (d *Directory) NameOf(k Key) string {
 			return ""
 		case name != "":
 			return name
+		case at.Upstream == nil: // a stranger's call must not cost more with each member
+			return ""
 		}
 		names = append(names, at.Owner.Name)
 		for other := range at.identities {

@@ -42,8 +42,8 @@ func TestRewardsByTier(t *testing.T) {
 }
 
 // TestHooksFitTheirBudgets fills every bounded list: 100 seats in 10 tiers, 200 candidates with work and
-// decaying stakes, 256 witnesses, more stakes to return than a term visits, and fees in most tills. Each hook
-// must take at most half of the steps that the network gives it, and leave events for puzzles and reputation.
+// decaying stakes, 256 witnesses, and more stakes to return than a term visits. Each hook must take at most
+// half of the steps that the network gives it, and leave events for puzzles and reputation.
 func TestHooksFitTheirBudgets(t *testing.T) {
 	t.Parallel()
 	e := newEconomy(t)
@@ -72,8 +72,14 @@ func TestHooksFitTheirBudgets(t *testing.T) {
 	check("delegates", e.do("ada", "governor.delegates").Steps, 100_000)
 	check("price", e.do("ada", "governor.price", 1, 1, 1).Steps, 20_000)
 	check("funds", e.do("ada", "governor.funds", "ada").Steps, 20_000)
-	check("reserve", e.do("network:", "governor.reserve", "ada", 9).Steps, 50_000)
-	check("charge", e.do("network:", "governor.charge", "ada", 9, []any{1, 1, 1}, 5).Steps, 50_000)
+	var bill []any
+	for i := range 256 {
+		e.do("ada", "treasury.sponsor", fmt.Sprint("key:", i), 1)
+		e.do("ada", "treasury.mint", fmt.Sprint("key:", i), 9)
+		bill = append(bill, []any{fmt.Sprint("key:", i), 5})
+	}
+	check("reserve", e.do("network:", "governor.reserve", bill).Steps, 256*20_000)
+	check("charge", e.do("network:", "governor.charge", bill).Steps, 256*20_000)
 	check("convict", e.do("network:", "governor.convict", candidateName(0)).Steps, 500_000)
 
 	// The conviction has made room for one more candidate. The next has to outbid the weakest.
@@ -120,12 +126,6 @@ func fillEconomy(e economy) (report []reportLine) {
 	e.do("ada", "puzzles.give", work)
 	e.endTerm(1, report)
 	e.endTerm(2, report)
-
-	for i := range 200 {
-		for _, payer := range []string{candidateName(i), fmt.Sprint("key:", i)} {
-			e.do("ada", "treasury.sponsor", payer, 1)
-			e.do("network:", "governor.charge", payer, 1, []any{1, 1, 1}, 1)
-		}
-	}
+	e.do("network:", "governor.charge", []any{[]any{"ada", 400}})
 	return report
 }

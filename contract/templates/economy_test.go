@@ -244,12 +244,17 @@ func (h *history) payFee(author string, most *big.Int) {
 	funds := h.model.funds(author)
 	h.check("funds", h.do("ada", "governor.funds", author).Value.Plain(), lesser(funds, num(9e18)))
 	covered := funds.Cmp(most) >= 0
-	h.expect(covered, "network:", "governor.reserve", author, most)
-	if covered {
-		fee := portion(most, h.rng.Int64N(8), 7)
-		h.model.charge(author, fee)
-		h.expect(true, "network:", "governor.charge", author, most, []any{1, 1, 1}, fee)
+	fee := most
+	if h.rng.IntN(2) == 0 {
+		fee = portion(most, h.rng.Int64N(8), 7)
+		if h.expect(covered, "network:", "governor.reserve", []any{[]any{author, most}}); !covered {
+			return
+		}
 	}
+	if covered {
+		h.model.charge(author, fee)
+	}
+	h.expect(covered, "network:", "governor.charge", []any{[]any{author, fee}})
 }
 
 func (h *history) campaign() {

@@ -40,7 +40,7 @@ CREATE FUNCTION price(steps INTEGER, stored INTEGER, sent INTEGER) RETURNS INTEG
   RETURN fee;
 END;
 
--- The most that an author can reserve now.
+-- The most that an author can pay now.
 -- case: funds('ada')  answers 2000
 CREATE FUNCTION funds(author TEXT) RETURNS INTEGER AS
   LET most = CALL treasury.funds(author);
@@ -56,25 +56,25 @@ CREATE FUNCTION priority(author TEXT) RETURNS INTEGER AS
   RETURN sign(tokens);
 END;
 
--- Holds the most that an author may have to pay for a block.
--- case: reserve('ada', 500) by network:
+-- Holds the most that some authors may have to pay for a block. The bill has a line [author, amount] for each.
+-- case: reserve([['ada', 500]]) by network:
 -- then: funds('ada')  answers 1500
--- case: reserve('ada', 500) by ben  refuses only the network
-CREATE FUNCTION reserve(author TEXT, amount INTEGER) AS
+-- case: reserve([['ada', 500]]) by ben  refuses only the network
+CREATE FUNCTION reserve(bill LIST) AS
   REQUIRE caller() = 'network:' ELSE 'only the network calls this';
-  CALL treasury.reserve(author, amount);
+  CALL treasury.reserve(bill);
 END;
 
--- Takes an author's fee, and returns the rest of the reserved amount.
--- case: reserve('ada', 500) by network:
--- then: charge('ada', 500, [1000, 10, 100], 501) by network:  refuses a fee is at most the reserved amount
--- then: charge('ada', 500, [1000, 10, 100], 130) by ben  refuses only the network
--- then: charge('ada', 500, [1000, 10, 100], 130) by network:
+-- Takes the fees of some authors, and returns the rest of the reserved amounts. The bill has a line
+-- [author, fee, reserved, steps, stored, sent] for each.
+-- case: reserve([['ada', 500]]) by network:
+-- then: charge([['ada', 130, 500, 1000, 10, 100]]) by ben  refuses only the network
+-- then: charge([['ada', 130, 500, 1000, 10, 100]]) by network:
 -- then: funds('ada')  answers 1870
-CREATE FUNCTION charge(author TEXT, reserved INTEGER, usage LIST, fee INTEGER) AS
+-- then: charge([['ada', 1871, 0, 0, 0, 1871]]) by network:  refuses ada has less than 1871
+CREATE FUNCTION charge(bill LIST) AS
   REQUIRE caller() = 'network:' ELSE 'only the network calls this';
-  REQUIRE fee <= reserved AND length(usage) >= 3 ELSE 'a fee is at most the reserved amount, and a usage has three numbers';
-  CALL treasury.charge(author, fee);
+  CALL treasury.charge(bill);
 END;
 
 -- Takes the seat and the vote of a delegate who has signed twice, and extends the locks.

@@ -98,7 +98,6 @@ func TestBadArguments(t *testing.T) {
 		"hub: charge('cash', 0)", "hub: appoint('kim', 0)",
 		"hub: agree(0, 60, TRUE, 7)", "hub: agree(20, 0, TRUE, 7)", "hub: agree(20, 60, TRUE, 0)",
 		"treasury: approve('ben', 0)", "stake: nominate(500, 0)",
-		"governor: reserve('ada', 0)", "governor: charge('ada', 500, [1000, 10, 100], 0)",
 		"puzzles: configure('hash', 3, 0, 300)", "reputation: rate('ben', 0)",
 	}
 	for _, call := range []string{

@@ -4,6 +4,7 @@
 -- The person who sets it is the founder, who chooses the settings until the first term ends.
 
 -- The delegates are those of the last term. Only mint, the block reward and arrivals from other ledgers count as minted.
+-- fees are those of this term. No transfer reads this row, so paying fees does not make transfers wait for each other.
 CREATE TABLE treasury_about (
   id        INTEGER PRIMARY KEY CHECK (id = 1),
   founder   TEXT,
@@ -11,6 +12,7 @@ CREATE TABLE treasury_about (
   supply    INTEGER NOT NULL DEFAULT 0 CHECK (supply >= 0),
   minted    INTEGER NOT NULL DEFAULT 0,
   burned    INTEGER NOT NULL DEFAULT 0,
+  fees      INTEGER NOT NULL DEFAULT 0 CHECK (fees >= 0),
   term      INTEGER NOT NULL DEFAULT 1,
   delegates LIST NOT NULL
 ) CLOSED;
@@ -21,16 +23,14 @@ CREATE TABLE treasury_settings (name TEXT PRIMARY KEY, value ANY NOT NULL, next 
 CREATE TABLE treasury_votes (setting TEXT, delegate TEXT, choice ANY NOT NULL, PRIMARY KEY (setting, delegate)) CLOSED;
 
 -- An author's tokens that are held for the present block, or that sponsors have given. Both pay only fees.
+-- allowance_held is the allowance that a reserve has counted on. It lasts until the charge, even if the setting falls meanwhile.
 CREATE TABLE treasury_accounts (
   author         TEXT PRIMARY KEY,
   held           INTEGER NOT NULL DEFAULT 0 CHECK (held >= 0),
   sponsored      INTEGER NOT NULL DEFAULT 0 CHECK (sponsored >= 0),
+  allowance_held INTEGER NOT NULL DEFAULT 0,
   allowance_used INTEGER NOT NULL DEFAULT 0
 ) CLOSED;
-
--- The fees of this term, by the first byte of the hash of the payer's name. A single sum would make all payers wait for each
--- other, and a row for each payer would make end_term as long as they are many.
-CREATE TABLE treasury_tills (till BYTES PRIMARY KEY, fees INTEGER NOT NULL CHECK (fees > 0)) CLOSED;
 
 -- The fees that each side ledger has shared with this one.
 CREATE TABLE treasury_sides (route TEXT PRIMARY KEY, shared INTEGER NOT NULL) CLOSED;
@@ -96,9 +96,8 @@ END;
 -- case: check_supply()  answers true
 CREATE FUNCTION check_supply() RETURNS BOOLEAN AS
   LET found = coalesce((SELECT sum(balance) FROM treasury_balances), 0)
-    + coalesce((SELECT sum(held + sponsored) FROM treasury_accounts), 0)
-    + coalesce((SELECT sum(fees) FROM treasury_tills), 0);
-  RETURN (SELECT supply = minted - burned AND supply = found FROM treasury_about WHERE id = 1);
+    + coalesce((SELECT sum(held + sponsored) FROM treasury_accounts), 0);
+  RETURN (SELECT supply = minted - burned AND supply = found + fees FROM treasury_about WHERE id = 1);
 END;
 
 {{peers}}
@@ -250,67 +249,94 @@ CREATE PRIVATE FUNCTION allowanceLeft(who TEXT) RETURNS INTEGER AS
   RETURN greatest(0, granted - coalesce((SELECT allowance_used FROM treasury_accounts WHERE author = who), 0));
 END;
 
--- Holds enough of an author's tokens that they can pay an amount, whatever their calls do meanwhile.
--- case: reserve('ada', 60) by contract:governor
+-- Holds enough of each author's funds that they can pay an amount, whatever their calls do meanwhile. The bill has a line
+-- [author, amount] for each.
+-- case: reserve([['ada', 60]]) by contract:governor
 -- then: transfer('ben', 41) by ada  refuses ada has less than 41
 -- then: check_supply()  answers true
--- case: reserve('ben', 8) by contract:governor  refuses ben has less than 1
--- case: reserve('ada', 60) by ben  refuses only the governor
-CREATE FUNCTION reserve(who TEXT, amount INTEGER) AS
+-- case: reserve([['ada', 1], ['ben', 8]]) by contract:governor  refuses ben has less than 1
+-- case: reserve([['ada', -1]]) by contract:governor  refuses zero or more
+-- case: reserve([['ada', 60]]) by ben  refuses only the governor
+CREATE FUNCTION reserve(bill LIST) AS
   REQUIRE caller() = 'contract:governor' ELSE 'only the governor does that';
-  REQUIRE who <> '' AND amount >= 0 ELSE 'an author has a name, and an amount is zero or more';
 
-  CALL openAccount(who);
-  LET free = CALL allowanceLeft(who);
-  LET needed = amount - free - (SELECT sponsored + held FROM treasury_accounts WHERE author = who);
-  IF needed > 0 THEN
-    CALL debit(who, needed);
-    UPDATE treasury_accounts SET held = held + needed WHERE author = who;
-  END IF;
+  FOR line IN bill LOOP
+    LET who = line[1];
+    REQUIRE who <> '' AND line[2] >= 0 ELSE 'an author has a name, and an amount is zero or more';
+    CALL openAccount(who);
+    LET free = CALL allowanceLeft(who);
+    LET needed = greatest(0, line[2] - free - (SELECT sponsored + held FROM treasury_accounts WHERE author = who));
+    IF needed > 0 THEN
+      CALL debit(who, needed);
+    END IF;
+    UPDATE treasury_accounts SET held = held + needed, allowance_held = free WHERE author = who;
+  END LOOP;
 END;
 
--- Takes a fee from an author's allowance, then from the gifts of sponsors, then from the held tokens, and returns the rest of
--- those. An allowance is not made of tokens, so nobody earns a fee that it pays.
+-- Takes each author's fee from their allowance, then from the gifts of sponsors, then from their tokens, and frees all that
+-- is held. Each line of the bill begins with the author and the fee. An allowance is not made of tokens, so nobody earns a fee
+-- that it pays.
 -- case: transfer('ben', 20) by ada
 -- then: sponsor('ben', 5) by ada
--- then: reserve('ben', 30) by contract:governor
--- then: charge('ben', 15) by contract:governor
--- has: treasury_accounts {"author":"ben","held":0,"sponsored":0,"allowance_used":7}
--- has: treasury_tills {"fees":8}
--- then: reserve('ben', 2) by contract:governor
--- then: charge('ben', 2) by contract:governor
--- has: treasury_tills {"fees":10}
+-- then: reserve([['ben', 30]]) by contract:governor
+-- then: charge([['ben', 15]]) by contract:governor
+-- has: treasury_accounts {"author":"ben","held":0,"sponsored":0,"allowance_held":0,"allowance_used":7}
+-- has: treasury_about {"fees":8}
+-- then: charge([['ben', 2], ['cy', 0]]) by contract:governor
+-- has: treasury_about {"fees":10}
 -- then: balanceOf('ben')  answers 15
--- case: charge('ada', 1) by ben  refuses only the governor
-CREATE FUNCTION charge(who TEXT, fee INTEGER) AS
+-- then: charge([['ben', 16]]) by contract:governor  refuses ben has less than 16
+-- case: reserve([['ben', 7]]) by contract:governor
+-- then: configure('allowance', 0) by ada
+-- then: charge([['ben', 7]]) by contract:governor
+-- has: treasury_accounts {"author":"ben","allowance_used":7}
+-- case: charge([['ada', -1]]) by contract:governor  refuses zero or more
+-- case: charge([['ada', 1]]) by ben  refuses only the governor
+CREATE FUNCTION charge(bill LIST) AS
   REQUIRE caller() = 'contract:governor' ELSE 'only the governor does that';
-  REQUIRE who <> '' AND fee >= 0 ELSE 'an author has a name, and a fee is zero or more';
 
-  LET free = CALL allowanceLeft(who);
-  LET waived = least(fee, free);
-  FOR a IN (SELECT held, sponsored FROM treasury_accounts WHERE author = who) LOOP
-    LET gift = least(fee - waived, a.sponsored);
-    LET own = least(fee - waived - gift, a.held);
-    UPDATE treasury_accounts SET held = 0, sponsored = sponsored - gift, allowance_used = allowance_used + waived WHERE author = who;
-    IF own < a.held THEN
-      CALL credit(who, a.held - own);
+  LET granted = (SELECT value FROM treasury_settings WHERE name = 'allowance');
+  LET income = 0;
+  FOR line IN bill LOOP
+    LET who = line[1];
+    LET own = line[2];
+    REQUIRE who <> '' AND own >= 0 ELSE 'an author has a name, and a fee is zero or more';
+    IF granted > 0 OR EXISTS (SELECT 1 FROM treasury_accounts WHERE author = who) THEN
+      LET paid = CALL settleAccount(who, own);
+      LET own = own - paid[1] - paid[2];
+      LET income = income + paid[2];
     END IF;
-    CALL addFees(who, gift + own);
+    IF own > 0 THEN
+      CALL debit(who, own);
+    END IF;
+    LET income = income + own;
   END LOOP;
+  UPDATE treasury_about SET fees = fees + income WHERE id = 1;
+END;
+
+-- Returns an author's held tokens, and answers with the parts of a fee that their allowance and their sponsors have paid.
+CREATE PRIVATE FUNCTION settleAccount(who TEXT, fee INTEGER) RETURNS LIST AS
+  LET free = CALL allowanceLeft(who);
+  IF free > 0 THEN
+    CALL openAccount(who);
+  END IF;
+
+  FOR a IN (SELECT held, sponsored, allowance_held FROM treasury_accounts WHERE author = who) LOOP
+    LET waived = least(fee, greatest(free, a.allowance_held));
+    LET gift = least(fee - waived, a.sponsored);
+    UPDATE treasury_accounts
+      SET held = 0, sponsored = sponsored - gift, allowance_held = 0, allowance_used = allowance_used + waived WHERE author = who;
+    IF a.held > 0 THEN
+      CALL credit(who, a.held);
+    END IF;
+    RETURN [waived, gift];
+  END LOOP;
+  RETURN [0, 0];
 END;
 
 CREATE PRIVATE FUNCTION openAccount(who TEXT) AS
   IF NOT EXISTS (SELECT 1 FROM treasury_accounts WHERE author = who) THEN
     INSERT INTO treasury_accounts (author) VALUES (who);
-  END IF;
-END;
-
-CREATE PRIVATE FUNCTION addFees(payer TEXT, amount INTEGER) AS
-  LET own = substr(sha256(payer), 1, 1);
-  IF EXISTS (SELECT 1 FROM treasury_tills WHERE till = own) THEN
-    UPDATE treasury_tills SET fees = fees + amount WHERE till = own;
-  ELSEIF amount > 0 THEN
-    INSERT INTO treasury_tills (till, fees) VALUES (own, amount);
   END IF;
 END;
 
@@ -350,8 +376,8 @@ END;
 -- given: configure('burn_share', 50) by ada
 -- given: configure('parent', 'acme') by ada
 -- given: configure('parent_share', 25) by ada
--- given: reserve('ada', 99) by contract:governor
--- given: charge('ada', 99) by contract:governor
+-- given: reserve([['ada', 99]]) by contract:governor
+-- given: charge([['ada', 99]]) by contract:governor
 -- case: end_term([['ben', 2, 1, FALSE, 0], ['cy', 1, 0, FALSE, 0]]) by contract:governor  answers 2735
 -- has: treasury_terms {"term":1,"fees":99,"minted":3000,"parent":24,"burned":37,"witnesses":303,"delegates":2735}
 -- then: balanceOf('wen')  answers 202
@@ -369,8 +395,7 @@ CREATE FUNCTION end_term(report LIST) RETURNS INTEGER AS
     LET voters = voters || iif(line[4], [], [line[1]]);
   END LOOP;
   LET rewards = blocks * (SELECT value FROM treasury_settings WHERE name = 'block_reward');
-  LET income = coalesce((SELECT sum(fees) FROM treasury_tills), 0);
-  DELETE FROM treasury_tills;
+  LET income = (SELECT fees FROM treasury_about WHERE id = 1);
   CALL credit(self(), income);
   CALL make(self(), rewards);
 
@@ -389,7 +414,7 @@ CREATE FUNCTION end_term(report LIST) RETURNS INTEGER AS
   INSERT INTO treasury_terms (term, fees, minted, burned, parent, witnesses, delegates)
     VALUES (now, income, rewards, to_burn, for_parent, for_witnesses, rest - for_witnesses);
   DELETE FROM treasury_terms WHERE term = now - 100;
-  UPDATE treasury_about SET founder = NULL, term = term + 1, delegates = voters WHERE id = 1;
+  UPDATE treasury_about SET founder = NULL, fees = 0, term = term + 1, delegates = voters WHERE id = 1;
   FOR s IN (SELECT name, next FROM treasury_settings WHERE next IS NOT NULL) LOOP
     CALL enact(s.name, s.next);
   END LOOP;
@@ -467,7 +492,7 @@ CREATE FUNCTION receiveFees(amount INTEGER) RETURNS BOOLEAN AS
   CALL useCredit(ledger, amount);
   CALL make(self(), amount);
   CALL debit(self(), amount);
-  CALL addFees(caller(), amount);
+  UPDATE treasury_about SET fees = fees + amount WHERE id = 1;
 
   LET before = CALL contributed(ledger);
   DELETE FROM treasury_sides WHERE route = ledger;

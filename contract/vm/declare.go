@@ -187,11 +187,10 @@ func (d *declarer) DeclareCall(tx *object.Transaction, dict any, add func(execut
 	if err != nil {
 		return 0, nil //nolint:nilerr // it is excluded for that
 	}
-	limit := d.rt.stepLimit(tx, d.base)
-	if d.rt.isSystemCall(d.base, c) {
-		limit = lang.PredictionSteps
+	if d.rt.isSystemCall(d.base, c) { // a block has few, and predicting one takes longer than running it
+		return 0, d.declareWholeTables(c, add)
 	}
-	limit = min(limit, lang.PredictionSteps)
+	limit := min(d.rt.stepLimit(tx, d.base), lang.PredictionSteps)
 	f := &accessRecorder{base: d.base, add: add, steps: limit, tables: map[*lang.Table]*openTable{}}
 	err = d.predict(f, c)
 	if _, ok := errors.AsType[*lang.Refusal](err); ok {

@@ -6,6 +6,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"runtime"
 	"slices"
 	"strings"
 	"sync"
@@ -81,6 +82,7 @@ func (l feeLoad) run(b *testing.B, hasFees bool) time.Duration {
 		signed[i] = w.member("d0").hold(users[i%len(users)], lines...)
 	}
 
+	runtime.GC() // the garbage of signing is not the load's
 	began := processorTime(b)
 	var group sync.WaitGroup
 	for c := range clients {

@@ -166,13 +166,14 @@ func (m *meter) measureSubmissions(ctx context.Context, objects object.Getter, b
 		return nil, err
 	}
 
+	chunks := mempool.ChunksOver(m.repo, objects)
 	items, refusals := make([]fees.Item, len(entries)), map[object.Hash]error{}
 	for i, e := range entries {
 		if !e.IsNew {
 			refusals[e.Batch.ID] = fees.ErrKnown
 			continue
 		}
-		items[i], err = m.tariff.MeasureItem(ctx, objects, e.Entry)
+		items[i], err = m.tariff.MeasureItem(ctx, chunks, e.Entry)
 		if errors.Is(err, fees.ErrLimit) {
 			refusals[e.Batch.ID] = err
 		} else if err != nil {
@@ -281,7 +282,7 @@ func (a *accounts) checkDirectoryBlock(ctx context.Context, id object.Hash) erro
 	if err != nil {
 		return err
 	}
-	b, err := readNewBlock(ctx, a.ledger, block)
+	b, err := readNewBlock(ctx, a.repo, a.ledger, block)
 	if err != nil {
 		return err
 	}

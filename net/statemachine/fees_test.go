@@ -479,8 +479,11 @@ func feeHooks(price, reserve string) string {
 	return `CREATE TABLE charges (author TEXT PRIMARY KEY) CLOSED;
 CREATE FUNCTION price(steps INTEGER, stored INTEGER, sent INTEGER) RETURNS INTEGER AS ` + price + ` END;
 CREATE FUNCTION funds(who TEXT) RETURNS INTEGER AS RETURN 1000; END;
-CREATE FUNCTION reserve(who TEXT, amount INTEGER) AS ` + reserve + ` END;
-CREATE FUNCTION charge(who TEXT, reserved INTEGER, usage LIST, fee INTEGER) AS INSERT INTO charges (author) VALUES (who); END;`
+CREATE FUNCTION reserve(bill LIST) AS ` + reserve + ` END;
+CREATE FUNCTION charge(bill LIST) AS
+  REQUIRE bill[1][3] > 0 ELSE 'nothing is reserved';
+  INSERT INTO charges (author) VALUES (bill[1][1]);
+END;`
 }
 
 func TestABrokenGovernorChargesNothing(t *testing.T) {
@@ -501,7 +504,7 @@ func TestABrokenGovernorChargesNothing(t *testing.T) {
 
 func TestAGovernorCannotPriceItsRemoval(t *testing.T) {
 	t.Parallel()
-	x := newGovernedLeague(t, feeHooks("RETURN 100000000000000000000000;", "REQUIRE amount <= 1000 ELSE 'too much';"))
+	x := newGovernedLeague(t, feeHooks("RETURN 100000000000000000000000;", "REQUIRE bill[1][2] <= 1000 ELSE 'too much';"))
 	if _, err := x.ada.Submit(t.Context(), x.sign("ada", repo.Offer{}, repotest.PutLine("a", 1))); !errors.Is(err, repo.ErrFunds) {
 		t.Errorf("a price above 63 bits: %v", err)
 	}
@@ -566,7 +569,7 @@ func TestTransfersOfStrangersRunInParallel(t *testing.T) {
 	must.Do(t, err)
 	tree, err := repotest.Chain(x.node).Tree(ctx, b)
 	must.Do(t, err)
-	if path := tree.CriticalPath(nil); tree.Len() != 3*count || path > uint64(tree.Len()/2) {
+	if path := tree.CriticalPath(nil); tree.Len() != count+3 || path > count/2 {
 		t.Errorf("%d of the block's %d calls run one after another: %v", path, tree.Len(), tree)
 	}
 }

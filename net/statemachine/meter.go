@@ -11,6 +11,7 @@ import (
 	"aergo/consensus/directorytree"
 	"aergo/internal/hint"
 	"aergo/ops/fees"
+	"aergo/ops/mempool"
 	"aergo/repo/key"
 	"aergo/repo/object"
 	"aergo/repo/ref"
@@ -139,11 +140,11 @@ func (m *meter) addBlock(ctx context.Context, b *newBlock) error {
 	isPlain := !hasPayment && b.Absorbed.IsZero() && len(b.batches) > 0 && !slices.ContainsFunc(entries, isRepeated)
 	hasOverhead := !isPlain && !b.Branch.IsZero()
 
-	first := len(m.items)
+	first, chunks := len(m.items), mempool.ChunksOver(m.repo, m.ledger.Objects)
 	var overhead fees.Usage
 	for _, e := range entries {
 		m.seen[e.Batch.ID] = true
-		usage, err := fees.Measure(ctx, m.ledger.Objects, e.Entry)
+		usage, err := fees.Measure(ctx, chunks, e.Entry)
 		if err != nil {
 			return err
 		}

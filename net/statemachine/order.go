@@ -9,22 +9,31 @@ import (
 	"aergo/contract/vm"
 	"aergo/ops/fees"
 	"aergo/repo/object"
+	"aergo/repo/ref"
 	"aergo/table/execution"
 )
 
-// sortByTips sorts batches by descending tip per transaction. A batch without a tip comes last if it holds up
+// sortByTips sorts the batches of each branch by descending tip per transaction. A batch without a tip comes last if it holds up
 // all others while it runs, so it waits when a block is full. No batch overtakes an earlier one of its author,
 // on which it may build.
-func sortByTips(ctx context.Context, tariff *fees.Tariff, l *branch.Ledger, batches []*branch.AcceptedBatch) {
+func (s *Sandbox) sortByTips(ctx context.Context, tariff *fees.Tariff, l *branch.Ledger, waiting map[ref.Name][]*branch.AcceptedBatch) {
 	serial := serialFinder{
-		runtime: l.Runtime, declarer: branch.NewDeclarer(ctx, l.Runtime, tariff.State(), l.Directory), isSerial: map[[2]string]bool{},
+		runtime: l.Runtime, declarer: branch.NewDeclarer(ctx, l.Runtime, tariff.State(), l.Directory),
+		isSerial: map[[2]string]bool{}, earlier: s.isSerial, judged: map[object.Hash]bool{},
 	}
+	for _, batches := range waiting {
+		serial.sort(batches)
+	}
+	s.isSerial = serial.judged
+}
+
+func (f *serialFinder) sort(batches []*branch.AcceptedBatch) {
 	ranks := make(map[object.Hash]float64, len(batches))
 	lowest := map[[object.PublicSize]byte]float64{} // by author
 	for _, a := range batches {
 		offer, _ := a.Batch.Offer() // none if it is malformed
 		rank := float64(offer.Tip) / float64(max(a.Batch.Count, 1))
-		if offer.Tip == 0 && len(batches) > 1 && serial.hasSerialCall(a) {
+		if offer.Tip == 0 && len(batches) > 1 && f.isSerialBatch(a) {
 			rank = -1
 		}
 		if earlier, found := lowest[a.Batch.Author.Key]; found {
@@ -42,6 +51,18 @@ type serialFinder struct {
 	runtime  branch.Runtime
 	declarer execution.Declarer
 	isSerial map[[2]string]bool // by contract and function
+
+	earlier, judged map[object.Hash]bool // by batch, in the last turn and in this turn
+}
+
+// isSerialBatch is hasSerialCall, which decodes a batch only once however many turns it waits.
+func (f *serialFinder) isSerialBatch(a *branch.AcceptedBatch) bool {
+	isSerial, known := f.earlier[a.Batch.ID]
+	if !known {
+		isSerial = f.hasSerialCall(a)
+	}
+	f.judged[a.Batch.ID] = isSerial
+	return isSerial
 }
 
 // hasSerialCall reports whether a batch has such a call.

@@ -200,10 +200,10 @@ func (s *Sandbox) waitingBatches(
 		open[name] = mergeByArrival(open[name], all)
 	}
 
+	if tariff != nil {
+		s.sortByTips(ctx, tariff, l, open)
+	}
 	for _, batches := range open {
-		if tariff != nil {
-			sortByTips(ctx, tariff, l, batches)
-		}
 		if err := prioritise(ctx, c, batches); err != nil {
 			return nil, err
 		}

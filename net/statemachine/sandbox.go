@@ -42,6 +42,7 @@ type Sandbox struct {
 	edited    []ref.Name          // refs that may have changed since then
 	headTimes map[object.Hash]uint64
 	pace      blockSizer
+	isSerial  map[object.Hash]bool // by waiting batch; see sortByTips
 }
 
 // Sandbox returns a sandbox at a tree. The error wraps ErrAbsent if the tree names blocks that are not here.

@@ -5,7 +5,6 @@ import (
 	"context"
 	"fmt"
 
-	"aergo/branch"
 	"aergo/consensus/directorytree"
 	"aergo/ops/admin"
 	"aergo/ops/governance"
@@ -65,33 +64,26 @@ func (m Machine) CountOrigins(ctx context.Context, from, to *directorytree.Tree)
 			if err != nil {
 				return nil, err
 			}
-			if err := countOriginsIn(ctx, l, b, counts); err != nil {
+			added, err := readNewBlock(ctx, m.Inside(), l, b)
+			if err != nil {
 				return nil, err
 			}
+			added.countOrigins(counts)
 			at = b.Parent
 		}
 	}
 	return counts, nil
 }
 
-func countOriginsIn(ctx context.Context, l *branch.Ledger, b branch.Block, counts map[key.Public]uint64) error {
-	body, err := l.Body(ctx, b)
-	if err != nil {
-		return err
-	}
-	for i := range body.Entries {
+func (b *newBlock) countOrigins(counts map[key.Public]uint64) {
+	for i, batch := range b.batches {
 		// A batch may be spread over several entries or blocks, and counts with its first transaction.
-		entry := &body.Entries[i]
+		entry := &b.body.Entries[i]
 		if entry.Order != 0 || len(entry.Runs) == 0 || entry.Runs[0].First != 0 {
 			continue
-		}
-		batch, err := l.Batch(ctx, entry.Batch)
-		if err != nil {
-			return err
 		}
 		if origin, ok := batch.Origin(); ok {
 			counts[origin]++
 		}
 	}
-	return nil
 }

@@ -9,6 +9,8 @@ import (
 	"aergo/consensus/directorytree"
 	"aergo/ops/fees"
 	"aergo/ops/governance"
+	"aergo/ops/mempool"
+	"aergo/ops/plumbing"
 	"aergo/repo/object"
 	"aergo/repo/state"
 	"aergo/repo/store"
@@ -34,14 +36,15 @@ type newBlock struct {
 	batches []branch.Batch
 }
 
-func readNewBlock(ctx context.Context, l *branch.Ledger, block branch.Block) (*newBlock, error) {
+func readNewBlock(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, block branch.Block) (*newBlock, error) {
 	body, err := l.Body(ctx, block)
 	if err != nil {
 		return nil, err
 	}
 	b := &newBlock{Block: block, body: body, batches: make([]branch.Batch, len(body.Entries))}
+	relayed := mempool.RelayedTo(r)
 	for i := range b.batches {
-		if b.batches[i], err = l.Batch(ctx, body.Entries[i].Batch); err != nil {
+		if b.batches[i], err = relayed.ReadBatch(ctx, l.Chain, body.Entries[i].Batch); err != nil {
 			return nil, err
 		}
 	}
@@ -179,7 +182,7 @@ func (c systemCheck) run(ctx context.Context, due []governance.SystemCall, bill 
 		return err
 	}
 	bill.ReadOpening(b.body.Entries[0].Runs)
-	if err := c.checkReserves(ctx, before, bill.Held); err != nil {
+	if err := c.checkFunds(ctx, before, bill.Held); err != nil {
 		return err
 	}
 
@@ -195,7 +198,7 @@ func (c systemCheck) run(ctx context.Context, due []governance.SystemCall, bill 
 	if first+closing > len(b.batches) || slices.ContainsFunc(b.batches[first:len(b.batches)-closing], isSystem) {
 		return fmt.Errorf("%w: it has system calls that are not due", directorytree.ErrInvalid)
 	}
-	return c.checkReserves(ctx, after, bill.Late)
+	return c.checkFunds(ctx, after, bill.Late)
 }
 
 // filterChargeable returns a bill, or an empty one if the governor lacks its hooks in a state.
@@ -231,18 +234,13 @@ func (c systemCheck) checkBatch(
 	return 1, nil
 }
 
-// checkReserves checks that no reserve was refused for lack of funds in a state.
-func (c systemCheck) checkReserves(ctx context.Context, in state.Tree, lines []fees.Line) error {
-	for _, l := range lines {
-		funds, isShort, err := isShortOfFunds(ctx, c.tariff, in, l)
-		if err != nil {
-			return err
-		}
-		if isShort {
-			return fees.NewFundsError(l.Payer, l.Reserved, funds)
-		}
+// checkFunds checks that no group was refused for lack of funds in a state.
+func (c systemCheck) checkFunds(ctx context.Context, in state.Tree, groups []fees.Group) error {
+	short, err := c.tariff.FindShortfalls(ctx, in, groups)
+	if err == nil && len(short) > 0 {
+		err = short[0]
 	}
-	return nil
+	return err
 }
 
 // hasSystemBatch reports whether an entry is a whole system batch of the producer, with the chunks of want.

@@ -202,7 +202,7 @@ func (t *transition) checkBlocks(ctx context.Context, head, after, id object.Has
 
 // addBlock notes a new block.
 func (t *transition) addBlock(ctx context.Context, b branch.Block) error {
-	added, err := readNewBlock(ctx, t.ledger, b)
+	added, err := readNewBlock(ctx, t.repo, t.ledger, b)
 	if err != nil {
 		return err
 	}

@@ -36,8 +36,13 @@ func IsRefusal(err error) bool {
 	return errors.Is(err, ErrFunds) || errors.Is(err, ErrLimit) || errors.Is(err, ErrUnsigned)
 }
 
-// HookSteps is the budget of one call of reserve or charge.
-const HookSteps = 50_000
+const (
+	// GroupLines is the most lines that one call of reserve or charge gets. A call for each payer would cost
+	// more than the transfer that it pays for.
+	GroupLines = 256
+	// LineSteps is the budget of such a call for each of its lines.
+	LineSteps = 20_000
+)
 
 // Item is a change that one payer pays for: a batch, a tag, a branch, or the work of a merge.
 type Item struct {
@@ -70,12 +75,12 @@ func (it *Item) SetPrice(price uint64) error {
 	return nil
 }
 
-// IsLate reports whether the item's fee can only be reserved after the item has run.
+// IsLate reports whether the item is charged without a reserve, from the funds that are left after it has run.
 func (it *Item) IsLate() bool { return it.IsInSystemBlock && it.Offer.MaxFee == 0 }
 
-// Reserved returns the amount that is reserved for the item: the signed maximum if it is yet to run then,
+// Needs returns the funds that the item takes: the signed maximum if that is reserved before the item runs,
 // and otherwise the fee.
-func (it *Item) Reserved() uint64 {
+func (it *Item) Needs() uint64 {
 	if it.IsInSystemBlock && !it.IsLate() {
 		return it.Offer.MaxFee
 	}
@@ -87,35 +92,40 @@ func NewFundsError(payer string, needs, has uint64) error {
 	return fmt.Errorf("%w: %s needs %d, but has %d", ErrFunds, payer, needs, has)
 }
 
-// Line is the sum of a payer's items that are reserved together.
+// Line is the sum of a payer's held items, or of the late items.
 type Line struct {
-	Payer         string
-	Usage         Usage
-	Reserved, Fee uint64
-	IsRefused     bool // the governor has refused to reserve the amount, so nothing is charged
+	Payer      string
+	Usage      Usage
+	Needs, Fee uint64
+}
+
+// Group is the lines of one call. The governor takes or refuses them together.
+type Group struct {
+	Lines     []Line
+	IsRefused bool // the governor has refused to reserve the held lines, or to charge the late lines
 }
 
 // Bill is all that a turn costs, by ascending payers.
 //
 // The invariant is that each reserve which succeeds is followed by exactly one charge of at most that amount,
-// in the same block and before the payer's next reserve. So no funds stay held between turns.
+// in the same block. So no funds stay held between turns.
 type Bill struct {
-	Held []Line // reserved before the submissions of the system block
-	Late []Line // reserved after them
+	Held []Group // reserved before the submissions of the system block, and charged after them
+	Late []Group // only charged
 }
 
 // MakeBill adds up items whose fees are set. It is a pure function, and the order of the items does not
 // matter. Bill.Opening needs no fees of the items in the system block.
 func MakeBill(items []Item) Bill {
-	return Bill{Held: sumLines(items, false), Late: sumLines(items, true)}
+	return Bill{Held: groupLines(items, false), Late: groupLines(items, true)}
 }
 
-func sumLines(items []Item, isLate bool) []Line {
+func groupLines(items []Item, isLate bool) (groups []Group) {
 	var lines []Line
 	places := map[string]int{}
 	for i := range items {
 		it := &items[i]
-		if it.IsLate() != isLate || it.Reserved() == 0 {
+		if it.IsLate() != isLate || it.Needs() == 0 {
 			continue
 		}
 		if _, found := places[it.Payer]; !found {
@@ -125,64 +135,132 @@ func sumLines(items []Item, isLate bool) []Line {
 
 		l := &lines[places[it.Payer]]
 		l.Usage.Add(it.Usage)
-		l.Reserved = Add(l.Reserved, it.Reserved())
+		l.Needs = Add(l.Needs, it.Needs())
 		l.Fee = Add(l.Fee, it.Fee)
 	}
+
 	slices.SortFunc(lines, func(a, b Line) int { return cmp.Compare(a.Payer, b.Payer) })
-	return lines
+	for part := range slices.Chunk(lines, GroupLines) {
+		groups = append(groups, Group{Lines: part})
+	}
+	return groups
 }
 
-// Opening returns the calls that begin the system block: a reserve for each held line.
-func (b Bill) Opening() []governance.SystemCall { return appendReserves(nil, b.Held) }
-
-// Closing returns the calls that end the system block: the charges of the held lines, the reserves of the
-// late lines, and their charges.
-func (b Bill) Closing() []governance.SystemCall {
-	return appendCharges(appendReserves(appendCharges(nil, b.Held), b.Late), b.Late)
+// Opening returns the calls that begin the system block: a reserve for each held group.
+func (b Bill) Opening() (calls []governance.SystemCall) {
+	for _, g := range b.Held {
+		calls = append(calls, g.newCall(governance.HookReserve, func(l Line) []uint64 { return []uint64{l.Needs} }))
+	}
+	return calls
 }
 
-// ReadOpening sets IsRefused of the held lines from the verdicts of the opening calls, which are ascending.
-func (b Bill) ReadOpening(verdicts []object.Run) { readReserves(b.Held, verdicts, 0) }
+// Closing returns the calls that end the system block: a charge for each held group that has been reserved,
+// and then for each late group. It follows ReadOpening.
+func (b Bill) Closing() (calls []governance.SystemCall) {
+	for _, g := range b.Held {
+		if !g.IsRefused {
+			calls = append(calls, g.newCall(governance.HookCharge, func(l Line) []uint64 { return l.listCharge(l.Needs) }))
+		}
+	}
+	for _, g := range b.Late {
+		calls = append(calls, g.newCall(governance.HookCharge, func(l Line) []uint64 { return l.listCharge(0) }))
+	}
+	return calls
+}
 
-// ReadClosing sets IsRefused of the late lines from the verdicts of the closing calls. It follows
+func (l Line) listCharge(reserved uint64) []uint64 {
+	return []uint64{l.Fee, reserved, l.Usage.Steps, l.Usage.Stored, l.Usage.Sent}
+}
+
+// newCall returns the call of a hook with a list for each line: the payer, followed by some numbers.
+func (g Group) newCall(hook string, numbersOf func(Line) []uint64) governance.SystemCall {
+	lines := make([][]byte, len(g.Lines))
+	for i, l := range g.Lines {
+		elements := [][]byte{value.AppendText(nil, l.Payer)}
+		for _, n := range numbersOf(l) {
+			elements = append(elements, value.AppendUint(nil, n))
+		}
+		lines[i] = value.AppendList(nil, elements...)
+	}
+	return governance.SystemCall{Function: hook, Args: [][]byte{value.AppendList(nil, lines...)}, Steps: LineSteps * uint64(len(lines))}
+}
+
+// ReadOpening sets IsRefused of the held groups from the verdicts of the opening calls, which are ascending.
+func (b Bill) ReadOpening(verdicts []object.Run) { readRefusals(b.Held, verdicts, 0) }
+
+// ReadClosing sets IsRefused of the late groups from the verdicts of the closing calls. It follows
 // ReadOpening.
 func (b Bill) ReadClosing(verdicts []object.Run) {
 	charges := uint64(0)
-	for i := range b.Held {
-		if !b.Held[i].IsRefused {
+	for _, g := range b.Held {
+		if !g.IsRefused {
 			charges++
 		}
 	}
-	readReserves(b.Late, verdicts, charges)
+	readRefusals(b.Late, verdicts, charges)
 }
 
-func readReserves(lines []Line, verdicts []object.Run, first uint64) {
-	for i := range lines {
+func readRefusals(groups []Group, verdicts []object.Run, first uint64) {
+	for i := range groups {
 		verdict, found := runset.VerdictOf(verdicts, first+uint64(i))
-		lines[i].IsRefused = !found || verdict != object.VerdictApplied
+		groups[i].IsRefused = !found || verdict != object.VerdictApplied
 	}
 }
 
-func appendReserves(calls []governance.SystemCall, lines []Line) []governance.SystemCall {
-	for _, l := range lines {
-		args := [][]byte{value.AppendText(nil, l.Payer), value.AppendUint(nil, l.Reserved)}
-		calls = append(calls, governance.SystemCall{Function: governance.HookReserve, Args: args, Steps: HookSteps})
-	}
-	return calls
+// Shortfall is a line whose payer has less than it needs. It is an error that wraps ErrFunds.
+type Shortfall struct {
+	Line
+	Funds uint64
 }
 
-func appendCharges(calls []governance.SystemCall, lines []Line) []governance.SystemCall {
-	for _, l := range lines {
-		if l.IsRefused {
+func (s Shortfall) Error() string { return s.Unwrap().Error() }
+
+func (s Shortfall) Unwrap() error { return NewFundsError(s.Payer, s.Needs, s.Funds) }
+
+// FindShortfalls returns the lines of the refused groups whose payers lack the funds. A block must have none.
+// If all payers of a refused group have enough, the refusal is the governor's fault, and the group is free.
+func FindShortfalls(groups []Group, fundsOf func(payer string) (uint64, error)) (short []Shortfall, err error) {
+	for _, g := range groups {
+		if !g.IsRefused {
 			continue
 		}
-		args := [][]byte{
-			value.AppendText(nil, l.Payer), value.AppendUint(nil, l.Reserved),
-			value.AppendList(nil, l.Usage.encode()...), value.AppendUint(nil, l.Fee),
+		for _, l := range g.Lines {
+			funds, err := fundsOf(l.Payer)
+			if err != nil {
+				return nil, err
+			}
+			if funds < l.Needs {
+				short = append(short, Shortfall{l, funds})
+			}
 		}
-		calls = append(calls, governance.SystemCall{Function: governance.HookCharge, Args: args, Steps: HookSteps})
 	}
-	return calls
+	return short, nil
+}
+
+// ChooseRefusals returns the batches that a block has to leave out for some shortfalls, with the reasons.
+// submitted are the items that it can leave out. Each payer keeps at most the earlier half, so that a block
+// needs few attempts. The error is a shortfall without such items.
+func ChooseRefusals(short []Shortfall, submitted []Item, isLate bool) (map[object.Hash]error, error) {
+	refusals := map[object.Hash]error{}
+	for _, s := range short {
+		var own []Item
+		for _, it := range submitted {
+			if it.Payer == s.Payer && it.IsLate() == isLate {
+				own = append(own, it)
+			}
+		}
+		if len(own) == 0 {
+			return nil, s
+		}
+
+		kept, needs := len(own), s.Needs
+		for kept > len(own)/2 || kept > 1 && needs > s.Funds {
+			kept--
+			needs -= min(needs, own[kept].Needs())
+			refusals[own[kept].Batch] = s
+		}
+	}
+	return refusals, nil
 }
 
 // Add returns the sum of two amounts, or object.MaxAmount if that is less.

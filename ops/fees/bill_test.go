@@ -2,6 +2,7 @@ package fees
 
 import (
 	"errors"
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -32,7 +33,7 @@ func TestAmountsDoNotOverflow(t *testing.T) {
 	if err := it.SetPrice(object.MaxAmount); err != nil || it.Fee != object.MaxAmount {
 		t.Errorf("the fee is %d: %v", it.Fee, err)
 	}
-	if bill := MakeBill([]Item{it, it, it}); bill.Held[0].Fee != object.MaxAmount {
+	if bill := MakeBill([]Item{it, it, it}); bill.Held[0].Lines[0].Fee != object.MaxAmount {
 		t.Errorf("the bill is %+v", bill)
 	}
 }
@@ -59,16 +60,46 @@ func TestBillChargesOnlyWhatWasReserved(t *testing.T) {
 	}
 	for range 2 {
 		bill := MakeBill(items)
-		if got, want := describe(bill.Opening()), []string{`reserve "ada" 15`, `reserve "cy" 1`}; !slices.Equal(got, want) {
+		if got, want := describe(bill.Opening()), []string{`reserve [["ada",15],["cy",1]]`}; !slices.Equal(got, want) {
 			t.Errorf("it opens with %q", got)
 		}
 
-		bill.ReadOpening([]object.Run{{Count: 1, Verdict: object.VerdictApplied}, {First: 1, Count: 1, Verdict: object.VerdictNoop}})
-		bill.ReadClosing([]object.Run{{Count: 2, Verdict: object.VerdictApplied}, {First: 2, Count: 1, Verdict: object.VerdictNoop}})
-		want := []string{`charge "ada" 15 [0,0,3] 8`, `reserve "ben" 7`, `reserve "dan" 2`, `charge "ben" 7 [1,0,0] 7`}
-		if got := describe(bill.Closing()); !slices.Equal(got, want) {
-			t.Errorf("it closes with %q", got)
+		want := []string{`charge [["ada",8,15,0,0,3],["cy",1,1,0,0,0]]`, `charge [["ben",7,0,1,0,0],["dan",2,0,0,0,0]]`}
+		for _, verdict := range []object.Verdict{object.VerdictApplied, object.VerdictNoop} {
+			bill.ReadOpening([]object.Run{{Count: 1, Verdict: verdict}})
+			if got := describe(bill.Closing()); !slices.Equal(got, want) {
+				t.Errorf("it closes with %q", got)
+			}
+			want = want[1:]
 		}
 		slices.Reverse(items)
+	}
+}
+
+// TestOnlyPayersWithoutFundsAreLeftOut has the governor refuse the second of two groups.
+func TestOnlyPayersWithoutFundsAreLeftOut(t *testing.T) {
+	items := []Item{{Payer: "held", Fee: 1}}
+	for i := range GroupLines + 1 {
+		items = append(items, Item{Payer: fmt.Sprintf("payer %03d", i), Fee: 1, IsInSystemBlock: true})
+	}
+	for i := range byte(8) {
+		items = append(items, Item{Payer: "poor", Batch: object.Hash{i}, Fee: 1, IsInSystemBlock: true})
+	}
+	bill := MakeBill(items)
+	if calls := bill.Closing(); len(calls) != 3 || calls[2].Steps != 2*LineSteps {
+		t.Fatalf("it closes with %q", describe(calls))
+	}
+
+	bill.ReadClosing([]object.Run{{Count: 2, Verdict: object.VerdictApplied}, {First: 2, Count: 1, Verdict: object.VerdictNoop}})
+	funds := map[string]uint64{"payer 256": 1, "poor": 3}
+	short, err := FindShortfalls(bill.Late, func(payer string) (uint64, error) { return funds[payer], nil })
+	if err != nil || len(short) != 1 || !errors.Is(short[0], ErrFunds) || !strings.Contains(short[0].Error(), "poor needs 8, but has 3") {
+		t.Fatalf("the shortfalls are %v: %v", short, err)
+	}
+	if refusals, err := ChooseRefusals(short, items, true); err != nil || len(refusals) != 5 || refusals[object.Hash{2}] != nil {
+		t.Errorf("the refusals are %v: %v", refusals, err)
+	}
+	if _, err := ChooseRefusals(short, items, false); !errors.Is(err, ErrFunds) {
+		t.Errorf("a shortfall without submissions: %v", err)
 	}
 }

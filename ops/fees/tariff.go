@@ -140,7 +140,7 @@ func (t *Tariff) MeasureItem(ctx context.Context, objects object.Getter, e Entry
 	return it, err
 }
 
-// Funds returns the most that a payer can reserve at the tariff's tree.
+// Funds returns the most that a payer can pay at the tariff's tree.
 func (t *Tariff) Funds(ctx context.Context, payer string) (uint64, error) {
 	return t.funds.get(payer, func() (uint64, error) { return t.FundsIn(ctx, t.state, nil, payer) })
 }
@@ -153,6 +153,11 @@ func (t *Tariff) FundsIn(ctx context.Context, in state.Tree, changes *dirtyrows.
 		return object.MaxAmount, nil
 	}
 	return funds, err
+}
+
+// FindShortfalls is the function of that name, with the funds in a state.
+func (t *Tariff) FindShortfalls(ctx context.Context, in state.Tree, groups []Group) ([]Shortfall, error) {
+	return FindShortfalls(groups, func(payer string) (uint64, error) { return t.FundsIn(ctx, in, nil, payer) })
 }
 
 // FindKnown returns those of some batches that have a verdict on a branch or tag of the tariff's tree. Their

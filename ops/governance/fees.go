@@ -21,8 +21,8 @@ import (
 const (
 	AskPrice    = "price"   // (steps INTEGER, stored INTEGER, sent INTEGER) RETURNS INTEGER
 	AskFunds    = "funds"   // (author TEXT) RETURNS INTEGER
-	HookReserve = "reserve" // (author TEXT, amount INTEGER)
-	HookCharge  = "charge"  // (author TEXT, reserved INTEGER, usage LIST, fee INTEGER)
+	HookReserve = "reserve" // (bill LIST), of [author, amount]
+	HookCharge  = "charge"  // (bill LIST), of [author, fee, reserved, steps, stored, sent]
 )
 
 func feeFunctions() []string { return []string{AskPrice, AskFunds, HookReserve, HookCharge} }

@@ -84,7 +84,7 @@ func governorAt(ctx context.Context, r *plumbing.Repository, d *directory.Direct
 func contractAt(ctx context.Context, r *plumbing.Repository, d *directory.Directory, head branch.Block, name string) (*governor, error) {
 	// No clock has a say: a function that asks for the time gets the earliest that the next block can have.
 	l := r.NewLedger(r.Store, d)
-	g := &governor{name: name, repo: r, state: query.Snapshot{Ledger: l, Tree: l.State(head), Next: branch.After(head, head.TimeMillis+1)}}
+	g := &governor{name: name, repo: r, state: query.Snapshot{Ledger: l, Tree: l.CachedState(head), Next: branch.After(head, head.TimeMillis+1)}}
 
 	runtime, knowsContracts := l.Runtime.(*vm.Runtime)
 	if knowsContracts {

@@ -110,7 +110,7 @@ func findInputs(ctx context.Context, l *branch.Ledger, head branch.Block, govern
 	if governor == "" || !knowsContracts {
 		return nil, nil
 	}
-	view := branch.NewOverlay(ctx, runtime, l.State(head))
+	view := branch.NewOverlay(ctx, runtime, l.CachedState(head))
 	found, err := runtime.Inputs(view, governor, governorFunctions())
 	if err != nil {
 		return nil, err
@@ -200,29 +200,62 @@ func (c *Charter) CheckBatch(author object.Identity, before, after *dirtyrows.Ro
 // CheckBlocks fails with ErrGovernorInput if a writer changes an input in the new blocks of the default
 // branch. They lead from the charter's head to a new one, and l can read them.
 //
-// Closed inputs are checked, too: one merge can bring an administrator's transaction that opens a contract,
-// and a writer's that replaces it.
+// Closed inputs are checked, too, if the blocks have a batch of an administrator: one merge can bring an
+// administrator's transaction that opens a contract, and a writer's that replaces it. Without such a batch
+// the transactions need not be read, although fees change a closed table in every block.
 func (c *Charter) CheckBlocks(ctx context.Context, l *branch.Ledger, from, to branch.Block, nowMillis uint64) error {
-	modified, err := c.findModified(ctx, l.State(from), l.State(to), nowMillis)
+	modified, err := c.findModified(ctx, l.CachedState(from), l.CachedState(to), nowMillis)
 	if err != nil || len(modified) == 0 {
 		return err
 	}
+	entries, hasAdministrator, err := c.readWriterEntries(ctx, l, from, to)
+	if err != nil {
+		return err
+	}
+	if !hasAdministrator && !slices.ContainsFunc(modified, func(in input) bool { return in.IsOpen }) {
+		return nil
+	}
 
-	for block := to; block.Height > from.Height; {
-		body, err := l.Body(ctx, block)
-		if err != nil {
-			return err
-		}
-		for _, entry := range body.Entries {
-			if err := c.checkEntry(ctx, l, entry, modified); err != nil {
-				return err
-			}
-		}
-		if block, err = l.Block(ctx, block.Parent); err != nil {
+	for _, e := range entries {
+		if err := e.check(ctx, l, modified); err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+// writerEntry is an entry of a block whose batch is by neither an administrator nor the network.
+type writerEntry struct {
+	batch branch.Batch
+	runs  []object.Run
+}
+
+// readWriterEntries returns the writers' entries in the blocks after from, up to to.
+func (c *Charter) readWriterEntries(
+	ctx context.Context, l *branch.Ledger, from, to branch.Block,
+) (entries []writerEntry, hasAdministrator bool, err error) {
+	for block := to; block.Height > from.Height; {
+		body, err := l.Body(ctx, block)
+		if err != nil {
+			return nil, false, err
+		}
+		for _, entry := range body.Entries {
+			batch, err := l.Batch(ctx, entry.Batch)
+			switch {
+			case err != nil:
+				return nil, false, err
+			case batch.IsSystem():
+			case c.Directory.Administers(batch.Author.Key):
+				hasAdministrator = true
+			default:
+				entries = append(entries, writerEntry{batch, entry.Runs})
+			}
+		}
+		if block, err = l.Block(ctx, block.Parent); err != nil {
+			return nil, false, err
+		}
+	}
+	return entries, hasAdministrator, nil
 }
 
 // findModified returns the guarded inputs that differ between two states.
@@ -248,22 +281,18 @@ func (c *Charter) findModified(ctx context.Context, before, after state.Tree, no
 	return modified, nil
 }
 
-// checkEntry refuses the entry of a writer's batch if an applied transaction can have modified an input.
-func (c *Charter) checkEntry(ctx context.Context, l *branch.Ledger, entry object.Entry, modified []input) error {
-	batch, err := l.Batch(ctx, entry.Batch)
-	if err != nil || batch.IsSystem() || c.Directory.Administers(batch.Author.Key) {
-		return err
-	}
-	for _, run := range entry.Runs {
+// check refuses the entry if an applied transaction can have modified an input.
+func (e writerEntry) check(ctx context.Context, l *branch.Ledger, modified []input) error {
+	for _, run := range e.runs {
 		if !run.Verdict.Applied() {
 			continue
 		}
-		err := l.Transactions(ctx, batch, run.First, run.Count, func(_ uint64, tx *object.Transaction, chunk *object.Chunk) error {
+		err := l.Transactions(ctx, e.batch, run.First, run.Count, func(_ uint64, tx *object.Transaction, chunk *object.Chunk) error {
 			at := slices.IndexFunc(modified, func(in input) bool { return in.mayBeChangedBy(l.Runtime, tx, chunk) })
 			if at < 0 {
 				return nil
 			}
-			return modified[at].refuseChange(batch.Author)
+			return modified[at].refuseChange(e.batch.Author)
 		})
 		if err != nil {
 			return err

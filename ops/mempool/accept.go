@@ -340,7 +340,9 @@ func accept(
 		}
 	}
 	if tariff != nil {
-		if err := checkFee(ctx, tariff, re, a, runs); err != nil {
+		err := checkFee(ctx, tariff, re, a, runs)
+		Of(r).solvent.set(a.Batch.Author, err == nil)
+		if err != nil {
 			return nil, err
 		}
 	}

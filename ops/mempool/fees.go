@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"sync"
 
 	"aergo/branch"
 	"aergo/branch/inbox"
@@ -32,11 +33,35 @@ func (p *Pool) tariff(ctx context.Context) (*fees.Tariff, error) {
 	return fees.At(ctx, p.home, tree)
 }
 
+// solventAuthors remembers the authors who could pay for their last batch. They are not worth the early check,
+// which asks the governor once more. It is safe for concurrent use.
+type solventAuthors struct {
+	mu   sync.Mutex
+	keys map[[object.PublicSize]byte]bool
+}
+
+const maxSolventAuthors = 1 << 14
+
+func (s *solventAuthors) has(author object.Identity) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.keys[author.Key]
+}
+
+func (s *solventAuthors) set(author object.Identity, isSolvent bool) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.keys == nil || len(s.keys) == maxSolventAuthors {
+		s.keys = map[[object.PublicSize]byte]bool{}
+	}
+	s.keys[author.Key] = isSolvent
+}
+
 // checkLeastFee refuses a batch whose author cannot even pay for sending it. It takes no lock and verifies no
 // signature, so a flood from an account without funds holds up nobody.
 func checkLeastFee(ctx context.Context, r *plumbing.Repository, a *branch.AcceptedBatch) error {
 	tariff, err := Of(r).tariff(ctx)
-	if err != nil || tariff == nil {
+	if err != nil || tariff == nil || Of(r).solvent.has(a.Batch.Author) {
 		return err
 	}
 	it, err := tariff.NewItem(a.Batch)
@@ -97,8 +122,8 @@ func checkFee(ctx context.Context, tariff *fees.Tariff, re *branch.Rehearsal, a 
 	} else {
 		funds, err = tariff.Funds(ctx, it.Payer)
 	}
-	if err == nil && funds < it.Reserved() {
-		err = fees.NewFundsError(it.Payer, it.Reserved(), funds)
+	if err == nil && funds < it.Needs() {
+		err = fees.NewFundsError(it.Payer, it.Needs(), funds)
 	}
 	return err
 }

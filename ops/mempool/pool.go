@@ -30,6 +30,7 @@ type Pool struct {
 	maxGroup int                  // submissions that share one write
 	gate     Gate
 	tree     atomic.Pointer[directorytree.Tree] // see SetTree
+	solvent  solventAuthors
 
 	mu          sync.Mutex
 	queues      map[ref.Name]*queue

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"aergo/branch"
+	"aergo/branch/erasure"
 	"aergo/ops/exchange"
 	"aergo/ops/plumbing"
 	"aergo/repo/key"
@@ -283,6 +284,37 @@ func (m *RelayedBatches) object(id object.Hash) (data, seal []byte) {
 		return b.Submission.Batch, b.Submission.Seal
 	}
 	return m.chunks[id], nil
+}
+
+// ReadBatch is Chain.Batch for a batch that is stored. It does not read and decode a batch that is held.
+func (m *RelayedBatches) ReadBatch(ctx context.Context, from branch.Chain, id object.Hash) (branch.Batch, error) {
+	m.mu.Lock()
+	held := m.batches[id]
+	m.mu.Unlock()
+	if held != nil {
+		return held.Batch, nil
+	}
+	return from.Batch(ctx, id)
+}
+
+// ChunksOver returns a getter of stored chunks that saves reading and hashing the relayed chunks. It gives
+// the same bytes as stored, so a chunk that an erasure has replaced comes from there.
+func ChunksOver(r *plumbing.Repository, stored object.Getter) object.Getter {
+	return relayedChunks{RelayedTo(r), r.Erasures(), stored}
+}
+
+type relayedChunks struct {
+	relayed *RelayedBatches
+	erased  *erasure.Set
+	stored  object.Getter
+}
+
+// Get implements object.Getter.
+func (c relayedChunks) Get(ctx context.Context, id object.Hash) ([]byte, error) {
+	if data, _ := c.relayed.object(id); data != nil && c.erased.Resolve(id) == id {
+		return data, nil
+	}
+	return c.stored.Get(ctx, id)
 }
 
 // Put writes those batches of a block's entries that are held and verified, with their chunks, and so saves

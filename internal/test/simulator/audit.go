@@ -13,7 +13,7 @@ import (
 // have called for. It does not rely on the treasury's own count of minted tokens.
 func (e *economy) checkSupply(w *world, b *books) {
 	held := sumColumns(w, b, "treasury_balances", "balance") + sumColumns(w, b, "treasury_accounts", "held", "sponsored") +
-		sumColumns(w, b, "treasury_tills", "fees")
+		sumColumns(w, b, "treasury_about", "fees")
 	minted, burned := e.issued+blockReward*int(b.rewarded), sumColumns(w, b, "treasury_about", "burned")
 	if held != minted-burned || sumColumns(w, b, "treasury_about", "supply") != held {
 		w.wrong("after %d terms there are %d tokens, but %d were minted and %d burned", b.terms, held, minted, burned)

@@ -15,8 +15,8 @@
 // consensus/instant, with the delegates that break them, and raft.go those of consensus/raft.
 //
 // RunGoverned adds a governor contract to dpos or instant. governed.go drives consensus/term as a node does,
-// economy.go runs the templates for stakes, fees and rewards, flaws.go breaks the governor, and audit.go
-// counts the tokens.
+// economy.go runs the templates for stakes, fees and rewards, bill.go charges by package fees as a delegate
+// does, flaws.go breaks the governor, and audit.go counts the tokens.
 //
 // Signatures are hashes with the public key here, for speed: nobody in a simulated cluster
 // tries to forge one but by guessing.

@@ -9,6 +9,8 @@ import (
 	"aergo/contract/lang"
 	"aergo/internal/test/memledger"
 	"aergo/repo/key"
+	"aergo/repo/object"
+	"aergo/table/execution"
 )
 
 const (
@@ -58,6 +60,9 @@ func foundEconomy(p *plan) (*economy, *books, error) {
 	if err != nil {
 		return nil, nil, err
 	}
+	for _, name := range backers { // only members have an allowance
+		l.Members[name] = execution.Member{Permission: "write"}
+	}
 	var errs []error
 	call := func(function string, args ...any) {
 		_, err := l.Call(founder, function, args...)
@@ -67,6 +72,7 @@ func foundEconomy(p *plan) (*economy, *books, error) {
 		{"block_reward", blockReward}, {"least_stake", 100}, {"seats", 1 + rng.IntN(seats+1)}, {"tiers", 1 + rng.IntN(3)},
 		{"burn_share", rng.IntN(101)}, {"half_life", rng.IntN(3)}, {"unbonding_terms", rng.IntN(2)}, {"penalty_terms", rng.IntN(3)},
 		{"absence_slots", rng.IntN(3)}, {"reputation", rng.IntN(8) == 0 && l.Steps == 0}, {"puzzles", rng.IntN(3) == 0},
+		{"allowance", rng.IntN(2) * 500},
 	} {
 		call("treasury.configure", setting...)
 	}
@@ -108,25 +114,14 @@ func (e *economy) askGovernor(b *books) *term.Election {
 	return &election
 }
 
-// execute returns the books after a block: the hooks that are due, and then each batch with its bill.
-func (e *economy) execute(w *world, before *books, timeMillis uint64, due term.Calls, batches []batch) *books {
-	b := *before
-	b.ledger, b.done = before.ledger.Clone(), nil
-	b.ledger.Block.TimeMillis = timeMillis
-
+// callTermHooks tells the governor of convictions and of the end of a term.
+func (e *economy) callTermHooks(w *world, b *books, due term.Calls) {
 	for _, k := range due.Convict {
-		e.callHook(w, &b, "convict", e.names[k])
+		e.callHook(w, b, "convict", e.names[k])
 	}
 	if due.EndTerm != nil {
-		e.endTerm(w, &b, due.EndTerm)
+		e.endTerm(w, b, due.EndTerm)
 	}
-	for _, batch := range batches {
-		e.runBatch(w, &b, batch)
-	}
-	if due.EndTerm != nil {
-		e.checkSupply(w, &b)
-	}
-	return &b
 }
 
 // callHook calls the governor as the network, and reports whether it has succeeded, as a sound governor must.
@@ -163,27 +158,12 @@ func (e *economy) endTerm(w *world, b *books, report *term.Report) {
 	}
 }
 
-// batch is a call, with the most that its author offers to pay.
+// batch is a call, with the terms on which its author pays for it.
 type batch struct {
 	author   string
 	function string
 	args     []any
-	maximum  int
-}
-
-// runBatch reserves the maximum, runs the call, and charges for it even if it is refused.
-func (e *economy) runBatch(w *world, b *books, batch batch) {
-	if _, err := b.ledger.Call(network, "governor.reserve", batch.author, batch.maximum); err != nil {
-		return
-	}
-
-	result, err := b.ledger.Call(batch.author, batch.function, batch.args...)
-	if _, isRefusal := errors.AsType[*lang.Refusal](err); err == nil {
-		b.done = append(b.done, batch.function)
-	} else if !isRefusal {
-		w.wrong("%+v: %v", batch, err)
-	}
-	e.callHook(w, b, "charge", batch.author, batch.maximum, []any{result.Steps, 0, 0}, min(batch.maximum, 7+int(result.Steps)/10))
+	offer    object.Offer
 }
 
 // drawBatches returns the batches of a block. They aim at the ranking, also for candidates without a node.
@@ -214,12 +194,16 @@ func (e *economy) drawBatches(w *world, b *books) []batch {
 			{author: backer, function: "treasury.transfer", args: []any{node, 10 * amount}},
 			{author: backer, function: "treasury.sponsor", args: []any{node, amount}},
 			{author: node, function: "treasury.vote", args: []any{"seats", 4}},
+			{author: founder, function: "treasury.configure", args: []any{"allowance", rng.IntN(2) * amount}},
 			{author: node, function: "reputation.rate", args: []any{backed, rng.IntN(101)}},
 			{author: backer, function: "puzzles.submit", args: []any{backed, b.terms, b.reported + rng.Uint64N(4), []any{}}},
 			{author: backer, function: "puzzles.withdraw"},
 		}
 		chosen := choices[rng.IntN(len(choices))]
-		chosen.maximum = rng.IntN(300)
+		chosen.offer.MaxFee = rng.Uint64N(2) * rng.Uint64N(600)
+		if rng.IntN(16) == 0 { // more than some authors have
+			chosen.offer = object.Offer{Tip: rng.Uint64N(30_000), MaxFee: rng.Uint64N(2) * 31_000}
+		}
 		batches = append(batches, chosen)
 	}
 	return batches

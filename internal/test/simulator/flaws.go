@@ -22,7 +22,9 @@ const (
 	seatsHook      = createFunction + "seats() RETURNS INTEGER AS "
 	endTermHook    = createFunction + "end_term(term INTEGER, report LIST, seed BYTES) AS "
 	convictHook    = createFunction + "convict(name TEXT) AS "
-	chargeHook     = createFunction + "charge(author TEXT, reserved INTEGER, usage LIST, fee INTEGER) AS "
+	priceHook      = createFunction + "price(steps INTEGER, stored INTEGER, sent INTEGER) RETURNS INTEGER AS "
+	reserveHook    = createFunction + "reserve(bill LIST) AS "
+	chargeHook     = createFunction + "charge(bill LIST) AS "
 	endlessLoop    = "LET n = 0; FOR i IN 1..1000000000 LOOP LET n = n + i; END LOOP; "
 )
 
@@ -40,6 +42,8 @@ var flaws = []flaw{
 	{"fails after paying", endTermHook + "CALL sound_end_term(term, report, seed); REQUIRE term % 2 = 0; END;", "end_term"},
 	{"protects the convicted", delegatesHook + "RETURN ['node0', 'node1', 'node2', 'node3', 'node4', 'node5']; END;" +
 		convictHook + "REQUIRE FALSE; END;", "convict"},
+	{"prices all out of reach", priceHook + "RETURN 1000000; END;", ""},
+	{"never reserves", reserveHook + "REQUIRE FALSE; END;", "reserve"},
 	{"never settles a bill", chargeHook + "REQUIRE FALSE; END;", "charge"},
 }
 

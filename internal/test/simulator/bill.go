@@ -1,0 +1,148 @@
+package simulator
+
+import (
+	"errors"
+	"maps"
+	"math"
+	"slices"
+
+	"aergo/consensus/term"
+	"aergo/contract/lang"
+	"aergo/ops/fees"
+	"aergo/ops/governance"
+	"aergo/repo/object"
+)
+
+// batchBytes is the size of every batch.
+const batchBytes = 20
+
+// execute returns the books after a block. Like a delegate, it runs the block again without the batches that
+// package fees refuses, until none is left.
+func (e *economy) execute(w *world, before *books, timeMillis uint64, due term.Calls, batches []batch) *books {
+	items := make([]fees.Item, len(batches))
+	for i, batch := range batches {
+		items[i] = fees.Item{Payer: batch.author, Batch: object.Hash{byte(i)}, Offer: batch.offer, IsInSystemBlock: true}
+	}
+
+	var leftOut []string
+	for {
+		b := *before
+		b.ledger, b.done = before.ledger.Clone(), slices.Clone(leftOut)
+		b.ledger.Block.TimeMillis = timeMillis
+		refusals := e.tryBlock(w, &b, due, batches, items)
+		if len(refusals) == 0 {
+			if due.EndTerm != nil {
+				e.checkSupply(w, &b)
+			}
+			return &b
+		}
+
+		items = slices.DeleteFunc(items, func(it fees.Item) bool { return refusals[it.Batch] != nil })
+		for why := range maps.Values(refusals) {
+			if errors.Is(why, fees.ErrFunds) {
+				leftOut = append(leftOut, "batches without funds")
+			} else {
+				leftOut = append(leftOut, "batches over their maximum")
+			}
+		}
+	}
+}
+
+// tryBlock runs a system block with the batches of some items, or returns the batches that it must leave out.
+func (e *economy) tryBlock(w *world, b *books, due term.Calls, batches []batch, items []fees.Item) map[object.Hash]error {
+	opened := fees.MakeBill(items)
+	opening := callBill(w, b, opened.Opening())
+	opened.ReadOpening(opening)
+	if refusals := e.findUnpaid(w, b, opened.Held, items, false); len(refusals) > 0 {
+		return refusals
+	}
+
+	e.callTermHooks(w, b, due)
+	for i := range items {
+		it := &items[i]
+		it.Usage = fees.Usage{Steps: runBatch(w, b, batches[it.Batch[0]]), Sent: batchBytes}
+		if err := it.SetPrice(askAmount(b, 0, governance.AskPrice, it.Usage.Steps, 0, it.Usage.Sent)); err != nil {
+			return map[object.Hash]error{it.Batch: err}
+		}
+	}
+
+	bill, paidBefore := fees.MakeBill(items), sumPaid(w, b)
+	bill.ReadOpening(opening)
+	bill.ReadClosing(callBill(w, b, bill.Closing()))
+	refusals := e.findUnpaid(w, b, bill.Late, items, true)
+	if len(refusals) == 0 {
+		e.checkBill(w, b, bill, sumPaid(w, b)-paidBefore)
+	}
+	return refusals
+}
+
+// runBatch returns the steps of a batch's call. The simulated ledger counts none for a refused call.
+func runBatch(w *world, b *books, batch batch) uint64 {
+	result, err := b.ledger.Call(batch.author, batch.function, batch.args...)
+	if _, isRefusal := errors.AsType[*lang.Refusal](err); err == nil {
+		b.done = append(b.done, batch.function)
+	} else if !isRefusal {
+		w.wrong("%+v: %v", batch, err)
+	}
+	return result.Steps
+}
+
+// callBill makes the calls of a bill, and returns their verdicts.
+func callBill(w *world, b *books, calls []governance.SystemCall) (verdicts []object.Run) {
+	for i, call := range calls {
+		lines, err := lang.OfAny(call.Args[0])
+		if err != nil {
+			w.wrong("the bill cannot be read: %v", err)
+		}
+		verdict := object.VerdictApplied
+		if _, err := b.ledger.Call(network, "governor."+call.Function, lines); err != nil {
+			verdict = object.VerdictNoop
+		}
+		verdicts = append(verdicts, object.Run{First: uint64(i), Count: 1, Verdict: verdict})
+	}
+	return verdicts
+}
+
+// findUnpaid returns the batches whose authors have made the governor refuse a group for lack of funds.
+func (e *economy) findUnpaid(w *world, b *books, groups []fees.Group, items []fees.Item, isLate bool) map[object.Hash]error {
+	short, _ := fees.FindShortfalls(groups, func(payer string) (uint64, error) { // which never fails
+		return askAmount(b, object.MaxAmount, governance.AskFunds, payer), nil
+	})
+	refusals, err := fees.ChooseRefusals(short, items, isLate)
+	if err != nil {
+		w.wrong("no batch can be left out: %v", err)
+	}
+	return refusals
+}
+
+// askAmount returns the governor's answer to a question, or else a default.
+func askAmount(b *books, otherwise uint64, question string, args ...any) uint64 {
+	answer, err := b.ledger.Clone().Call(network, "governor."+question, args...)
+	if n, ok := answer.Value.Int(0, math.MaxInt); ok && err == nil {
+		return uint64(n)
+	}
+	return otherwise
+}
+
+// sumPaid returns the fees of this term, and all fees that allowances have paid.
+func sumPaid(w *world, b *books) int {
+	return sumColumns(w, b, "treasury_about", "fees") + sumColumns(w, b, "treasury_accounts", "allowance_used")
+}
+
+// checkBill checks that a governor with sound hooks has taken exactly the fees of a bill, and holds nothing.
+func (e *economy) checkBill(w *world, b *books, bill fees.Bill, paid int) {
+	if e.flaw.failing == governance.HookReserve || e.flaw.failing == governance.HookCharge {
+		return
+	}
+
+	owed := 0
+	for _, g := range slices.Concat(bill.Held, bill.Late) {
+		for _, l := range g.Lines {
+			owed += int(l.Fee)
+			b.done = append(b.done, "lines of bills")
+		}
+	}
+	if held := sumColumns(w, b, "treasury_accounts", "held", "allowance_held"); paid != owed || held != 0 {
+		w.wrong("%d was paid for the bill %+v, and %d is still held", paid, bill, held)
+	}
+}
