@@ -75,7 +75,7 @@ type callLoad struct {
 func newCallLoad(w *world, d *Daemon, clients int) *callLoad {
 	clone, err := w.clone(d, "ada", "busy")
 	must.Do(w.t, err)
-	const source = `CREATE FUNCTION spin(n INTEGER) AS FOR i IN 1..100000 LOOP n = n + i; END LOOP; RETURN n; END;`
+	const source = `CREATE FUNCTION spin(n INTEGER) AS FOR i IN 1..100000 LOOP LET x = n + i; END LOOP; RETURN n; END;`
 	_, err = clone.SetContract(w.t.Context(), "load", []byte(source))
 	must.Do(w.t, err)
 	repotest.Commit(w.t, clone, "Load")

@@ -34,7 +34,7 @@ CREATE FUNCTION branching(who INTEGER, size INTEGER) AS
 END;
 CREATE FUNCTION looping(who INTEGER, size INTEGER) AS
   LET x = 0;
-  FOR i IN 1..size * 10 LOOP x = x + i; END LOOP;
+  FOR i IN 1..size * 10 LOOP LET x = x + i; END LOOP;
   UPDATE totals SET total = x WHERE id = who;
 END;
 CREATE FUNCTION searching(who INTEGER, size INTEGER) AS
