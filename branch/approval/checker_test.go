@@ -105,6 +105,7 @@ func (p *protectedBranch) putRule(parent *directory.Directory, approvals uint64)
 func (p *protectedBranch) child(parent chain.Block, d *directory.Directory) *object.Header {
 	return &object.Header{
 		Lineage: p.now.Lineage, Branch: p.rule.ID, Parent: parent.ID, Height: parent.Height + 1, Directory: d.ID, Producer: p.ada,
+		Entries: p.put(object.KindBody, (&object.Body{}).Encode()),
 	}
 }
 
@@ -212,4 +213,28 @@ func TestApprovalsHaveWholeSignatures(t *testing.T) {
 			t.Errorf("%d bytes: error is %v, want %v", size, err, want)
 		}
 	}
+}
+
+func TestSystemCallsAloneNeedNoApproval(t *testing.T) {
+	p := newProtectedBranch(t)
+	entry := func(extensions ...object.Extension) object.Entry {
+		batch := &object.Batch{Author: p.ada, Count: 1, Chunks: []object.ChunkRef{{Hash: object.Hash{8}, Count: 1}}, Extensions: extensions}
+		return object.Entry{Batch: p.put(object.KindBatch, batch.Encode()), Runs: []object.Run{{Count: 1}}}
+	}
+	block := func(parent chain.Block, d *directory.Directory, entries ...object.Entry) chain.Block {
+		h := p.child(parent, d)
+		h.Entries = p.put(object.KindBody, (&object.Body{Entries: entries}).Encode())
+		return p.putHeader(h)
+	}
+	system, own := entry(object.Extension{ID: object.ExtensionSystem, Critical: true}), entry()
+
+	wantFault(t, "alone", p.Checker.CheckBlock(t.Context(), block(p.start, p.now, system), p.now), "", "")
+	wantFault(t, "beside a batch", p.Checker.CheckBlock(t.Context(), block(p.start, p.now, system, own), p.now), chain.FaultUnapproved, "only approved")
+
+	// The block that charges for the rule still cites the Directory without it, but no later block may.
+	charging := block(p.start, p.before, system)
+	checkHead := func(b chain.Block) error { return p.CheckHead(t.Context(), p.now, p.rule, p.rule.ID, b.ID) }
+	wantFault(t, "the fee of the rule", checkHead(charging), "", "")
+	wantFault(t, "with a batch", checkHead(block(p.start, p.before, system, own)), chain.FaultProtected, "does not satisfy")
+	wantFault(t, "a second block", checkHead(block(charging, p.before, system)), chain.FaultProtected, "does not satisfy")
 }
