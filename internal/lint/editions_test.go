@@ -20,7 +20,8 @@ var (
 // program knows", and so need no change for a new one. The others are no editions of blocks.
 var comparableConstants = []string{
 	"editions.Latest", "branch.Edition", "plumbing.NewEdition",
-	"syntax.First", "syntax.Second", "object.ExtensionEdition", "branch.FaultEdition",
+	"syntax.First", "syntax.Second", "syntax.Third", "consensus.MaxDelegatesEdition2",
+	"object.ExtensionEdition", "branch.FaultEdition",
 }
 
 // editionSwitches are the files that choose an implementation for each edition, in a switch.

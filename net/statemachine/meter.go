@@ -40,8 +40,8 @@ type meter struct {
 // refBytes is the size that counts for a branch or tag, besides its name.
 const refBytes = 128
 
-// measure returns a meter with the priced items of a change that has passed check. system is its system block,
-// or nil. The error wraps fees.ErrLimit or directorytree.ErrInvalid if the change breaks a rule.
+// measure returns a meter with the priced items of a change that has passed check. system is its system
+// block, or nil. The error wraps fees.ErrLimit or directorytree.ErrInvalid if the change breaks a rule.
 func (t *transition) measure(
 	ctx context.Context, tariff *fees.Tariff, change *directorytree.Change, system *newBlock, payments []payment,
 ) (*meter, error) {

@@ -13,9 +13,9 @@ import (
 	"aergo/table/execution"
 )
 
-// sortByTips sorts the batches of each branch by descending tip per transaction. A batch without a tip comes last if it holds up
-// all others while it runs, so it waits when a block is full. No batch overtakes an earlier one of its author,
-// on which it may build.
+// sortByTips sorts the batches of each branch by descending tip per transaction. A batch without a tip comes
+// last if it holds up all others while it runs, so it waits when a block is full. No batch overtakes an
+// earlier one of its author, on which it may build.
 func (s *Sandbox) sortByTips(ctx context.Context, tariff *fees.Tariff, l *branch.Ledger, waiting map[ref.Name][]*branch.AcceptedBatch) {
 	serial := serialFinder{
 		runtime: l.Runtime, declarer: branch.NewDeclarer(ctx, l.Runtime, tariff.State(), l.Directory),

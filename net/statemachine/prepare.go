@@ -211,8 +211,8 @@ func (s *Sandbox) waitingBatches(
 	return open, nil
 }
 
-// sealBatches makes a block on each branch of the batches that wait for it, and the system block, in a network
-// without fees. It returns how many batches are in blocks.
+// sealBatches makes a block on each branch of the batches that wait for it, and the system block, in a
+// network without fees. It returns how many batches are in blocks.
 func (s *Sandbox) sealBatches(ctx context.Context, within time.Duration) (batches uint64, err error) {
 	c, err := charterOf(ctx, s.home, s.at)
 	if err != nil {

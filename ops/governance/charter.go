@@ -17,6 +17,7 @@ import (
 
 	lru "github.com/hashicorp/golang-lru/v2"
 
+	"aergo/branch"
 	"aergo/branch/erasure"
 	"aergo/consensus"
 	"aergo/consensus/directory"
@@ -107,7 +108,7 @@ func readCharter(ctx context.Context, r *plumbing.Repository, service, head obje
 	if err := c.readInputs(ctx, r.NewLedger(r.Store, d), top); err != nil {
 		return nil, err
 	}
-	return c, c.findDue(ctx, top.Height)
+	return c, c.findDue(ctx, top)
 }
 
 // recordNoAnswer notes an error by which the governor gives no answer, and returns any other.
@@ -158,7 +159,12 @@ func (c *Charter) askGovernor(ctx context.Context, height uint64) error {
 }
 
 // findDue finds the first amendment that is adopted, has its height, and can be put in force.
-func (c *Charter) findDue(ctx context.Context, height uint64) error {
+func (c *Charter) findDue(ctx context.Context, top branch.Block) error {
+	edition, err := branch.EditionOf(top)
+	if err != nil {
+		return err
+	}
+
 	all := c.Directory.Amendments()
 	for i := range all {
 		a := &all[i]
@@ -170,7 +176,9 @@ func (c *Charter) findDue(ctx context.Context, height uint64) error {
 			return err
 		}
 
-		_, err = c.Directory.Network().With(a.Settings...)
+		if _, err = c.Directory.Network().With(a.Settings...); err == nil {
+			err = c.Directory.Allows(edition, directory.Change{Propose: a})
+		}
 		unknown := errors.Is(err, directory.ErrUnknownSetting)
 		switch {
 		case held != "":
@@ -183,7 +191,7 @@ func (c *Charter) findDue(ctx context.Context, height uint64) error {
 			c.Notices = append(c.Notices, fmt.Sprintf("change %d is adopted, but cannot take effect yet: %v", a.Number, err))
 			continue
 		}
-		if c.Due == nil && a.At <= height {
+		if c.Due == nil && a.At <= top.Height {
 			c.Due, c.Unknown = a, err
 		}
 	}

@@ -46,6 +46,7 @@ func (c *Charter) CanChargeIn(ctx context.Context, in state.Tree) (bool, error) 
 func (c *Charter) AskAmount(ctx context.Context, in state.Tree, changes *dirtyrows.Rows, function string, args ...[]byte) (uint64, error) {
 	g, names := c.governor, object.NewChunkBuilder()
 	runtime := g.runtime()
+	var nobody [object.PublicSize]byte
 	view := branch.NewOverlay(ctx, runtime, in).WithRows(changes).WithBlock(g.state.Next).WithAuthor(nobody, c.Directory)
 	question := &table.Call{Contract: g.name, Function: function, Args: args, Steps: QuestionSteps}
 	tx, err := runtime.Draft(view, question, nobody, g.state.Next.Now, names)
@@ -70,9 +71,6 @@ func (c *Charter) AskAmount(ctx context.Context, in state.Tree, changes *dirtyro
 	}
 	return 0, noAnswerError{function + " did not return an amount"}
 }
-
-// nobody is the caller of a question.
-var nobody [object.PublicSize]byte
 
 // runtime returns the runtime of the governor's ledger. Only that kind has contracts.
 func (g *governor) runtime() *vm.Runtime { return g.state.Ledger.Runtime.(*vm.Runtime) }

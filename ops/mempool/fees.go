@@ -175,8 +175,8 @@ func CheckDirectoryFee(ctx context.Context, r *plumbing.Repository, s Submission
 // feePatienceMillis is how long an accepted batch waits for a block before its fee is checked again.
 const feePatienceMillis = 1000
 
-// mayStillEnter ends the refusal of a batch that was relayed to the delegates. Each drops its copy in its next
-// turn, unless the batch can be paid for by then.
+// mayStillEnter ends the refusal of a batch that was relayed to the delegates. Each drops its copy in its
+// next turn, unless the batch can be paid for by then.
 const mayStillEnter = "; a delegate may still take it if funds arrive soon, so check aergo log before you sign it again"
 
 // refuseUnpaid records the refusal of the oldest open batches, as long as they cannot be paid for any more.

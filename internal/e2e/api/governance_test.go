@@ -16,6 +16,7 @@ import (
 	"aergo/ops/mempool"
 	"aergo/ops/plumbing"
 	"aergo/repo"
+	"aergo/repo/editions"
 	"aergo/repo/object"
 )
 
@@ -44,7 +45,12 @@ func found(t *testing.T, engine, council string) network {
 		}
 	}
 	repotest.Commit(t, r, "First")
+	return foundOn(t, w, r, engine)
+}
 
+// foundOn hands a repository over to the delegates.
+func foundOn(t *testing.T, w *repotest.World, r *repo.Repo, engine string) network {
+	t.Helper()
 	settings := directory.Network{Engine: engine, SlotMillis: 1000, Seats: 3, TermRounds: 1, WindowRounds: 1, CertifyEvery: 1}
 	changes := []directory.Change{{Found: &directory.NetworkSpec{Network: settings, Anchor: object.Hash{1}, Tokens: 9}}}
 	for _, name := range delegates[1:] {
@@ -114,12 +120,34 @@ func hasNotice(c *governance.Charter, words string) bool {
 	return slices.ContainsFunc(c.Notices, func(notice string) bool { return strings.Contains(notice, words) })
 }
 
+// Releases before edition 3 let the delegates adopt such an amendment, and never enacted it.
+func TestMoreThan64SeatsAreNotDueInEdition2(t *testing.T) {
+	t.Parallel()
+	w := repotest.NewWorld(t)
+	w.Opts.Edition = new(uint64(editions.Edition2))
+	r := w.Init("origin", "ada")
+	old := repotest.Put(t, r, "a", "n", 1)
+	_, err := r.Upgrade(t.Context(), repo.UpgradeRequest{}) // this program would refuse the proposal otherwise
+	must.Do(t, err)
+	n := foundOn(t, w, r, "")
+	n.adopt(0, "seats=99")
+
+	c, err := governance.At(t.Context(), n.Inside(), n.Inside().Config().DirectoryHead(), old)
+	must.Do(t, err)
+	if c.Due != nil || !hasNotice(c, "more than 64 seats") {
+		t.Errorf("at a head of edition 2, %+v is due; %q", c.Due, c.Notices)
+	}
+	if n.charter().Due == nil {
+		t.Error("at a head of edition 3, nothing is due")
+	}
+}
+
 func TestTheFirstAdoptedAmendmentThatHasItsHeightIsDue(t *testing.T) {
 	t.Parallel()
 	n := found(t, "", "")
 	n.propose(0, "seats=4")
 	n.adopt(2, "seats=5")
-	n.adopt(0, "seats=99")
+	n.adopt(0, "seats=199")
 	if c := n.charter(); c.Due != nil || !hasNotice(c, "change 3 is adopted, but cannot take effect yet") {
 		t.Fatalf("without votes, above the head, or against the rules: %+v is due; %q", c.Due, c.Notices)
 	}

@@ -163,7 +163,7 @@ func (l *Ledger) SQL(statements ...string) {
 		_, err := l.Execute(l.t.Context(), repo.ExecuteRequest{SQL: s}, func(repo.QueryRow) error { return nil })
 		must.Do(l.t, err)
 	}
-	repotest.Commit(l.t, l, statements[0])
+	repotest.Commit(l.t, l.Repo, statements[0])
 }
 
 // Set sets a contract, and commits it.
@@ -171,7 +171,7 @@ func (l *Ledger) Set(name, source string) {
 	l.t.Helper()
 	_, err := l.SetContract(l.t.Context(), name, []byte(source))
 	must.Do(l.t, err)
-	repotest.Commit(l.t, l, "Set "+name)
+	repotest.Commit(l.t, l.Repo, "Set "+name)
 }
 
 // Do calls CONTRACT.FUNCTION with arguments as people write them, commits the call, and returns its answer as
@@ -185,7 +185,7 @@ func (l *Ledger) Do(function string, words ...string) (string, error) {
 		return "", err
 	}
 	if !called.IsAnswer {
-		repotest.Commit(l.t, l, function)
+		repotest.Commit(l.t, l.Repo, function)
 	}
 	return string(value.AppendPlain(nil, called.Result)), nil
 }

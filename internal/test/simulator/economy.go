@@ -44,7 +44,7 @@ type books struct {
 }
 
 // foundEconomy draws a governor and its settings, and returns the books of the genesis.
-func foundEconomy(p *plan) (*economy, *books, error) {
+func foundEconomy(p *plan, governors *Governors) (*economy, *books, error) {
 	rng, seats := p.rng, p.genesis.Params.Seats
 	e := &economy{flaw: drawFlaw(rng), names: map[key.Public]string{}}
 	e.directory = term.Election{Candidates: map[string]key.Public{}, MaxSeats: seats}
@@ -56,7 +56,7 @@ func foundEconomy(p *plan) (*economy, *books, error) {
 		e.addCandidate(name, newSigner(2000+i).public)
 	}
 
-	l, err := e.flaw.install()
+	l, err := governors.install(e.flaw)
 	if err != nil {
 		return nil, nil, err
 	}

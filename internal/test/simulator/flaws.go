@@ -54,12 +54,13 @@ func drawFlaw(rng *rand.Rand) flaw {
 	return flaws[rng.IntN(len(flaws))]
 }
 
-// installed has a ledger for each flaw, since compiling the contracts takes as long as a seed.
-var installed sync.Map
+// Governors keeps a ledger for each flaw, since compiling the contracts takes as long as a seed. The zero
+// value is ready for use.
+type Governors struct{ installed sync.Map }
 
 // install returns a new ledger with all contracts.
-func (f flaw) install() (*memledger.Ledger, error) {
-	if l, ok := installed.Load(f); ok {
+func (gs *Governors) install(f flaw) (*memledger.Ledger, error) {
+	if l, ok := gs.installed.Load(f); ok {
 		return l.(*memledger.Ledger).Clone(), nil
 	}
 
@@ -79,6 +80,6 @@ func (f flaw) install() (*memledger.Ledger, error) {
 	if err := l.Set(founder, "governor", source+f.functions); err != nil {
 		return nil, err
 	}
-	installed.Store(f, l)
+	gs.installed.Store(f, l)
 	return l.Clone(), nil
 }

@@ -16,10 +16,11 @@ var economies = tier.Flag("economies", 10, "clusters that TestEconomies runs")
 // broken governors. Even seeds have dpos, and odd ones instant.
 func TestEconomies(t *testing.T) {
 	first, total, failed := random.Seed(t), simulator.Tally{}, 0
+	var governors simulator.Governors
 	for i := 0; i < economies.For(t) && failed < maxFailures; i++ {
 		seed := first + uint64(i)
 		engine := [...]string{"dpos", "instant"}[seed%2]
-		r, tally := simulator.RunGoverned(seed, engine)
+		r, tally := simulator.RunGoverned(seed, engine, &governors)
 		if len(r.Violations) > 0 {
 			failed++
 			t.Errorf("%s: %s", engine, r)

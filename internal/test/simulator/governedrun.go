@@ -16,10 +16,10 @@ const calmTerms = 2
 
 // RunGoverned runs the cluster of a seed under a governor, which half of the seeds break in some way. The
 // engine is "dpos" or "instant". After the storm, terms have to go on, and the seats have to settle.
-func RunGoverned(seed uint64, engine string) (Report, Tally) {
+func RunGoverned(seed uint64, engine string, governors *Governors) (Report, Tally) {
 	// A governor may shrink the delegates to four, who can bear only one faulty member.
 	c := newCluster(newPlan(seed, Options{Engine: engine, Delegates: 4 + int(seed/2%3), Faults: 1}))
-	g, err := newGoverned(c, engine)
+	g, err := newGoverned(c, engine, governors)
 	if err != nil {
 		return Report{Seed: seed, Violations: []string{err.Error()}}, nil
 	}
@@ -44,7 +44,7 @@ func RunGoverned(seed uint64, engine string) (Report, Tally) {
 	return report, g.tally(w)
 }
 
-func newGoverned(c *cluster, engine string) (*governed, error) {
+func newGoverned(c *cluster, engine string, governors *Governors) (*governed, error) {
 	g := &governed{
 		cluster: c, states: map[object.Hash]*governedState{}, refused: map[object.Hash]bool{},
 		batches: map[object.Hash][]batch{}, sincere: map[object.Hash]bool{}, pools: map[[2]int]*term.Pool{},
@@ -65,7 +65,7 @@ func newGoverned(c *cluster, engine string) (*governed, error) {
 	}
 
 	var first *books
-	if g.economy, first, err = foundEconomy(c.plan); err != nil {
+	if g.economy, first, err = foundEconomy(c.plan, governors); err != nil {
 		return nil, err
 	}
 	g.states[c.genesis.ID] = &governedState{books: first, election: g.economy.askGovernor(first)}
