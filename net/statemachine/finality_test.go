@@ -374,8 +374,8 @@ func TestRowsAreProvedToOthers(t *testing.T) {
 	if _, err := n.Prove(t.Context(), open.String(), "t", "a"); !errors.Is(err, repo.ErrNoFinality) {
 		t.Errorf("a block that is not final: %v", err)
 	}
-	if _, err := alone.Checkpoint(t.Context(), 0); !errors.Is(err, repo.ErrNoFinality) {
-		t.Errorf("a checkpoint without a network: %v", err)
+	if _, err := alone.Checkpoint(t.Context(), 0); err != nil {
+		t.Errorf("the checkpoint of an owner: %v", err)
 	}
 }
 

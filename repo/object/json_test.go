@@ -16,6 +16,11 @@ import (
 
 const maxJSONInteger = 1<<53 - 1
 
+// isOptional reports whether a field of v is left out if it is zero, as in the encoding.
+func isOptional(v reflect.Value, field string) bool {
+	return v.Type().Name() == "Receipt" && field == "written"
+}
+
 type jsonField struct {
 	name  string
 	value any
@@ -48,9 +53,11 @@ func valueToJSON(v reflect.Value) any {
 	case reflect.Pointer:
 		return valueToJSON(v.Elem())
 	case reflect.Struct:
-		o := make(jsonObject, v.NumField())
-		for i := range o {
-			o[i] = jsonField{snake(v.Type().Field(i).Name), valueToJSON(v.Field(i))}
+		var o jsonObject
+		for i := range v.NumField() {
+			if name := snake(v.Type().Field(i).Name); !isOptional(v, name) || !v.Field(i).IsZero() {
+				o = append(o, jsonField{name, valueToJSON(v.Field(i))})
+			}
 		}
 		return o
 	case reflect.Array:
@@ -133,6 +140,9 @@ func valueFromJSON(tree any, v reflect.Value) error {
 
 func structFromJSON(tree any, v reflect.Value) error {
 	fields, ok := tree.(map[string]any)
+	if _, has := fields["written"]; ok && !has && isOptional(v, "written") {
+		fields["written"] = 0
+	}
 	if !ok || len(fields) != v.NumField() {
 		return fmt.Errorf("%v is not an object of %d fields", tree, v.NumField())
 	}
