@@ -71,6 +71,8 @@ type Options struct {
 	Random io.Reader
 	// Workers is how many processors to use; 0 is all.
 	Workers int
+	// Offloader is set by a daemon that has worker processes. Other programs leave it nil. As ignores it.
+	Offloader plumbing.Offloader
 	// Lock makes changes by several processes wait for each other; nil is a lock within this one.
 	Lock lock.Lock
 	// Intake makes processes that accept submissions wait for each other; nil is a lock within
@@ -121,7 +123,7 @@ type Limits = plumbing.Limits
 func (o Options) plumbingOptions() plumbing.Options {
 	in := plumbing.Options{
 		Keys: o.Keys, Identity: o.Identity, Clock: o.Clock, Random: o.Random,
-		Workers: o.Workers, Lock: o.Lock, MempoolLock: o.Intake, Waiting: o.Waiting,
+		Workers: o.Workers, Offloader: o.Offloader, Lock: o.Lock, MempoolLock: o.Intake, Waiting: o.Waiting,
 		Note: o.Note, Progress: o.Progress, DerivedPath: o.DerivedPath, Dial: o.Dial, Edition: o.Edition, Who: o.Who, Args: o.Args,
 		Limits: o.Limits, Packs: o.Packs, Changed: o.Changed, CheckQuota: o.Room,
 		Objects: blobstore.OpenObjects, Command: o.Command, Daemon: o.Daemon, Encrypt: o.Encrypt, Recipients: o.Recipients,

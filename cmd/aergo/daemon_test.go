@@ -48,6 +48,16 @@ func cmdServe(ts *testscript.TestScript, neg bool, args []string) {
 	ts.Setenv(name+"_WEB", strings.TrimPrefix(said.Gateway, "http://"))
 }
 
+// cmdWork starts a worker, and waits until it is ready: work NAME ARGS... It leaves HOST:PORT in NAME_AT.
+// unserve ends it.
+func cmdWork(ts *testscript.TestScript, neg bool, args []string) {
+	if neg || len(args) < 1 {
+		ts.Fatalf("usage: work NAME ARGS...")
+	}
+	line := startService(ts, args[0], append([]string{"worker", "--listen", "127.0.0.1:0"}, args[1:]...))
+	ts.Setenv(args[0]+"_AT", strings.TrimSpace(line))
+}
+
 // startService starts aergo in the background, and returns the first line that it says.
 func startService(ts *testscript.TestScript, name string, args []string) string {
 	cmd := exec.Command("aergo", args...)

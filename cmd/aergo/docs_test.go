@@ -15,6 +15,7 @@ import (
 	"aergo/cmd/aergo/sqlcommand"
 	"aergo/cmd/aergo/tables"
 	"aergo/cmd/aergo/web"
+	"aergo/cmd/aergo/workers"
 	"aergo/ops/backup"
 	"aergo/server/agent"
 	"aergo/server/audit"
@@ -128,6 +129,7 @@ func shapes() map[string]any {
 		"push":                                &merges.PushedJSON{},
 		"sql --serve":                         &sqlcommand.ServeJSON{},
 		"web":                                 &web.ReadyJSON{},
+		"worker":                              &workers.ReadyJSON{},
 		"drafts":                              &sheet.Draft{},
 		"drafts commit":                       &sheet.CommitResult{},
 		"drafts drop":                         &drafts.DroppedJSON{},

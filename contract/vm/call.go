@@ -53,6 +53,18 @@ func (c *Call) AppendPayload(dst []byte, names table.Namer) []byte {
 	return dst
 }
 
+// Chunk returns an encoded chunk whose only transaction means the same as tx, from which ReadCall has read c.
+// It returns nil if an argument is a stray file, which the new dictionary would name.
+func (c *Call) Chunk(tx *object.Transaction) []byte {
+	if c.hasStrayFile {
+		return nil
+	}
+	chunk, alone := object.NewChunkBuilder(), *tx
+	alone.Payload = c.AppendPayload(nil, chunk)
+	chunk.Add(&alone)
+	return chunk.Encode()
+}
+
 // ReadCall reads the call that a transaction is. dict is what Runtime.Prepare returns. The error wraps
 // object.ErrMalformed.
 func ReadCall(tx *object.Transaction, dict any) (*Call, error) {

@@ -27,8 +27,18 @@ type Runtime struct {
 	contractRows []byte // prefix of the state keys of contracts
 	// made has the built-in contracts, as *Contract by name. None is ever dropped or replaced: Ethereum's
 	// knows which of its runs wait, and a call back that found another one would have another outcome.
-	made sync.Map
+	made   sync.Map
+	runner CallRunner // may be nil
 }
+
+// CallRunner decides calls for a runtime, perhaps in another process. Its outcome must be that of
+// Runtime.RunCall. It is safe for concurrent use.
+type CallRunner interface {
+	RunCall(rt *Runtime, tx *object.Transaction, dict any, view execution.View, m *execution.MergeContext, out *execution.Outcome) error
+}
+
+// SetCallRunner makes Run pass calls to r, unless that is nil. It must be called before the runtime is used.
+func (rt *Runtime) SetCallRunner(r CallRunner) { rt.runner = r }
 
 // New returns a runtime by the rules of the newest edition.
 func New() *Runtime { return newRuntime(table.NewRuntime()) }
@@ -67,12 +77,10 @@ func (rt *Runtime) Run(tx *object.Transaction, dict any, view execution.View, m 
 			out.Exclude(*m.Ruling.Exclusion)
 			return nil
 		}
-		w := rt.newCallState(view, nil)
-		if m != nil {
-			w.isMoved = m.IsMoved
-			w.sourceRow = m.SourceRow
+		if rt.runner != nil {
+			return rt.runner.RunCall(rt, tx, dict, view, m, out)
 		}
-		return w.decide(tx, dict, out)
+		return rt.RunCall(tx, dict, view, m, out)
 	}
 	if err := rt.Runtime.Run(tx, dict, view, m, out); err != nil || len(out.Effects) == 0 {
 		return err
@@ -91,6 +99,16 @@ func (rt *Runtime) Run(tx *object.Transaction, dict any, view execution.View, m 
 		out.Exclude(object.Exclusion{Reason: object.ReasonRule, Op: broken.Op, Key: broken.Key, Field: broken.Field, Found: []byte(broken.Words)})
 	}
 	return err
+}
+
+// RunCall decides a call in this process. A CallRunner must pass on all that it uses of m.
+func (rt *Runtime) RunCall(tx *object.Transaction, dict any, view execution.View, m *execution.MergeContext, out *execution.Outcome) error {
+	w := rt.newCallState(view, nil)
+	if m != nil {
+		w.isMoved = m.IsMoved
+		w.sourceRow = m.SourceRow
+	}
+	return w.decide(tx, dict, out)
 }
 
 // Trace decides a call as Run does, and passes each of its steps to emit, unless that is nil.

@@ -88,19 +88,16 @@ func (s *scan) next() (b *Batch, read int, err error) {
 
 // startTasks starts tasks until all processors have enough to do.
 func (s *scan) startTasks() error {
-	tree, _ := s.table.rows.State()
 	for !s.ended && len(s.tasks) <= 2*runtime.GOMAXPROCS(0) && len(s.tasks) <= s.started/2 {
 		t := &task{done: make(chan struct{})}
 		for !s.ended && len(t.parts) < min(1+s.started/2, maxTaskParts, 1+maxTaskBytes/(1+s.partBytes)) {
-			part, ok, err := tree.PartAt(s.ctx, s.rest.From)
+			part, ok, err := s.nextPart()
 			if err != nil {
 				return err
 			}
 			if ok {
 				t.parts = append(t.parts, part)
 			}
-			s.rest.From = append(slices.Clone(part.Last), 0)
-			s.ended = !ok || bytes.Compare(s.rest.From, s.rest.To) >= 0
 		}
 
 		s.started++
@@ -108,6 +105,17 @@ func (s *scan) startTasks() error {
 		go s.runTask(t)
 	}
 	return nil
+}
+
+// nextPart takes the first part off the rest of the range, and returns false if there is none.
+func (s *scan) nextPart() (state.Part, bool, error) {
+	tree, _ := s.table.rows.State()
+	part, ok, err := tree.PartAt(s.ctx, s.rest.From)
+	if err == nil {
+		s.rest.From = append(slices.Clone(part.Last), 0)
+		s.ended = !ok || bytes.Compare(s.rest.From, s.rest.To) >= 0
+	}
+	return part, ok, err
 }
 
 func (s *scan) stop() {
@@ -123,23 +131,33 @@ func (s *scan) runTask(t *task) {
 	scratch := newBatch(len(s.fields))
 
 	for _, part := range t.parts {
-		if t.err = s.ctx.Err(); t.err != nil {
+		var b *Batch
+		if b, t.err = s.loadPart(part, scratch); t.err != nil {
 			return
 		}
-		b, ok := s.cachedRows(part)
-		if !ok {
-			if b, t.err = s.readPart(part, scratch); t.err != nil {
-				return
-			}
-		}
-
-		from, to := b.rank(s.from), b.Len()
-		if s.to != nil {
-			to = b.rank(s.to)
-		}
+		from, to := b.ranks(s.from, s.to)
 		t.read += to - from
 		t.batches = append(t.batches, choose.apply(b, from, to))
 	}
+}
+
+// loadPart returns the table's rows in a part, from the cache if possible.
+func (s *scan) loadPart(part state.Part, scratch *Batch) (*Batch, error) {
+	if err := s.ctx.Err(); err != nil {
+		return nil, err
+	}
+	if b, ok := s.cachedRows(part); ok {
+		return b, nil
+	}
+	return s.readPart(part, scratch)
+}
+
+// ranks returns the range of the rows with from <= key < to. A nil to is the end.
+func (b *Batch) ranks(from, to []byte) (first, end int) {
+	if to == nil {
+		return b.rank(from), b.Len()
+	}
+	return b.rank(from), b.rank(to)
 }
 
 // rank returns how many rows have keys below an encoded one.

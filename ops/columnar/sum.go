@@ -50,6 +50,9 @@ var ErrNoSummary = errors.New("the rows cannot be added up")
 // fields. Groups come in the order of these rows. The summary takes at most about maxBytes.
 func (r *Reader) Summary(by []int, measures []Measure, maxBytes int) (*Batch, error) {
 	s := newSummary(r.filter.fields, by, measures, maxBytes)
+	if err := r.offloadSummary(s); err != nil {
+		return nil, err
+	}
 	for {
 		b, err := r.Next()
 		if err != nil {
@@ -112,7 +115,30 @@ func (s *summary) add(b *Batch) error {
 			s.accumulate(&s.measures[i], &totals[i], b, row)
 		}
 	}
+	return s.checkSize()
+}
 
+// merge adds the groups of later rows. If they are nil, those rows could not be added up.
+func (s *summary) merge(later *summary) error {
+	if later == nil {
+		return ErrNoSummary
+	}
+	firsts := &Batch{Keys: later.firsts.Keys, Columns: later.firsts.Columns[:len(s.fields)]}
+	for group := range firsts.Len() {
+		at := s.groupIndex(firsts, group) * len(s.measures)
+		for i := range s.measures {
+			t, more := &s.totals[at+i], later.totals[group*len(s.measures)+i]
+			t.count += more.count
+			t.sum = t.sum.Add(more.sum)
+			if more.extreme != nil {
+				s.updateExtremum(&s.measures[i], t, more.extreme.enc)
+			}
+		}
+	}
+	return s.checkSize()
+}
+
+func (s *summary) checkSize() error {
 	if s.firsts.Len() > maxGroups || s.sizeBytes() > s.maxBytes {
 		return ErrNoSummary
 	}

@@ -147,10 +147,12 @@ const networkCacheBytes = 64 << 20
 // runtimes holds one runtime per edition, shared by all its blocks.
 type runtimes [editions.Latest + 1]branch.Runtime
 
-func newRuntimes(*Repository) *runtimes {
+func newRuntimes(r *Repository) *runtimes {
 	all := &runtimes{editions.Edition0: table.RuntimeOf(editions.Edition0)} // it has no contracts
 	for edition := 1; edition < len(all); edition++ {
-		all[edition] = vm.Of(uint64(edition))
+		runtime := vm.Of(uint64(edition))
+		runtime.SetCallRunner(r.Offloader())
+		all[edition] = runtime
 	}
 	return all
 }

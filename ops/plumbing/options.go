@@ -29,6 +29,8 @@ type Options struct {
 	Random io.Reader
 	// Workers is the number of processors to use. The default is all.
 	Workers int
+	// Offloader, if not nil, hands calls and aggregates to other processes. Repository.As ignores it.
+	Offloader Offloader
 	// Lock serializes changes across processes. The default locks only within this process.
 	Lock lock.Lock
 	// MempoolLock serializes the acceptance of submissions across processes. The default locks only within

@@ -20,6 +20,7 @@ import (
 	"aergo/net/rpc"
 	"aergo/net/transfer"
 	"aergo/net/tunnel"
+	"aergo/net/worker"
 	"aergo/repo"
 	"aergo/repo/crypt"
 	"aergo/repo/durable"
@@ -84,6 +85,7 @@ type Daemon struct {
 	gatherer     gather.Gatherer // of lines that the gateway has signed
 	people       *signin.Service
 	quotas       *quota.Service
+	workers      *worker.Pool // nil without workers
 	present      connTracker
 	loggedReads  readLog
 	cipher       *crypt.Cipher // of the daemon's own files; nil unless the host is encrypted
@@ -124,6 +126,9 @@ func Start(ctx context.Context, opts Options) (*Daemon, error) {
 	d.hosting.Go(d.cutDenied)
 	var names []string
 	if err = ctx.Err(); err == nil {
+		err = d.startWorkers() // before any repository is opened
+	}
+	if err == nil {
 		err = d.start(ctx)
 	}
 	if err == nil {
@@ -233,6 +238,7 @@ func (d *Daemon) repositoryOptions(folder string) (repo.Options, error) {
 	opts.Dial = d.topology.confine(opts.Dial)
 	opts.Encrypt, opts.Recipients = d.cipher != nil, d.cipher.Recipients()
 	opts.Room = d.quotas.SpaceCheck(d.hosting.nameAt(folder))
+	d.useWorkers(&opts)
 	return opts, err
 }
 

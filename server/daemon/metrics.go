@@ -72,6 +72,9 @@ func newMetrics(d *Daemon) *metrics {
 		},
 		monitor.Collector(d.networkSamples),
 		collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
+	if d.workers != nil {
+		m.registry.MustRegister(d.workers)
+	}
 	for _, each := range d.opts.Settings.Services {
 		if own, ok := each.(prometheus.Collector); ok {
 			m.registry.MustRegister(own)

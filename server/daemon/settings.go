@@ -42,6 +42,8 @@ type Settings struct {
 	Relays, RelayFor, Neighbours []string
 	HolePunching, MDNS           bool
 
+	Workers WorkerSettings
+
 	// Services hold their own settings, and serve one daemon. service.Find picks one by its type.
 	Services []service.Service
 }
@@ -51,7 +53,7 @@ func Defaults() Settings {
 	return Settings{
 		Listen: []string{"127.0.0.1:7846"}, LogFormat: "text", LogLevel: "info", StoreCache: "1GiB",
 		OpenRepositories: 16, Conversations: 256, PushBytes: 16 << 30, StopWait: 15 * time.Second,
-		Services: newServices(),
+		Workers: defaultWorkerSettings(), Services: newServices(),
 	}
 }
 
@@ -105,6 +107,7 @@ func (s *Settings) settings() []setting.Setting {
 		{Name: "stop_wait", Help: "when asked to stop, wait at most `DURATION` for work in progress", Into: &s.StopWait},
 	}
 	all = append(all, s.topologySettings()...)
+	all = append(all, s.Workers.settings()...)
 	for _, each := range s.Services {
 		if c, ok := each.(service.Configurable); ok {
 			all = append(all, c.Settings()...)
@@ -178,6 +181,9 @@ func (s Settings) check() error {
 		return err
 	}
 	if _, err := s.topology(); err != nil {
+		return err
+	}
+	if err := s.Workers.check(); err != nil {
 		return err
 	}
 	for _, each := range s.Services {

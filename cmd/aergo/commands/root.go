@@ -24,6 +24,7 @@ import (
 	"aergo/cmd/aergo/sqlcommand"
 	"aergo/cmd/aergo/tables"
 	"aergo/cmd/aergo/web"
+	"aergo/cmd/aergo/workers"
 )
 
 // welcome is what aergo prints without arguments.
@@ -209,6 +210,7 @@ func operatingFactories(a *cli.App) []commandFactory {
 		{"events", groupContracts, c.Events},
 		{"agent", groupContracts, func() *cobra.Command { return agents.Command(a) }},
 		{"daemon", groupHost, n.Daemon},
+		{"worker", groupHost, func() *cobra.Command { return workers.Command(a) }},
 		{"people", groupHost, func() *cobra.Command { return peoplecmd.Command(a, n.DaemonRoot) }},
 		{"host", groupHost, share.New(a).Host},
 		{"hooks", groupHost, func() *cobra.Command { return hooks.Command(a, n.DaemonRoot) }},

@@ -1,0 +1,119 @@
+package columnar
+
+import (
+	"math/big"
+	"slices"
+
+	"aergo/internal/codec"
+	"aergo/repo/object"
+	"aergo/table/decimal"
+)
+
+// shareJob asks a worker for the summary of some parts.
+type shareJob struct {
+	fields   []Field
+	where    []Condition
+	by       []int
+	measures []Measure
+	maxBytes int
+	from, to []byte // encoded keys of rows; a nil to is the end
+
+	table    []byte      // the prefix of its state keys
+	erasures object.Hash // their fingerprint: erasures put other rows in the place of a hash
+	parts    []object.Hash
+}
+
+func (j *shareJob) layout(c *codec.Codec) {
+	codec.Slice(c, &j.fields, func(f *Field) { f.layout(c) })
+	codec.Slice(c, &j.where, func(w *Condition) {
+		codec.Int(c, &w.Column)
+		codec.Int(c, &w.Operator)
+		codec.Slice(c, &w.Keys, c.Bytes)
+	})
+	layoutIndexes(c, &j.by, len(j.fields))
+	codec.Slice(c, &j.measures, func(m *Measure) {
+		codec.Int(c, &m.Function)
+		layoutFormula(c, &m.Of)
+	})
+	codec.Int(c, &j.maxBytes)
+	c.Bytes(&j.from)
+	c.Bytes(&j.to)
+	c.Bytes(&j.table)
+	c.Array(j.erasures[:])
+	codec.Slice(c, &j.parts, func(h *object.Hash) { c.Array(h[:]) })
+}
+
+// shareResult is the result of a shareJob.
+type shareResult struct {
+	groups *summary // nil if the rows cannot be added up
+	read   uint64   // rows, with those that have not passed
+}
+
+func (r *shareResult) layout(c *codec.Codec, of *shareJob) {
+	codec.Int(c, &r.read)
+	codec.Pointer(c, &r.groups, func(s *summary) {
+		if c.IsReading() {
+			*s = *of.newSummary()
+		}
+		for _, v := range s.firsts.vectors()[:1+len(s.fields)] {
+			v.layout(c)
+			c.Check(v.Len() == s.firsts.Len())
+		}
+		codec.Slice(c, &s.totals, func(t *total) { t.layout(c) })
+		c.Check(len(s.totals) == s.firsts.Len()*len(s.measures))
+	})
+}
+
+func (t *total) layout(c *codec.Codec) {
+	codec.Int(c, &t.count)
+	layoutNumber(c, &t.sum)
+	codec.Pointer(c, &t.extreme, func(e *extremum) { c.Bytes(&e.enc) })
+}
+
+func (f *Field) layout(c *codec.Codec) {
+	c.String(&f.Name)
+	c.Bool(&f.InKey)
+	codec.Int(c, &f.Part)
+	codec.Int(c, &f.Type)
+}
+
+func (v *Vector) layout(c *codec.Codec) {
+	c.Bytes(&v.data)
+	codec.Slice(c, &v.ends, func(end *uint32) { codec.Int(c, end) })
+	c.Bool(&v.irregular)
+	c.Check(slices.IsSorted(v.ends) && (v.Len() == 0 || int(v.ends[v.Len()-1]) == len(v.data)))
+}
+
+func layoutFormula(c *codec.Codec, p **Formula) {
+	codec.Pointer(c, p, func(f *Formula) {
+		codec.Int(c, &f.Operator)
+		layoutFormula(c, &f.Left)
+		layoutFormula(c, &f.Right)
+		codec.Int(c, &f.Column)
+		layoutNumber(c, &f.Number)
+	})
+}
+
+func layoutNumber(c *codec.Codec, n *decimal.Number) {
+	magnitude, isNegative, scale := n.Coefficient().Bytes(), n.Sign() < 0, n.Scale()
+	c.Bytes(&magnitude)
+	c.Bool(&isNegative)
+	codec.Int(c, &scale)
+	if !c.IsReading() {
+		return
+	}
+
+	coefficient := new(big.Int).SetBytes(magnitude)
+	if isNegative {
+		coefficient.Neg(coefficient)
+	}
+	*n = decimal.NewFromBig(coefficient, scale)
+}
+
+// layoutIndexes describes indexes into a slice of the given length.
+func layoutIndexes(c *codec.Codec, indexes *[]int, length int) {
+	codec.Slice(c, indexes, func(i *int) {
+		codec.Int(c, i)
+		c.Check(*i >= 0 && *i < length)
+	})
+}

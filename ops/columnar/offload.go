@@ -1,0 +1,257 @@
+package columnar
+
+import (
+	"bytes"
+	"errors"
+	"slices"
+
+	"aergo/internal/codec"
+	"aergo/repo/object"
+	"aergo/repo/state"
+)
+
+// A large summary is cut into shares of consecutive parts, which workers add up. The daemon merges their
+// groups in key order, so the first row of a group and the first of equal extremes are those of a single
+// pass. Sums are exact, so their order does not matter.
+//
+// A worker caches columns by the hashes of their parts, and asks the daemon only for the parts that it lacks.
+// A share ends after a part whose last key has a hash divisible by shareParts. So an edit leaves the other
+// shares as they are, and they go to the same workers again.
+const (
+	shareParts    = 16
+	maxShareParts = 64
+	// maxShareBytes bounds the columns that are sent for a share. Larger values are added up in the daemon.
+	maxShareBytes = 16 << 20
+)
+
+var errShareTooLarge = errors.New("the columns are too large to send")
+
+// share is a part of a summary that is in progress.
+type share struct {
+	parts []state.Part
+	done  chan struct{}
+
+	result shareResult
+	err    error
+}
+
+// offloadSummary has workers add the rest of the search to s. If that does not apply or pay, it leaves the
+// search as it is.
+func (r *Reader) offloadSummary(s *summary) error {
+	rows := r.table.rows
+	workers := rows.Repository().Offloader()
+	if workers == nil || !r.ok || r.back || r.table.shown {
+		return nil
+	}
+	count, err := rows.Count(r.ctx, r.cursor.Tuple(), r.to)
+	if err != nil {
+		return err
+	}
+	concurrency := workers.Concurrency(count)
+	if concurrency == 0 {
+		return nil
+	}
+
+	parts := newScan(r, r.cursor.Tuple(), r.to)
+	r.ok = false
+	var running []*share // oldest first
+	defer func() {
+		parts.stop()
+		for _, sh := range running {
+			<-sh.done
+		}
+	}()
+
+	for !parts.ended || len(running) > 0 {
+		if !parts.ended && len(running) < concurrency {
+			sh, err := parts.nextShare()
+			if err != nil {
+				return err
+			}
+			running = append(running, sh)
+			go parts.runShare(sh, s)
+			continue
+		}
+
+		sh := running[0]
+		running = running[1:]
+		if <-sh.done; sh.err != nil {
+			return sh.err
+		}
+		r.read += sh.result.read
+		if err := s.merge(sh.result.groups); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (s *scan) nextShare() (*share, error) {
+	sh := &share{done: make(chan struct{})}
+	for !s.ended && len(sh.parts) < maxShareParts {
+		part, ok, err := s.nextPart()
+		if err != nil {
+			return nil, err
+		}
+		if ok {
+			sh.parts = append(sh.parts, part)
+		}
+		if object.Sum(part.Last)[0]%shareParts == 0 {
+			break
+		}
+	}
+	return sh, nil
+}
+
+// runShare adds up a share for a summary like of, on a worker if possible.
+func (s *scan) runShare(sh *share, of *summary) {
+	defer close(sh.done)
+	_, all := s.table.rows.State()
+	job := &shareJob{
+		fields: s.fields, where: s.where, by: of.by, measures: of.measures, maxBytes: of.maxBytes,
+		from: s.from, to: s.to, table: all.From, erasures: s.erasures.Sum(),
+	}
+	var affinity []byte
+	for _, part := range sh.parts {
+		job.parts, affinity = append(job.parts, part.Hash), part.Last
+	}
+
+	scratch := newBatch(len(s.fields))
+	load := func(i int) (*Batch, error) { return s.loadPart(sh.parts[i], scratch) }
+	answer := func(question []byte) ([]byte, error) { return job.encodeParts(question, load) }
+	data, ok := s.table.rows.Repository().Offloader().Summarize(s.ctx, affinity, codec.Encode(job.layout), answer)
+	if ok && codec.Decode(data, func(c *codec.Codec) { sh.result.layout(c, job) }) == nil {
+		return
+	}
+	sh.result, sh.err = job.run(load)
+}
+
+// run adds up the parts, whose rows load returns.
+func (j *shareJob) run(load func(part int) (*Batch, error)) (shareResult, error) {
+	result := shareResult{groups: j.newSummary()}
+	choose := filter{fields: j.fields, where: j.where}
+	for i := range j.parts {
+		b, err := load(i)
+		if err != nil {
+			return result, err
+		}
+		from, to := b.ranks(j.from, j.to)
+		result.read += uint64(to - from)
+		if result.groups.add(choose.apply(b, from, to)) != nil {
+			return shareResult{}, nil
+		}
+	}
+	return result, nil
+}
+
+func (j *shareJob) newSummary() *summary { return newSummary(j.fields, j.by, j.measures, j.maxBytes) }
+
+// encodeParts answers a worker's request for parts: for each, the keys and then the columns.
+func (j *shareJob) encodeParts(question []byte, load func(part int) (*Batch, error)) ([]byte, error) {
+	var wanted []int
+	if err := codec.Decode(question, func(c *codec.Codec) { layoutIndexes(c, &wanted, len(j.parts)) }); err != nil {
+		return nil, err
+	}
+
+	var vectors [][]byte
+	sizeBytes := 0
+	for _, i := range wanted {
+		b, err := load(i)
+		if err != nil {
+			return nil, err
+		}
+		if sizeBytes += b.SizeBytes(); sizeBytes > maxShareBytes {
+			return nil, errShareTooLarge
+		}
+		for _, v := range b.vectors() {
+			vectors = append(vectors, codec.Encode(v.layout))
+		}
+	}
+	return codec.Encode(func(c *codec.Codec) { codec.Slice(c, &vectors, c.Bytes) }), nil
+}
+
+// Daemon is a worker's access to the daemon that has sent a job, and to its own cache.
+type Daemon interface {
+	// Ask sends a question to the daemon, and returns the answer.
+	Ask(question []byte) ([]byte, error)
+	// Cached returns the data that Keep has stored under a name, if it is still there.
+	Cached(name string) ([]byte, bool)
+	Keep(name string, data []byte)
+}
+
+// RunSummary runs a job of plumbing.Offloader.Summarize on a worker, and returns its result.
+func RunSummary(job []byte, d Daemon) ([]byte, error) {
+	var j shareJob
+	if err := codec.Decode(job, j.layout); err != nil {
+		return nil, err
+	}
+	parts, err := j.fetchParts(d)
+	if err != nil {
+		return nil, err
+	}
+
+	result, err := j.run(func(part int) (*Batch, error) {
+		b := newBatch(len(j.fields))
+		for i, v := range b.vectors() {
+			if err := codec.Decode(parts[part][i], v.layout); err != nil {
+				return nil, err
+			}
+		}
+		return b, nil
+	})
+	return codec.Encode(func(c *codec.Codec) { result.layout(c, &j) }), err
+}
+
+// fetchParts returns the encoded keys and columns of each part. It asks the daemon at most once.
+func (j *shareJob) fetchParts(d Daemon) ([][][]byte, error) {
+	var columns []string // the names in the cache, without the part; the zero field stands for the keys
+	for _, f := range slices.Concat([]Field{{}}, j.fields) {
+		columns = append(columns, "column "+string(j.erasures[:])+string(codec.Encode(f.layout))+string(j.table))
+	}
+	nameOf := func(part, column int) string { return columns[column] + string(j.parts[part][:]) }
+
+	parts := make([][][]byte, len(j.parts))
+	var missing []int
+	for i := range parts {
+		for column := range columns {
+			if data, ok := d.Cached(nameOf(i, column)); ok {
+				parts[i] = append(parts[i], data)
+			}
+		}
+		if len(parts[i]) < len(columns) {
+			missing = append(missing, i)
+		}
+	}
+	if missing == nil {
+		return parts, nil
+	}
+
+	answer, err := d.Ask(codec.Encode(func(c *codec.Codec) { layoutIndexes(c, &missing, len(parts)) }))
+	if err != nil {
+		return nil, err
+	}
+	var vectors [][]byte
+	err = codec.Decode(answer, func(c *codec.Codec) {
+		codec.Slice(c, &vectors, c.Bytes)
+		c.Check(len(vectors) == len(missing)*len(columns))
+	})
+	if err != nil {
+		return nil, err
+	}
+	for _, i := range missing {
+		parts[i], vectors = vectors[:len(columns)], vectors[len(columns):]
+		for column, data := range parts[i] {
+			d.Keep(nameOf(i, column), bytes.Clone(data)) // a slice would keep the whole answer alive
+		}
+	}
+	return parts, nil
+}
+
+// vectors returns the keys and then the columns.
+func (b *Batch) vectors() []*Vector {
+	all := []*Vector{&b.Keys}
+	for i := range b.Columns {
+		all = append(all, &b.Columns[i])
+	}
+	return all
+}

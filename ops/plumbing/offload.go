@@ -1,0 +1,27 @@
+package plumbing
+
+import (
+	"context"
+
+	"aergo/contract/vm"
+)
+
+// Offloader hands contract calls and aggregates to other processes. It changes no result, and is safe for
+// concurrent use. Package net/worker implements it.
+type Offloader interface {
+	vm.CallRunner
+	// Concurrency returns how many jobs an aggregate over that many rows should run at once, or 0 if it
+	// should stay in this process.
+	Concurrency(rows uint64) int
+	// Summarize has another process pass job to columnar.RunSummary, and calls answer for its questions. Jobs
+	// with the same affinity go to the same process. If ok is false, the caller must run the job itself.
+	Summarize(ctx context.Context, affinity, job []byte, answer func(question []byte) ([]byte, error)) (result []byte, ok bool)
+}
+
+// Offloader returns the offloader with which the repository was opened, or nil.
+func (r *Repository) Offloader() Offloader {
+	if r.Lower != nil {
+		return r.Lower.Offloader()
+	}
+	return r.opener.Opts.Offloader
+}
