@@ -176,8 +176,8 @@ func (n Need) Command() string {
 	return "aergo quote " + strings.Join(typed, " ")
 }
 
-// BeforeStart is part of the refusal of a proof that is older than the trust of its link.
-const BeforeStart = "was added or resumed"
+// beforeStart is part of the refusal of a proof that is older than the trust of its link.
+const beforeStart = "was added or resumed"
 
 // IsVoidQuote reports whether a refusal is that of a quote which its link will never accept, because the link
 // has frozen, was resumed, or has moved on along another history.
@@ -185,7 +185,7 @@ func IsVoidQuote(words string) bool {
 	if !strings.HasPrefix(words, Contract+".quote: ") && !strings.HasPrefix(words, Contract+".approach: ") {
 		return false
 	}
-	return slices.ContainsFunc([]string{IsFrozen, contradicts, NotContinuous, BeforeStart}, func(reason string) bool {
+	return slices.ContainsFunc([]string{IsFrozen, contradicts, NotContinuous, beforeStart}, func(reason string) bool {
 		return strings.Contains(words, reason)
 	})
 }

@@ -89,7 +89,7 @@ func (k Kinds) Verify(c *builtin.Call, name string, proof []byte) (*Link, *Facts
 		return nil, nil, err
 	}
 	if f.Contradiction != "" {
-		return nil, nil, lang.Refuse("%s %s: %s", contradicts, name, f.Contradiction)
+		return nil, nil, lang.Refuse("the proof contradicts link %s: %s", name, f.Contradiction)
 	}
 	return l, f, advanceLink(c, l, f)
 }

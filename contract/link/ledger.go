@@ -186,7 +186,7 @@ func checkVoucher(c *builtin.Call, l *Link, p *Proof, top *object.Header, b Bloc
 
 	switch {
 	case top.TimeMillis < t.SinceMillis && object.Sum(p.Headers[0]) != t.Start:
-		return "", lang.Refuse("block %d is from before link %s %s", top.Height, l.Name, BeforeStart)
+		return "", lang.Refuse("block %d is from before link %s was added or resumed", top.Height, l.Name)
 	case b.ID != l.ID && uint64(len(p.Headers)) <= l.Depth:
 		return "", lang.Refuse("link %s accepts a block only after %d more have followed it", l.Name, l.Depth)
 	case p.Finality == nil:

@@ -172,7 +172,7 @@ func (k Kind) Check(c *builtin.Call, l *link.Link, proof []byte) (*link.Facts, e
 		return nil, err
 	}
 	if f.TimeMillis < r.SinceMillis {
-		return nil, lang.Refuse("block %d of %s is from before link %s %s", f.Height, r.Links[0], l.Name, link.BeforeStart)
+		return nil, lang.Refuse("block %d of %s is from before link %s was added or resumed", f.Height, r.Links[0], l.Name)
 	}
 
 	var next *link.Link
