@@ -162,7 +162,7 @@ type Syncer interface {
 // BatchSubmitter submits signed batches to branches, and accepts them.
 type BatchSubmitter interface {
 	SubmitLines(ctx context.Context, in io.Reader, req SubmitRequest) (SubmittedLines, error)
-	Quote(ctx context.Context, req QuoteRequest) (Quote, error)
+	Price(ctx context.Context, req PriceRequest) (Price, error)
 	Followed(ctx context.Context, remote string, name ref.Name, batch object.Hash, until Until) (SubmitResult, error)
 	Submitter
 }

@@ -14,10 +14,10 @@ type (
 	Offer = object.Offer
 	// Usage is the part of a network's resources that a change takes.
 	Usage = fees.Usage
-	// QuoteRequest asks for the fee of a batch.
-	QuoteRequest = admin.QuoteRequest
-	// Quote is the fee that a batch would cost now.
-	Quote = mempool.Quote
+	// PriceRequest asks for the fee of a batch.
+	PriceRequest = admin.PriceRequest
+	// Price is the fee that a batch would cost now.
+	Price = mempool.Price
 )
 
 // The refusals of a network with fees.
@@ -27,7 +27,7 @@ var (
 	ErrUnsigned = fees.ErrUnsigned // nobody has signed for the fee
 )
 
-// Quote returns the fee that a network would charge for a batch now. It changes nothing.
-func (r *Repo) Quote(ctx context.Context, req QuoteRequest) (Quote, error) {
-	return admin.Quote(ctx, r.in, req)
+// Price returns the fee that a network would charge for a batch now. It changes nothing.
+func (r *Repo) Price(ctx context.Context, req PriceRequest) (Price, error) {
+	return admin.Price(ctx, r.in, req)
 }

@@ -359,6 +359,12 @@ func (c *Client) PopStash(ctx context.Context, n uint64) (out repo.Stash, err er
 	return out, err
 }
 
+// Price implements repo.API.
+func (c *Client) Price(ctx context.Context, req repo.PriceRequest) (out repo.Price, err error) {
+	err = c.do(ctx, request{verb: "Price", args: []any{req}, out: []any{&out}})
+	return out, err
+}
+
 // Proposal implements repo.API.
 func (c *Client) Proposal(ctx context.Context, remote string, number uint64) (out proposal.Details, err error) {
 	err = c.do(ctx, request{verb: "Proposal", args: []any{remote, number}, out: []any{&out}})
@@ -404,12 +410,6 @@ func (c *Client) PutFiles(ctx context.Context, in io.Reader, req filetable.PutRe
 // Query implements repo.API.
 func (c *Client) Query(ctx context.Context, req repo.QueryRequest, fn func(repo.QueryRow) error) error {
 	return c.do(ctx, request{verb: "Query", items: itemsFor(fn), args: []any{req}})
-}
-
-// Quote implements repo.API.
-func (c *Client) Quote(ctx context.Context, req repo.QuoteRequest) (out repo.Quote, err error) {
-	err = c.do(ctx, request{verb: "Quote", args: []any{req}, out: []any{&out}})
-	return out, err
 }
 
 // ReadFile implements repo.API.

@@ -63,9 +63,9 @@ func (x *league) sign(author string, offer repo.Offer, lines ...string) repo.Sub
 	return *out.Signed
 }
 
-func (x *league) quote(s repo.Submission) repo.Quote {
+func (x *league) price(s repo.Submission) repo.Price {
 	x.t.Helper()
-	q, err := x.ada.Quote(x.t.Context(), repo.QuoteRequest{Signed: &s})
+	q, err := x.ada.Price(x.t.Context(), repo.PriceRequest{Signed: &s})
 	must.Do(x.t, err)
 	return q
 }
@@ -127,7 +127,7 @@ func TestAuthorsPayTheQuotedFee(t *testing.T) {
 	x := newPaidLeague(t)
 	for i, offer := range []repo.Offer{{}, {Tip: 7}, {MaxFee: 900_000, Tip: 7}} {
 		s := x.sign("bob", offer, repotest.PutLine("a", i), transferLine("bob", 1))
-		q := x.quote(s)
+		q := x.price(s)
 		if u := q.Usage; q.Fee != (10*u.Steps+999)/1000+2*u.Stored+u.Sent+offer.Tip || u.Sent != uint64(s.SizeBytes()+len(s.Seal)) {
 			t.Errorf("the quote is %+v", q)
 		}
@@ -142,12 +142,12 @@ func TestAuthorsPayTheQuotedFee(t *testing.T) {
 func TestCallsPayForWhatTheyStoreAndAlsoIfRefused(t *testing.T) {
 	t.Parallel()
 	x := newPaidLeague(t)
-	if q := x.quote(x.sign("ada", repo.Offer{}, transferLine(strings.Repeat("n", 150), 1))); q.Usage.Stored < 150 {
+	if q := x.price(x.sign("ada", repo.Offer{}, transferLine(strings.Repeat("n", 150), 1))); q.Usage.Stored < 150 {
 		t.Errorf("a new row with a long key: %+v", q)
 	}
 
 	refused := repotest.DraftCalls(t, x.ada, "master", transferLine("bob", 2_000_000))
-	q := x.quote(refused)
+	q := x.price(refused)
 	if out := repotest.Submit(t, x.ada, refused); len(out.Exclusions()) != 1 || q.Usage.Steps == 0 || q.Usage.Stored != 0 {
 		t.Fatalf("%+v, %+v", out, q)
 	}
@@ -384,7 +384,7 @@ func TestPushesAreCharged(t *testing.T) {
 	}
 
 	repotest.Apply(t, rich, fmt.Sprintf(`{"op":"put","table":"t","key":"b","fields":{"text":%q}}`, strings.Repeat("long ", 20_000)))
-	q, err := rich.Quote(ctx, repo.QuoteRequest{})
+	q, err := rich.Price(ctx, repo.PriceRequest{})
 	if err != nil || q.Usage.Stored < 100_000 || q.Funds != 1_000_000 {
 		t.Fatalf("the quote in a clone is %+v: %v", q, err)
 	}

@@ -239,8 +239,8 @@ func findUnpaid(
 	return refused, nil
 }
 
-// Quote is the fee that a batch would cost now.
-type Quote struct {
+// Price is the fee that a batch would cost now.
+type Price struct {
 	IsCharged bool // false if the repository charges no fees; then all else is zero
 	Payer     string
 	Usage     fees.Usage
@@ -249,36 +249,36 @@ type Quote struct {
 	Refusal   string // why the network would refuse the batch for its fee; empty if it would not
 }
 
-// QuoteOf runs a signed batch on the block that it was signed on, and returns its fee. A node answers by its
+// PriceOf runs a signed batch on the block that it was signed on, and returns its fee. A node answers by its
 // newest prices and funds, and a clone by those in that block.
-func QuoteOf(ctx context.Context, r *plumbing.Repository, s Submission) (Quote, error) {
+func PriceOf(ctx context.Context, r *plumbing.Repository, s Submission) (Price, error) {
 	a, err := branch.ReadAcceptedBatch(s.Batch, s.Seal, s.Chunks)
 	if err != nil {
-		return Quote{}, err
+		return Price{}, err
 	}
 	var on tip
 	if on.ledger, err = r.Ledger(ctx); err != nil {
-		return Quote{}, err
+		return Price{}, err
 	}
 	if on.head, err = on.ledger.Block(ctx, a.Batch.Mark.Block); err != nil {
-		return Quote{}, err
+		return Price{}, err
 	}
 	tariff, err := tariffFor(ctx, r, on)
 	if err != nil || tariff == nil {
-		return Quote{}, err
+		return Price{}, err
 	}
 
 	re, runs, err := on.runAlone(ctx, a, r.Now())
 	if err != nil {
-		return Quote{}, err
+		return Price{}, err
 	}
 	it, refusal := measureRehearsed(ctx, tariff, re, a, runs)
 	if refusal != nil && !errors.Is(refusal, fees.ErrLimit) {
-		return Quote{}, refusal
+		return Price{}, refusal
 	}
-	out := Quote{IsCharged: true, Payer: it.Payer, Usage: it.Usage, Fee: it.Fee}
+	out := Price{IsCharged: true, Payer: it.Payer, Usage: it.Usage, Fee: it.Fee}
 	if out.Funds, err = tariff.Funds(ctx, it.Payer); err != nil {
-		return Quote{}, err
+		return Price{}, err
 	}
 
 	if needs := max(it.Fee, it.Offer.MaxFee); refusal == nil && needs > out.Funds {

@@ -45,8 +45,8 @@ type PriceJSON struct {
 }
 
 // PrintPrice prints the fee of a batch. It returns ErrNo if the network would refuse the batch.
-func (a *App) PrintPrice(ctx context.Context, r repo.API, req repo.QuoteRequest) error {
-	q, err := r.Quote(ctx, req)
+func (a *App) PrintPrice(ctx context.Context, r repo.API, req repo.PriceRequest) error {
+	q, err := r.Price(ctx, req)
 	if err != nil {
 		return err
 	}

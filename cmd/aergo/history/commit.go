@@ -46,7 +46,7 @@ func (a Commands) Commit() *cobra.Command {
 				return err
 			}
 			if showsPrice {
-				return a.WithRepository(c.Context(), func(r repo.API) error { return a.PrintPrice(c.Context(), r, repo.QuoteRequest{Commit: req}) })
+				return a.WithRepository(c.Context(), func(r repo.API) error { return a.PrintPrice(c.Context(), r, repo.PriceRequest{Commit: req}) })
 			}
 			if !c.Flags().Changed("message") && !amend {
 				if !a.AsksMessage() {

@@ -161,7 +161,7 @@ func (a Commands) submitAll(ctx context.Context, r repo.API, in io.Reader, file 
 		return withFetchHint(f, cli.InFile(file, err))
 	}
 	if f.price {
-		return a.PrintPrice(ctx, r, repo.QuoteRequest{Signed: out.Signed})
+		return a.PrintPrice(ctx, r, repo.PriceRequest{Signed: out.Signed})
 	}
 
 	if a.UI.JSON {

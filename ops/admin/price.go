@@ -9,35 +9,35 @@ import (
 	"aergo/ops/plumbing"
 )
 
-// QuoteRequest asks for the fee of a batch.
-type QuoteRequest struct {
+// PriceRequest asks for the fee of a batch.
+type PriceRequest struct {
 	// Signed is the batch, as SubmitRequest.Hold returns it. If it is nil, the batch is the one that Commit
 	// would sign for the uncommitted changes.
 	Signed *mempool.Submission `json:",omitempty"`
 	Commit edit.CommitRequest
 }
 
-// Quote returns the fee that a network would charge for a batch now. It changes nothing.
-func Quote(ctx context.Context, r *plumbing.Repository, req QuoteRequest) (mempool.Quote, error) {
+// Price returns the fee that a network would charge for a batch now. It changes nothing.
+func Price(ctx context.Context, r *plumbing.Repository, req PriceRequest) (mempool.Price, error) {
 	if req.Signed != nil {
-		return mempool.QuoteOf(ctx, r, *req.Signed)
+		return mempool.PriceOf(ctx, r, *req.Signed)
 	}
 
 	b, err := r.CurrentBranch(ctx)
 	if err != nil {
-		return mempool.Quote{}, err
+		return mempool.Price{}, err
 	}
 	contents, err := r.LoadPending(ctx, b)
 	if err != nil {
-		return mempool.Quote{}, err
+		return mempool.Price{}, err
 	}
 	p := plumbing.PendingIn(contents)
 	if p == nil {
-		return mempool.Quote{}, fmt.Errorf("price: %w: there are no uncommitted changes", plumbing.ErrNothing)
+		return mempool.Price{}, fmt.Errorf("price: %w: there are no uncommitted changes", plumbing.ErrNothing)
 	}
 	s, err := signPending(ctx, r, b, p, req.Commit)
 	if err != nil {
-		return mempool.Quote{}, err
+		return mempool.Price{}, err
 	}
-	return mempool.QuoteOf(ctx, r, s)
+	return mempool.PriceOf(ctx, r, s)
 }
