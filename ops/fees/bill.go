@@ -75,7 +75,8 @@ func (it *Item) SetPrice(price uint64) error {
 	return nil
 }
 
-// IsLate reports whether the item is charged without a reserve, from the funds that are left after it has run.
+// IsLate reports whether the item is charged without a reserve, from the funds that are left after it has
+// run.
 func (it *Item) IsLate() bool { return it.IsInSystemBlock && it.Offer.MaxFee == 0 }
 
 // Needs returns the funds that the item takes: the signed maximum if that is reserved before the item runs,

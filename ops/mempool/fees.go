@@ -33,8 +33,8 @@ func (p *Pool) tariff(ctx context.Context) (*fees.Tariff, error) {
 	return fees.At(ctx, p.home, tree)
 }
 
-// solventAuthors remembers the authors who could pay for their last batch. They are not worth the early check,
-// which asks the governor once more. It is safe for concurrent use.
+// solventAuthors remembers the authors who could pay for their last batch. They are not worth the early
+// check, which asks the governor once more. It is safe for concurrent use.
 type solventAuthors struct {
 	mu   sync.Mutex
 	keys map[[object.PublicSize]byte]bool
