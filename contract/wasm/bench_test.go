@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"aergo/contract/wasm/interp"
+	"aergo/contract/wasm/engine"
 	"aergo/contract/wasm/meter"
 	"aergo/internal/test/modules"
 )
@@ -37,7 +37,7 @@ func dense(code string, price, count int) string {
 // BenchmarkHostile looks for the dearest step.
 func BenchmarkHostile(b *testing.B) {
 	b.Run("AERGOSQL", func(b *testing.B) {
-		w := newWorld(b, interp.Interpreter)
+		w := newWorld(b, engine.Compiled)
 		w.set("a", `CREATE FUNCTION execute(msg TEXT) AS LET n = 0; FOR i IN 1..100000000 LOOP LET n = n + i; END LOOP; END;`)
 		timeOfSteps(b, w, "", "a")
 	})
@@ -56,20 +56,24 @@ func BenchmarkHostile(b *testing.B) {
 	elements := bare("")
 	elements.Table = "\x01" + modules.Number(2500) + modules.Number(2500)
 	elements.Elements = slices.Repeat([]string{"\x00\x41\x00\x0b" + modules.Sized(strings.Repeat("\x00", 2500))}, 50)
+	// Machine code and the interpreter take turns as often as they can.
+	turns := bare("\x03\x40" + modules.Const(1) + strings.Repeat("\x45\x45\x45\x45\x67", 100) + "\x1a\x0c\x00\x0b")
 	for name, m := range map[string]string{
+		"turns": turns.String(),
 		"calls": calling.String(), "locals": locals.String(), "functions": dense("", 1, 15000), "elements": elements.String(),
 	} {
 		b.Run(name, func(b *testing.B) {
-			w := newWorld(b, interp.Interpreter)
+			w := newWorld(b, engine.Compiled)
 			w.set("a", m)
 			timeOfSteps(b, w, "", "a")
 		})
 	}
 
 	// More modules than are kept, so that each call loads one.
-	for code, price := range map[string]int{"\x20\x00\x1a": 2, "\x20\x00\x0d\x00": 6} {
-		b.Run(fmt.Sprintf("loading %x", code), func(b *testing.B) {
-			w, names := newWorld(b, interp.Interpreter), []string{}
+	loads := "\x20\x00" + strings.Repeat("\x28\x00\x00", 8) + "\x1a"
+	for code, price := range map[string]int{"\x20\x00\x1a": 2, "\x20\x00\x0d\x00": 6, loads: 15} {
+		b.Run(fmt.Sprintf("loading %.5x", code), func(b *testing.B) {
+			w, names := newWorld(b, engine.Compiled), []string{}
 			w.steps = 2_000_000
 			for i := range 4 {
 				names = append(names, fmt.Sprint("a", i))

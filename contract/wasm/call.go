@@ -8,7 +8,7 @@ import (
 	"unicode/utf8"
 
 	"aergo/contract/lang"
-	"aergo/contract/wasm/interp"
+	"aergo/contract/wasm/engine"
 	"aergo/repo/editions"
 	"aergo/table/execution"
 )
@@ -37,7 +37,7 @@ type Ledger interface {
 }
 
 // Session is the modules that a transaction has paid for loading.
-type Session = interp.Session
+type Session = engine.Session
 
 // StepFuel is how much fuel, and so how many plain instructions, a step is worth.
 const StepFuel = 8
@@ -70,11 +70,11 @@ func (p *program) Run(l lang.Ledger, in lang.Invocation) (lang.Value, int, error
 	c := &call{Ledger: l.(Ledger), program: p, fuel: int64(in.Steps) * StepFuel}
 	answer, err := c.run(in.Function, in.Args)
 	switch {
-	case errors.Is(err, interp.ErrFuel): // one more than it may take tells those who wait for it that nobody catches this
+	case errors.Is(err, engine.ErrFuel): // one more than it may take tells those who wait for it that nobody catches this
 		return answer, in.Steps + 1, lang.Refuse("%s %d steps", lang.TooManySteps, in.Steps)
-	case errors.Is(err, interp.ErrStack):
+	case errors.Is(err, engine.ErrStack):
 		err = lang.Refuse("the module's functions call each other too deeply")
-	case errors.Is(err, interp.ErrTrap):
+	case errors.Is(err, engine.ErrTrap):
 		err = lang.Refuse("the module has trapped")
 	}
 	return answer, in.Steps - c.stepsLeft(), err
@@ -82,10 +82,10 @@ func (p *program) Run(l lang.Ledger, in lang.Invocation) (lang.Value, int, error
 
 func (c *call) stepsLeft() int { return int(c.fuel / StepFuel) }
 
-// pay counts steps. The error is interp.ErrFuel.
+// pay counts steps. The error is engine.ErrFuel.
 func (c *call) pay(steps int) error {
 	if c.fuel -= int64(steps) * StepFuel; c.fuel < 0 {
-		return interp.ErrFuel
+		return engine.ErrFuel
 	}
 	return nil
 }

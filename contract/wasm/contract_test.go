@@ -11,7 +11,7 @@ import (
 
 	"aergo/contract/lang"
 	"aergo/contract/wasm"
-	"aergo/contract/wasm/interp"
+	"aergo/contract/wasm/engine"
 	"aergo/internal/test/modules"
 	"aergo/internal/test/must"
 	"aergo/internal/test/random"
@@ -93,7 +93,7 @@ func TestPacking(t *testing.T) {
 }
 
 func TestEntryPoints(t *testing.T) {
-	w := newWorld(t, interp.Interpreter)
+	w := newWorld(t, engine.Compiled)
 	w.set("a", modules.Puppet)
 	w.refuses("a.instantiate has to run first", "a.execute", "")
 	w.caller = "ben"
@@ -122,8 +122,8 @@ func TestEntryPoints(t *testing.T) {
 
 // Steps are part of what blocks mean.
 func TestStepsAreFixed(t *testing.T) {
-	for _, engine := range []interp.Engine{interp.Interpreter, interp.Compiler} {
-		w := newWorld(t, engine)
+	for _, mode := range []engine.Mode{engine.Interpreted, engine.Compiled} {
+		w := newWorld(t, mode)
 		m := bare("").String()
 		w.set("bare", m)
 		w.set("a", modules.Puppet)
@@ -138,14 +138,14 @@ func TestStepsAreFixed(t *testing.T) {
 			got = append(got, w.call("a."+c[0], c[1]).CostUnits)
 		}
 		if !slices.Equal(got, []uint64{uint64(want), 7930, 8986, 12726, 241125, 139929}) {
-			t.Errorf("engine %d takes %v steps, and the first are %d", engine, got, want)
+			t.Errorf("mode %d takes %v steps, and the first are %d", mode, got, want)
 		}
 	}
 }
 
 // An engine sets each element anew for each instance, which takes about a step's time.
 func TestElementsArePaid(t *testing.T) {
-	w, m := newWorld(t, interp.Interpreter), bare("")
+	w, m := newWorld(t, engine.Compiled), bare("")
 	m.Table = "\x01" + modules.Number(2500) + modules.Number(2500)
 	m.Elements = slices.Repeat([]string{"\x00\x41\x00\x0b" + modules.Sized(strings.Repeat("\x00", 2500))}, 4)
 	w.set("a", m.String())
@@ -227,7 +227,7 @@ func TestAHostileModuleIsRefused(t *testing.T) {
 		"BLS12-381": bare(c(0)+c(0)+"\x10\x00\x1a",
 			modules.Function{Name: "bls12_381_aggregate_g1", Parameters: i32 + i32, Results: i32}),
 	} {
-		w := newWorld(t, interp.Interpreter)
+		w := newWorld(t, engine.Compiled)
 		w.set("a", m.String())
 		w.refuses(words, "a.execute", "")
 	}

@@ -5,14 +5,14 @@ import (
 	"encoding/binary"
 
 	"aergo/contract/lang"
-	"aergo/contract/wasm/interp"
+	"aergo/contract/wasm/engine"
 )
 
 // instance is an entry point under way. Bytes pass between it and its module in regions: an offset, a
 // capacity and a length, of 32 bits each, in the module's memory.
 type instance struct {
 	*call
-	running      *interp.Instance
+	running      *engine.Instance
 	isQuery      bool
 	isAllocating bool
 	iterators    []iterator

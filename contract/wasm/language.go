@@ -3,7 +3,8 @@
 // the tokens of such contracts. SPECIFICATION.md defines which modules are accepted and what they cost; both
 // are frozen.
 //
-// Package meter validates and instruments the instructions, and package interp executes them.
+// Package meter validates and instruments the instructions, package bytecode translates them, package native
+// compiles them, and package engine executes them.
 package wasm
 
 import (
@@ -14,7 +15,7 @@ import (
 	"strings"
 
 	"aergo/contract/lang"
-	"aergo/contract/wasm/interp"
+	"aergo/contract/wasm/engine"
 	"aergo/contract/wasm/meter"
 )
 
@@ -27,7 +28,7 @@ const (
 
 // Language implements lang.Language and lang.Packer. The zero Language is ready, and safe for concurrent
 // use.
-type Language struct{ Machine interp.Machine }
+type Language struct{ Machine engine.Machine }
 
 // IsModule reports whether a source is meant to be a module.
 func IsModule(source string) bool { return strings.HasPrefix(source, meter.Magic) }

@@ -13,7 +13,7 @@ import (
 	"strings"
 	"testing"
 
-	"aergo/contract/wasm/interp"
+	"aergo/contract/wasm/engine"
 	"aergo/internal/test/modules"
 	"aergo/internal/test/must"
 	"aergo/table/execution"
@@ -27,11 +27,12 @@ func stored(t testing.TB, name string) string {
 	return string(module)
 }
 
-// TestOfficial runs wasmvm's contracts on both engines.
+// TestOfficial runs wasmvm's contracts in both modes.
 func TestOfficial(t *testing.T) {
+	const want = "203ab6119524b370d1c90d063a399e5faea5e0660a5954d6f7500a31fe4d1910" // as on wazero's interpreter
 	var digests [2]string
-	for i, engine := range []interp.Engine{interp.Interpreter, interp.Compiler} {
-		w, all := newWorld(t, engine), sha256.New()
+	for i, mode := range []engine.Mode{engine.Interpreted, engine.Compiled} {
+		w, all := newWorld(t, mode), sha256.New()
 		w.each = func(out *execution.Outcome) {
 			_, _ = fmt.Fprintln(all, answerText(out), out.CostUnits, eventsOf(out), len(out.Effects))
 		}
@@ -48,8 +49,8 @@ func TestOfficial(t *testing.T) {
 		w.answers(`{"accounts":[]}`, "ibc_reflect.query", `{"list_accounts":{}}`)
 		digests[i] = sumOf(all)
 	}
-	if t.Logf("digest of wasmvm's contracts: %s", digests[0]); digests[0] != digests[1] {
-		t.Errorf("the compiler comes to %s", digests[1])
+	if t.Logf("digest of wasmvm's contracts: %s", digests[0]); digests != [2]string{want, want} {
+		t.Errorf("the digests are %s", digests)
 	}
 }
 
@@ -114,7 +115,7 @@ func useCyberpunk(w *world) {
 
 // TestOfficialFloats wants the hash that wasmvm's test wants of Wasmer.
 func TestOfficialFloats(t *testing.T) {
-	if got := useFloaty(newWorld(t, interp.Compiler), 150); got != "95f70fa6451176ab04a9594417a047a1e4d8e2ff809609b8f81099496bee2393" {
+	if got := useFloaty(newWorld(t, engine.Compiled), 150); got != "95f70fa6451176ab04a9594417a047a1e4d8e2ff809609b8f81099496bee2393" {
 		t.Errorf("floats come to %s", got)
 	}
 }
@@ -174,10 +175,10 @@ func wasmersTrap(t testing.TB, args string) string {
 // BenchmarkQueue sets the contract queue and makes its first call, and then calls it again and again.
 func BenchmarkQueue(b *testing.B) {
 	module := stored(b, "queue")
-	for name, engine := range map[string]interp.Engine{"interpreter": interp.Interpreter, "compiler": interp.Compiler} {
+	for name, mode := range map[string]engine.Mode{"interpreter": engine.Interpreted, "compiler": engine.Compiled} {
 		start := func(b *testing.B) *world {
 			b.StopTimer()
-			w := newWorld(b, engine)
+			w := newWorld(b, mode)
 			w.set("queue", module)
 			b.StartTimer()
 			w.answers("null", "queue.instantiate", "{}")

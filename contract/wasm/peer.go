@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"aergo/contract/lang"
-	"aergo/contract/wasm/interp"
+	"aergo/contract/wasm/engine"
 	"aergo/table/value"
 )
 
@@ -45,7 +45,7 @@ func (c *call) invoke(contract, function string, args ...lang.Value) (lang.Value
 // isDeterministic reports whether what a call has come to is the same for everybody, and no failure to
 // execute.
 func isDeterministic(err error) bool {
-	return err == nil || refusalOf(err) != nil || errors.Is(err, interp.ErrFuel)
+	return err == nil || refusalOf(err) != nil || errors.Is(err, engine.ErrFuel)
 }
 
 // deliver gives a message to a function of a contract that takes messages, and returns its data. For any

@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"aergo/contract/lang"
-	"aergo/contract/wasm/interp"
+	"aergo/contract/wasm/engine"
 	"aergo/contract/wasm/meter"
 )
 
@@ -27,7 +27,7 @@ const (
 // program is a module that is accepted.
 type program struct {
 	lang.Interface
-	machine *interp.Machine
+	machine *engine.Machine
 	module  *meter.Module
 	imports []hostFunction // by their index in the module
 }

@@ -12,7 +12,7 @@ import (
 	"aergo/contract/templates"
 	"aergo/contract/vm"
 	"aergo/contract/wasm"
-	"aergo/contract/wasm/interp"
+	"aergo/contract/wasm/engine"
 	"aergo/internal/test/modules"
 	"aergo/internal/test/must"
 	"aergo/repo/object"
@@ -31,16 +31,16 @@ type world struct {
 	each   func(*execution.Outcome)
 }
 
-func newWorld(t testing.TB, engine interp.Engine) *world {
+func newWorld(t testing.TB, mode engine.Mode) *world {
 	w := &world{t: t, rt: vm.New(), rows: map[string][]byte{}, caller: "ada", each: func(*execution.Outcome) {}}
 	language, _ := w.rt.Languages().ByNumber(languages.WebAssembly)
-	language.Language.(*wasm.Language).Machine.Engine = engine
+	language.Language.(*wasm.Language).Machine.Mode = mode
 	return w
 }
 
 // withPuppets returns a world with puppets that are instantiated.
 func withPuppets(t testing.TB, names ...string) *world {
-	w := newWorld(t, interp.Interpreter)
+	w := newWorld(t, engine.Compiled)
 	for _, name := range names {
 		w.set(name, modules.Puppet)
 		w.answers("null", name+".instantiate", "")

@@ -37,7 +37,7 @@ var forwarders = []string{"contract/table", "contract/value", "repo/sqlquery/par
 var importers = map[string][]string{
 	"github.com/libp2p/":              {"net/peer", "net/gossip"},
 	"github.com/ncruces/go-sqlite3":   {"sql", "format/sqlite", "contract/resolver", "bridge/sqlsource"},
-	"github.com/tetratelabs/wazero":   {"contract/wasm"},
+	"github.com/tetratelabs/wazero":   {"internal/test"},
 	"github.com/ethereum/go-ethereum": {"cmd/aergo-evm"},
 	"google.golang.org/grpc":          {"cmd/aergo-fabric"},
 	"github.com/syndtr/goleveldb":     {"repo/store/derived"},

@@ -1,4 +1,4 @@
-package interp
+package engine
 
 import (
 	"bytes"
@@ -40,32 +40,48 @@ type outcome struct {
 	memory  [sha256.Size]byte
 }
 
-func run(t testing.TB, machine *Machine, m *meter.Module, fuel int64) (o outcome) {
+func outcomeOf(results []uint64, err error, fuel int64, memory []byte) outcome {
+	if errors.Is(err, ErrFuel) {
+		return outcome{err: err}
+	}
+	return outcome{fmt.Sprint(results), err, fuel, sha256.Sum256(memory)}
+}
+
+// machines has a machine for each mode. Tests share them, so that instances get used stacks and memories.
+var machines = [...]*Machine{{Mode: Interpreted}, {Mode: Compiled}}
+
+// start returns an instance, and its fuel. Its imports trap.
+func start(t testing.TB, machine *Machine, m *meter.Module) (*Instance, *int64) {
 	t.Helper()
 	left := int64(1 << 40)
 	in, err := machine.Start(&Session{}, m, &left, func(int, []uint64) error { return ErrTrap })
 	must.Do(t, err)
-	defer in.Close()
-
-	left = fuel
-	results, err := in.Call("f")
-	if o.err = err; errors.Is(err, ErrFuel) {
-		return o
-	}
-	if err != nil && !errors.Is(err, ErrTrap) && !errors.Is(err, ErrStack) {
-		t.Fatal(err)
-	}
-	return outcome{fmt.Sprint(results), err, fuel - left, sha256.Sum256(in.Memory())}
+	return in, &left
 }
 
-// onBoth returns what a call comes to on each engine.
-func onBoth(t testing.TB, m *meter.Module, fuel int64) outcome {
+func run(t testing.TB, machine *Machine, m *meter.Module, fuel int64) outcome {
 	t.Helper()
-	interpreted, compiled := run(t, &Machine{Engine: Interpreter}, m, fuel), run(t, &Machine{Engine: Compiler}, m, fuel)
-	if interpreted != compiled {
-		t.Fatalf("the interpreter comes to %v, and the compiler to %v", interpreted, compiled)
+	in, left := start(t, machine, m)
+	defer in.Close()
+
+	*left = fuel
+	results, err := in.Call("f")
+	if err != nil && !errors.Is(err, ErrTrap) && !errors.Is(err, ErrStack) && !errors.Is(err, ErrFuel) {
+		t.Fatal(err)
 	}
-	return compiled
+	return outcomeOf(results, err, fuel-*left, in.Memory())
+}
+
+// onAll returns the outcome of a call, which must be the same interpreted, compiled and on the oracle.
+func onAll(t testing.TB, m *meter.Module, fuel int64) outcome {
+	t.Helper()
+	want := newOracle(t, m).run(fuel)
+	for _, machine := range machines {
+		if got := run(t, machine, m, fuel); got != want {
+			t.Fatalf("mode %d gives %v, and the oracle %v, for %x", machine.Mode, got, want, m.Code)
+		}
+	}
+	return want
 }
 
 func doing(code string, others ...modules.Function) string {
@@ -95,10 +111,10 @@ func TestFuel(t *testing.T) {
 		"a trap pays its run": {c(1) + c(0) + "\x6d\x1a", 4, ErrTrap},
 	} {
 		m := rewrite(t, doing(want.code, modules.Function{Parameters: i32, Locals: i64}))
-		if got := onBoth(t, m, entry+want.fuel); got.fuel != entry+want.fuel || !errors.Is(got.err, want.err) {
+		if got := onAll(t, m, entry+want.fuel); got.fuel != entry+want.fuel || !errors.Is(got.err, want.err) {
 			t.Errorf("%s burns %d, want %d: %v", name, got.fuel-entry, want.fuel, got.err)
 		}
-		if got := onBoth(t, m, entry+want.fuel-1); !errors.Is(got.err, ErrFuel) {
+		if got := onAll(t, m, entry+want.fuel-1); !errors.Is(got.err, ErrFuel) {
 			t.Errorf("%s with too little comes to %v", name, got.err)
 		}
 	}
@@ -106,7 +122,7 @@ func TestFuel(t *testing.T) {
 
 func TestNothingRunsWithoutEnd(t *testing.T) {
 	c := modules.Const
-	deep := onBoth(t, rewrite(t, doing("\x10\x00")), 1<<30)
+	deep := onAll(t, rewrite(t, doing("\x10\x00")), 1<<30)
 	const frames = MaxSlots/(meter.FrameSlots+2) + 1
 	if !errors.Is(deep.err, ErrStack) || deep.fuel != 34*frames+7*portionFuel {
 		t.Errorf("a recursion comes to %v", deep)
@@ -118,7 +134,7 @@ func TestNothingRunsWithoutEnd(t *testing.T) {
 		"copying 4 GiB":  c(0) + c(0) + c(-1) + "\xfc\x0a\x00\x00",
 		"copying again":  "\x03\x40" + c(0) + c(1) + c(60000) + "\xfc\x0a\x00\x00\x0c\x00\x0b",
 	} {
-		if got := onBoth(t, rewrite(t, doing(code)), 1<<20); !errors.Is(got.err, ErrFuel) {
+		if got := onAll(t, rewrite(t, doing(code)), 1<<20); !errors.Is(got.err, ErrFuel) {
 			t.Errorf("%s comes to %v", name, got)
 		}
 	}
@@ -132,7 +148,7 @@ func TestNaNsAreCanonical(t *testing.T) {
 		signalling + "\x9a\xbd": 0x7ff0<<48 | 0x456, // a negation computes nothing
 	} {
 		m := modules.Module{Functions: functions{{Name: "f", Results: i64, Code: code}}}
-		if got := onBoth(t, rewrite(t, m.String()), 100); got.results != fmt.Sprint([]uint64{want}) {
+		if got := onAll(t, rewrite(t, m.String()), 100); got.results != fmt.Sprint([]uint64{want}) {
 			t.Errorf("%x comes to %v, want %d", code, got, want)
 		}
 	}
@@ -209,11 +225,11 @@ func TestASessionPaysForLoadingOnce(t *testing.T) {
 // false if they cannot be compared.
 func compare(t *testing.T, plain []byte, m *meter.Module) bool {
 	const fuel = 1 << 19
-	got := onBoth(t, m, fuel)
+	got := onAll(t, m, fuel)
 	if errors.Is(got.err, ErrFuel) || errors.Is(got.err, ErrStack) {
 		return false
 	}
-	if short := run(t, &Machine{Engine: Interpreter}, m, got.fuel-1); !errors.Is(short.err, ErrFuel) {
+	if short := run(t, machines[0], m, got.fuel-1); !errors.Is(short.err, ErrFuel) {
 		t.Fatalf("with less than its %d fuel it comes to %v", got.fuel, short)
 	}
 	if bytes.Contains(m.Code, []byte("\x00\x00\xc0\x7f\x20")) || bytes.Contains(m.Code, []byte("\x00\x00\xf8\x7f\x20")) {
@@ -256,7 +272,7 @@ func TestRandomModulesDoWhatThePlainOnesDo(t *testing.T) {
 func TestOutcomesAreFixed(t *testing.T) {
 	r, all := rand.New(rand.NewPCG(1, 2)), sha256.New()
 	for range 40 {
-		o := onBoth(t, rewrite(t, modules.Random(r, true)), 1<<19)
+		o := onAll(t, rewrite(t, modules.Random(r, true)), 1<<19)
 		_, _ = fmt.Fprintln(all, o.results, o.err, o.fuel, o.memory)
 	}
 	if got := fmt.Sprintf("%x", all.Sum(nil)); got != "be83b1317ad7ed16d8ffeb9152a994310488c41fda72c5ba5302868bad328f6c" {
@@ -278,7 +294,7 @@ func FuzzRewrite(f *testing.F) {
 		}
 		if s, has := m.Exports["f"]; has && len(s.Parameters) == 0 {
 			compare(t, plain, m)
-		} else if _, err := compileModule(m, Interpreter); err != nil {
+		} else if _, err := prepare(m, Compiled); err != nil {
 			t.Fatal(err)
 		}
 	})
@@ -302,9 +318,13 @@ func BenchmarkLoop(b *testing.B) {
 			want = fmt.Sprint([]uint64{xorshift(rounds)})
 		}
 	})
-	for name, engine := range map[string]Engine{"interpreter": Interpreter, "compiler": Compiler} {
+	b.Run("wazero", func(b *testing.B) {
+		for b.Loop() {
+			newOracle(b, m).run(1 << 30)
+		}
+	})
+	for name, machine := range map[string]*Machine{"interpreter": machines[0], "compiler": machines[1]} {
 		b.Run(name, func(b *testing.B) {
-			machine := &Machine{Engine: engine}
 			for b.Loop() {
 				if got := run(b, machine, m, 1<<30); want != "" && got.results != want {
 					b.Fatal(got)

@@ -1,6 +1,6 @@
 //go:build official
 
-package interp
+package engine
 
 import (
 	"crypto/sha256"
@@ -68,20 +68,20 @@ func TestOfficial(t *testing.T) {
 	}
 
 	var traces [2][]string
-	for i, engine := range []Engine{Interpreter, Compiler} {
+	for i, mode := range []Mode{Interpreted, Compiled} {
 		counts := map[string]int{}
 		for _, file := range files {
 			var all struct{ Commands []command }
 			text, err := os.ReadFile(file)
 			must.Do(t, err)
 			must.Do(t, json.Unmarshal(text, &all))
-			s := &script{t, file, &Machine{Engine: engine}, 0, map[string]*Instance{}, counts, &traces[i]}
+			s := &script{t, file, &Machine{Mode: mode}, 0, map[string]*Instance{}, counts, &traces[i]}
 			for _, c := range all.Commands {
 				counts[s.do(c)]++
 			}
 		}
 		for _, what := range slices.Sorted(maps.Keys(counts)) {
-			t.Logf("engine %d: %6d %s", engine, counts[what], what)
+			t.Logf("mode %d: %6d %s", mode, counts[what], what)
 		}
 	}
 
@@ -90,7 +90,11 @@ func TestOfficial(t *testing.T) {
 			t.Errorf("the interpreter has %s, and the compiler %s", line, traces[1][i])
 		}
 	}
-	t.Logf("digest of %d calls: %x", len(traces[0]), sha256.Sum256([]byte(strings.Join(traces[0], "\n"))))
+	const want = "e71e8c3fd4b2f59c6719ade491eaac1d8f7a4a9336eb45eb11b0b87030ddc35b" // as on wazero's interpreter
+	digest := fmt.Sprintf("%x", sha256.Sum256([]byte(strings.Join(traces[0], "\n"))))
+	if t.Logf("digest of %d calls: %s", len(traces[0]), digest); digest != want {
+		t.Errorf("the digest should be %s", want)
+	}
 }
 
 // do runs a command, and says what it was.
