@@ -33,9 +33,10 @@ import (
 	"aergo/table"
 )
 
-const benchRuns = 3
-
-var transfers = flag.Int("transfers", 10_000, "how many the block of BenchmarkTransfers has")
+var (
+	transfers = flag.Int("transfers", 10_000, "how many the block of BenchmarkTransfers has")
+	benchRuns = flag.Int("runs", 3, "how often BenchmarkTransfers validates the block")
+)
 
 // BenchmarkTransfers validates a block in which strangers each pay OpenZeppelin's ERC-20 to a new account,
 // and has go-ethereum validate a block of the same signed transactions. Both recover the senders, execute,
@@ -55,7 +56,7 @@ func BenchmarkTransfers(b *testing.B) {
 
 	ours, theirs := c.validator(gifts[1:], payments), gethValidator(b, c.id, gifts, payments)
 	var best, cheapest [2]time.Duration
-	for run := range benchRuns {
+	for run := range *benchRuns {
 		for i, validate := range []func(){ours, theirs} {
 			clock, processor := measure(b, validate)
 			if run == 0 {
@@ -70,6 +71,7 @@ func BenchmarkTransfers(b *testing.B) {
 	b.ReportMetric(best[0].Seconds()/best[1].Seconds(), "times")
 	b.ReportMetric(float64(cheapest[0].Milliseconds()), "cpu-ms-aergo")
 	b.ReportMetric(float64(cheapest[1].Milliseconds()), "cpu-ms-geth")
+	b.ReportMetric(cheapest[0].Seconds()/cheapest[1].Seconds(), "cpu-times")
 }
 
 // measure returns how long some work takes by the clock and in processor time, with that of the machines.
@@ -82,11 +84,11 @@ func measure(b *testing.B, work func()) (clock, processor time.Duration) {
 
 // processorTime returns what this process and its children have used, the running ones included.
 func processorTime(b *testing.B) (sum time.Duration) {
-	all, err := filepath.Glob("/proc/[0-9]*/stat")
+	all, err := filepath.Glob("/proc/[0-9]*")
 	must.Do(b, err)
 	self := strconv.Itoa(os.Getpid())
 	for _, path := range all {
-		line, _ := os.ReadFile(path) // the process may have ended
+		line, _ := os.ReadFile(path + "/stat") // the process may have ended
 		id, _, _ := strings.Cut(string(line), " ")
 		fields := strings.Fields(string(line[bytes.LastIndexByte(line, ')')+1:])) // from the third one on: see proc(5)
 		if len(line) == 0 || id != self && fields[1] != self {

@@ -19,14 +19,15 @@ import (
 	"github.com/ethereum/go-ethereum/params"
 	"github.com/holiman/uint256"
 
+	"aergo/cmd/aergo-evm/secp256k1"
 	"aergo/contract/evm/ipc"
 )
 
 // Serve runs the jobs that come in, until there are no more.
 func Serve(in io.Reader, out io.Writer) error {
-	known := newCodeCache()
+	known, curve := newCodeCache(), secp256k1.NewCurve()
 	return ipc.Serve(in, out, func(job *ipc.Job, host ipc.Host) (*ipc.Result, error) {
-		return run(job, newState(host, known))
+		return run(job, newState(host, known), curve)
 	})
 }
 
@@ -50,7 +51,7 @@ func invalidf(format string, args ...any) error {
 	return invalidMessageError(fmt.Sprintf(format, args...))
 }
 
-func run(job *ipc.Job, s *state) (result *ipc.Result, err error) {
+func run(job *ipc.Job, s *state, curve *secp256k1.Curve) (result *ipc.Result, err error) {
 	defer func() {
 		switch p := recover().(type) {
 		case nil:
@@ -68,11 +69,12 @@ func run(job *ipc.Job, s *state) (result *ipc.Result, err error) {
 	gate := &hostPrecompile{state: s}
 	evm := vm.NewEVM(blockContext(&job.Chain, gate), s, config, vm.Config{})
 	defer evm.Release()
+	evm.SetJumpDestCache(s.known)
 	precompiled := vm.ActivePrecompiledContracts(evm.GetRules())
 	precompiled[gateAddress] = gate
 	evm.SetPrecompiles(precompiled)
 
-	result, err = transact(evm, s, job)
+	result, err = transact(evm, s, job, curve)
 	if words, ok := errors.AsType[invalidMessageError](err); ok {
 		return &ipc.Result{Refusal: string(words)}, nil
 	}

@@ -10,6 +10,7 @@ import (
 	"github.com/ethereum/go-ethereum/params"
 	"github.com/holiman/uint256"
 
+	"aergo/cmd/aergo-evm/secp256k1"
 	"aergo/contract/evm/ipc"
 )
 
@@ -24,7 +25,7 @@ type message struct {
 
 // decodeMessage returns the message of a job. It refuses a transaction that is invalid whatever the accounts
 // hold.
-func decodeMessage(evm *vm.EVM, job *ipc.Job) (*message, error) {
+func decodeMessage(evm *vm.EVM, job *ipc.Job, curve *secp256k1.Curve) (*message, error) {
 	if job.Signed == nil {
 		return &message{Message: job.Message}, nil
 	}
@@ -36,8 +37,8 @@ func decodeMessage(evm *vm.EVM, job *ipc.Job) (*message, error) {
 	if err := checkForm(evm, &tx); err != nil {
 		return nil, err
 	}
-	sender, err := types.Sender(types.NewPragueSigner(evm.ChainConfig().ChainID), &tx)
-	if err != nil {
+	sender, ok := recoverSender(curve, &tx)
+	if !ok {
 		return nil, invalidf("invalid sender: the transaction has no valid signature")
 	}
 

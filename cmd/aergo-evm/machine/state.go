@@ -31,27 +31,12 @@ type state struct {
 	warmSlots map[storageSlot]bool
 	refund    uint64
 
+	precompiled []common.Address // always warm, and too many to enter into a map for each job
+
 	undo []func() // the way back, for snapshots
 }
 
 var _ vm.StateDB = (*state)(nil)
-
-// codeMap maps code hashes to contract code.
-type codeMap map[common.Hash][]byte
-
-// codeCache caches contract code between jobs.
-type codeCache struct {
-	codes      codeMap // at most maxCodes
-	bridge     []byte
-	bridgeHash common.Hash
-}
-
-const maxCodes = 1024
-
-func newCodeCache() *codeCache {
-	bridge := bridgeCode()
-	return &codeCache{codeMap{}, bridge, crypto.Keccak256Hash(bridge)}
-}
 
 // storageSlot identifies a word in an account's storage.
 type storageSlot struct {
@@ -205,10 +190,7 @@ func (s *state) GetCode(a common.Address) []byte {
 		if crypto.Keccak256Hash(code) != hash { // later jobs would get it from here
 			panic(hostError{fmt.Errorf("the code of %s does not have its hash", a)})
 		}
-		if len(s.known.codes) == maxCodes {
-			clear(s.known.codes)
-		}
-		s.known.codes[hash] = code
+		keep(s.known.codes, hash, code)
 	}
 	return s.known.codes[hash]
 }
@@ -261,11 +243,14 @@ func (s *state) GetRefund() uint64    { return s.refund }
 func (s *state) AddRefund(gas uint64) { set(s, &s.refund, s.refund+gas) }
 func (s *state) SubRefund(gas uint64) { set(s, &s.refund, s.refund-gas) }
 
-func (s *state) AddressInAccessList(a common.Address) bool { return s.warm[a] }
-func (s *state) AddAddressToAccessList(a common.Address)   { put(s, s.warm, a, true) }
+func (s *state) AddressInAccessList(a common.Address) bool {
+	return s.warm[a] || slices.Contains(s.precompiled, a)
+}
+
+func (s *state) AddAddressToAccessList(a common.Address) { put(s, s.warm, a, true) }
 
 func (s *state) SlotInAccessList(a common.Address, key common.Hash) (hasAddress, hasSlot bool) {
-	return s.warm[a], s.warmSlots[storageSlot{a, key}]
+	return s.AddressInAccessList(a), s.warmSlots[storageSlot{a, key}]
 }
 
 func (s *state) AddSlotToAccessList(a common.Address, key common.Hash) {
@@ -281,9 +266,7 @@ func (s *state) Prepare(
 	if to != nil {
 		s.warm[*to] = true
 	}
-	for _, a := range precompiled {
-		s.warm[a] = true
-	}
+	s.precompiled = precompiled
 	for _, listed := range list {
 		s.warm[listed.Address] = true
 		for _, key := range listed.StorageKeys {

@@ -12,6 +12,7 @@ import (
 	"github.com/ethereum/go-ethereum/params"
 	"github.com/holiman/uint256"
 
+	"aergo/cmd/aergo-evm/secp256k1"
 	"aergo/contract/evm/ipc"
 )
 
@@ -26,8 +27,8 @@ type transition struct {
 
 // transact runs the message of a job as Ethereum runs a transaction, but leaves it to the host which nonce
 // may run.
-func transact(evm *vm.EVM, s *state, job *ipc.Job) (*ipc.Result, error) {
-	m, err := decodeMessage(evm, job)
+func transact(evm *vm.EVM, s *state, job *ipc.Job, curve *secp256k1.Curve) (*ipc.Result, error) {
+	m, err := decodeMessage(evm, job, curve)
 	if err != nil {
 		return nil, err
 	}
