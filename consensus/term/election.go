@@ -66,6 +66,21 @@ func (r *Roll) Standing(e *Election) (ranked []key.Public, seats int) {
 	return ranked, seats
 }
 
+// rankLast returns a ranking with some names at its end. Such a delegate loses its seat only if a backup is
+// present, so a governor that names too many cannot shrink the set. The names keep their order, so that the
+// same answer in the next block changes nothing.
+func rankLast(ranking, names []string) []string {
+	var first, last []string
+	for _, name := range ranking {
+		if slices.Contains(names, name) {
+			last = append(last, name)
+		} else {
+			first = append(first, name)
+		}
+	}
+	return append(first, last...)
+}
+
 // elect returns the delegates after a block whose rider shows that the given candidates are present.
 //
 // The invariant: the result is either the old set, or a set of which a quorum is present. So whatever the

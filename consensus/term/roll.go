@@ -65,7 +65,7 @@ type Roll struct {
 	Records []Record // of that term so far, by ascending key
 	Ended   Report   // not yet given to the governor
 
-	Ranking []string     // the governor's answer for this term; empty if the Directory's votes count
+	Ranking []string     // the governor's answer for this term, unseated delegates last; empty if the Directory's votes count
 	Seats   int          // likewise; 0 if it gave none
 	Elected bool         // Ranking and Seats have been read at least once
 	Seated  []key.Public // the delegates once all handovers are complete, ascending
@@ -211,6 +211,7 @@ type Outcome struct {
 	// is read at once.
 	Closing    bool
 	Originated map[key.Public]uint64 // batches by the node that their authors have named
+	Unseated   []string              // delegates whose seats the governor offers to the backups
 }
 
 // NeedsRanking reports whether Apply reads the governor's answers in o.Election. It does once in each term.
@@ -234,6 +235,7 @@ func (r *Roll) Apply(o Outcome, c Claims) *Roll {
 		next.Seats = o.Election.Seats
 		next.Elected = true
 	}
+	next.Ranking = rankLast(next.Ranking, o.Unseated)
 
 	for _, k := range c.Convicted {
 		if r.mayConvict(o.Election, k) {

@@ -50,7 +50,7 @@ func TestElection(t *testing.T) {
 		name                                       string
 		seated, votes, ranking, present, convicted string
 		maxSeats, seats                            int
-		want                                       string
+		unseated, want                             string
 	}{
 		{name: "the best four", seated: "abcd", ranking: "zyxwa", present: everybody, maxSeats: 4, want: "wxyz"},
 		{name: "fewer seats than the setting", seated: "abcd", ranking: "zyxwab", present: everybody, maxSeats: 7, seats: 5, want: "awxyz"},
@@ -65,6 +65,9 @@ func TestElection(t *testing.T) {
 		{name: "a delegate stays without a presence", seated: "abcd", ranking: "abczy", present: "bcyz", maxSeats: 4, want: "abcz"},
 		{name: "a backup for a convict", seated: "abcd", ranking: "abcdz", present: everybody, convicted: "b", maxSeats: 4, want: "acdz"},
 		{name: "no backup for a convict", seated: "abcd", ranking: "abcd", present: everybody, convicted: "b", maxSeats: 4, want: "acd"},
+		{name: "an unseated delegate", seated: "abcd", ranking: "abcdyz", present: everybody, unseated: "b", maxSeats: 4, want: "acdy"},
+		{name: "too few backups", seated: "abcd", ranking: "abcdyz", present: "abcdz", unseated: "abcd", maxSeats: 4, want: "abcz"},
+		{name: "an unseated backup", seated: "abcd", ranking: "abcdyz", present: everybody, unseated: "by", maxSeats: 4, want: "acdz"},
 		{name: "the Directory's few votes", seated: "abcd", votes: "ab", present: everybody, maxSeats: 4, want: "ab"},
 		{name: "the Directory's absent founder", seated: "wxyz", votes: "a", present: "wxyz", maxSeats: 4, want: "wxyz"},
 		{name: "no ranking at all", seated: "abcde", present: everybody, convicted: "a", maxSeats: 7, want: "bcde"},
@@ -73,7 +76,8 @@ func TestElection(t *testing.T) {
 		e := newElection(c.votes, c.ranking, c.maxSeats)
 		e.Seats = c.seats
 		r := &Roll{Seated: keysOf(c.seated)}
-		after := r.Apply(Outcome{Election: e}, Claims{Present: keysOf(c.present), Convicted: keysOf(c.convicted)})
+		o := Outcome{Election: e, Unseated: strings.Split(c.unseated, "")}
+		after := r.Apply(o, Claims{Present: keysOf(c.present), Convicted: keysOf(c.convicted)})
 		if got := lettersOf(after.Seated); got != c.want {
 			t.Errorf("%s: %s sit, want %s", c.name, got, c.want)
 		}
@@ -96,6 +100,7 @@ func TestElectionInvariants(t *testing.T) {
 		r := &Roll{Seated: slices.Compact(seated)}
 		o := Outcome{Election: newElection(some(), some(), 1+rng.IntN(len(everybody)))}
 		o.Election.Seats = rng.IntN(o.Election.MaxSeats + 1)
+		o.Unseated = strings.Split(some(), "")
 		claims := Claims{Present: keysOf(some()), Convicted: keysOf(some() + "zz")[:rng.IntN(3)]}
 
 		after := r.Apply(o, claims)
@@ -171,6 +176,18 @@ func TestRankingLastsForATerm(t *testing.T) {
 	other.Closing = true
 	if got := lettersOf(count(r, 2, 'a').Apply(other, present).Seated); got != "yz" {
 		t.Errorf("after an amendment, %s sit", got)
+	}
+}
+
+func TestUnseatingLastsForATerm(t *testing.T) {
+	present, o := Claims{Present: keysOf(everybody)}, Outcome{Election: newElection("", "abz", 2), Called: true}
+	r := count(Begin(Schedule{Length: 10}, &consensus.Header{Height: 1}, nil), 1, 'a').Apply(o, present)
+	r = count(r, 2, 'a').Apply(Outcome{Election: o.Election, Unseated: []string{"b"}}, present)
+
+	for height, want := range map[uint64]string{10: "az", 11: "ab"} {
+		if got := lettersOf(count(r, height, 'a').Apply(o, present).Seated); got != want {
+			t.Errorf("after block %d, %s sit, want %s", height, got, want)
+		}
 	}
 }
 

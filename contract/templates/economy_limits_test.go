@@ -70,6 +70,7 @@ func TestHooksFitTheirBudgets(t *testing.T) {
 		}
 	}
 	check("delegates", e.do("ada", "governor.delegates").Steps, 100_000)
+	check("unseat", e.do("ada", "governor.unseat", listReport(absent)).Steps, 100_000)
 	check("price", e.do("ada", "governor.price", 1, 1, 1).Steps, 20_000)
 	check("funds", e.do("ada", "governor.funds", "ada").Steps, 20_000)
 	var bill []any

@@ -38,6 +38,7 @@ type modelCandidate struct {
 	commission, nextCommission int64
 	since, bestTier            int64
 	rank, tier                 int64
+	missed                     int64 // in earlier terms, since the last one with a block
 	sharesUntil                int64 // the last term in which a candidate who has left shares a reward
 	penalty                    int64
 	backing, work, unpaid      *big.Int
@@ -220,7 +221,7 @@ func (m *economyModel) nominate(name string, added *big.Int, percent int64) bool
 		c.bestTier = endless
 	}
 	if !c.runs() {
-		c.standing, c.since = "running", m.term+1
+		c.standing, c.since, c.missed = "running", m.term+1, 0
 	}
 	c.nextCommission = percent
 	m.lock(c, name, added, endless)
@@ -375,7 +376,11 @@ func (m *economyModel) beginTerm() {
 }
 
 func (m *economyModel) isAbsent(line reportLine) bool {
-	return m.slots > 0 && line.missed >= m.slots && line.missed > line.made
+	missed := line.missed
+	if c := m.candidates[line.name]; c.runs() && line.made == 0 {
+		missed += c.missed
+	}
+	return m.slots > 0 && missed >= m.slots && line.missed > line.made
 }
 
 // endTerm ends a term, in which solvers have done some work for the next one.
@@ -507,6 +512,12 @@ func (m *economyModel) judge(report []reportLine) {
 			m.dismiss(c, "absent")
 		default:
 			c.bestTier = c.tier + 1
+		}
+
+		if c.runs() && line.made == 0 {
+			c.missed += line.missed
+		} else if c.runs() {
+			c.missed = 0
 		}
 	}
 	m.elects = m.elects || 3*running > 2*len(report)

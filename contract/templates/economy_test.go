@@ -62,11 +62,15 @@ func (e economy) addBridge(name string, panel []bridgeSeat) {
 
 func (e economy) endTerm(term int64, report []reportLine) memledger.Result {
 	e.t.Helper()
+	return e.do("network:", "governor.end_term", term, listReport(report), []byte{1})
+}
+
+func listReport(report []reportLine) []any {
 	lines := []any{}
 	for _, line := range report {
 		lines = append(lines, []any{line.name, line.made, line.missed, line.convicted, 0})
 	}
-	return e.do("network:", "governor.end_term", term, lines, []byte{1})
+	return lines
 }
 
 // lines returns some columns of a table's rows, each row as one text.
@@ -273,7 +277,7 @@ func (h *history) finishTerm() {
 	var report []reportLine
 	for _, name := range people {
 		if slices.Contains(h.sitting, name) || h.convicted[name] {
-			report = append(report, reportLine{name, h.rng.Int64N(9), h.rng.Int64N(5) * h.rng.Int64N(2), h.convicted[name]})
+			report = append(report, reportLine{name, max(0, h.rng.Int64N(12)-3), h.rng.Int64N(5) * h.rng.Int64N(2), h.convicted[name]})
 		}
 	}
 	work, given := amounts{}, []any{}

@@ -2,7 +2,7 @@
 -- It has to be set as governor, after treasury and stake, which have the policy. It counts once the delegates have voted for
 -- it: aergo network change --governor governor
 --
--- Nodes ask delegates, seats, price, funds and priority. Only the network calls the other functions, as network:.
+-- Nodes ask delegates, seats, unseat, price, funds and priority. Only the network calls the other functions, as network:.
 
 -- The network's number of the last term that has ended.
 CREATE TABLE governor_about (id INTEGER PRIMARY KEY CHECK (id = 1), ended INTEGER) CLOSED;
@@ -31,6 +31,13 @@ END;
 CREATE FUNCTION seats() RETURNS INTEGER AS
   LET seated = CALL stake.seats();
   RETURN seated;
+END;
+
+-- The delegates who give way to backups before the term ends. The report is that of the term so far.
+-- case: unseat([['ben', 3, 0, FALSE, 1], ['cy', 0, 5, FALSE, 0]])  answers ["cy"]
+CREATE FUNCTION unseat(report LIST) RETURNS LIST AS
+  LET leaving = CALL stake.unseat(report);
+  RETURN leaving;
 END;
 
 -- The fee for so many steps, bytes stored and bytes sent.

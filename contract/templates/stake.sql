@@ -36,7 +36,8 @@ CREATE TABLE stake_candidates (
 ) CLOSED;
 
 -- The candidates who run, at most 200. Backing is weight and work. A backup has tier 0. Before the term since, a candidate has
--- rank 0 too, and their own stake as backing. Absence keeps a candidate out of the tiers above best_tier.
+-- rank 0 too, and their own stake as backing. Absence keeps a candidate out of the tiers above best_tier. missed counts
+-- the missed turns in earlier terms, since the last term in which they made a block.
 CREATE TABLE stake_ranks (
   name      TEXT PRIMARY KEY,
   rank      INTEGER NOT NULL DEFAULT 0,
@@ -44,7 +45,8 @@ CREATE TABLE stake_ranks (
   backing   INTEGER NOT NULL,
   work      INTEGER NOT NULL DEFAULT 0,
   since     INTEGER NOT NULL,
-  best_tier INTEGER NOT NULL
+  best_tier INTEGER NOT NULL,
+  missed    INTEGER NOT NULL DEFAULT 0
 ) CLOSED;
 
 -- A candidate's own stake has no last term while they run. Weight, ratio and fraction, the earnings below one unit, are those
@@ -168,6 +170,24 @@ END;
 -- then: seats()  answers 128
 CREATE FUNCTION seats() RETURNS INTEGER AS
   RETURN (SELECT seats FROM stake_about WHERE id = 1);
+END;
+
+-- The delegates in a report of this term so far who give way to backups at once: those who no longer run, and those who are
+-- absent in the lowest tier. The end of the term judges them.
+-- case: unseat([['ada', 0, 9, FALSE, 0], ['ben', 0, 4, FALSE, 0], ['cy', 4, 5, FALSE, 0]])  answers ["cy"]
+-- case: resign() by ada
+-- then: unseat([['ada', 1, 0, FALSE, 0], ['ben', 1, 0, FALSE, 0]])  answers ["ada"]
+CREATE FUNCTION unseat(report LIST) RETURNS LIST AS
+  LET lowest = (SELECT tiers FROM stake_about WHERE id = 1);
+  LET leaving = [];
+  FOR line IN report LOOP
+    LET level = (SELECT tier FROM stake_ranks WHERE name = line[1]);
+    LET absent = CALL isAbsent(line);
+    IF level IS NULL OR (absent AND level IN (0, lowest)) THEN
+      LET leaving = leaving || [line[1]];
+    END IF;
+  END LOOP;
+  RETURN leaving;
 END;
 
 -- Whether somebody runs, and so can be backed.
@@ -660,8 +680,10 @@ CREATE PRIVATE FUNCTION judge(report LIST) AS
   LET lowest = (SELECT tiers FROM stake_about WHERE id = 1);
   LET running = 0;
   FOR line IN report LOOP
-    FOR r IN (SELECT tier, best_tier FROM stake_ranks WHERE name = line[1]) LOOP
+    FOR r IN (SELECT tier, best_tier, missed FROM stake_ranks WHERE name = line[1]) LOOP
       LET absent = CALL isAbsent(line);
+      LET streak = iif(line[2] = 0, r.missed + line[3], 0);
+      UPDATE stake_ranks SET missed = streak WHERE name = line[1] AND missed <> streak;
       LET running = running + iif(absent, 0, 1);
       IF absent AND r.tier IN (0, lowest) THEN
         CALL dismiss(line[1], 'absent');
@@ -676,8 +698,22 @@ CREATE PRIVATE FUNCTION judge(report LIST) AS
   UPDATE stake_about SET elects = elects OR 3 * running > 2 * length(report) WHERE id = 1;
 END;
 
+-- Missed turns add up over terms until the delegate makes a block, because one term may have too few: dpos skips an absent
+-- delegate, instant seldom lets it lead, and a network that mostly rests has few turns at all.
+-- case: end_term(2, [['cy', 0, 4, FALSE, 0]], x'00', 0) by contract:governor
+-- then: end_term(3, [['cy', 0, 0, FALSE, 0]], x'00', 0) by contract:governor
+-- then: unseat([['cy', 1, 2, FALSE, 0]])  answers []
+-- then: end_term(4, [['cy', 0, 1, FALSE, 0]], x'00', 0) by contract:governor
+-- emits: Left('cy', 'absent')
+-- case: end_term(2, [['cy', 0, 4, FALSE, 0]], x'00', 0) by contract:governor
+-- then: end_term(3, [['cy', 1, 0, FALSE, 0]], x'00', 0) by contract:governor
+-- then: unseat([['cy', 0, 4, FALSE, 0]])  answers []
 CREATE PRIVATE FUNCTION isAbsent(line LIST) RETURNS BOOLEAN AS
-  RETURN line[3] > line[2] AND (SELECT absence_slots BETWEEN 1 AND line[3] FROM stake_about WHERE id = 1);
+  IF line[3] <= line[2] THEN
+    RETURN FALSE;
+  END IF;
+  LET earlier = coalesce((SELECT missed FROM stake_ranks WHERE name = line[1] AND line[2] = 0), 0);
+  RETURN (SELECT absence_slots BETWEEN 1 AND earlier + line[3] FROM stake_about WHERE id = 1);
 END;
 
 -- The seats grow after each 365 days since this contract was set, up to the 128 that a network can have.

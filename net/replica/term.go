@@ -93,6 +93,9 @@ func (n *Node) effectOf(ctx context.Context, before, after *directorytree.Tree, 
 	isCalled := from.Head != to.Head || len(old.TermCalls(roll.Due())) == 0
 	e.outcome = term.Outcome{Election: now.Election, Closing: isClosing, Called: isCalled}
 	e.outcome.Originated, err = n.opts.Repo.CountOrigins(ctx, before, after)
+	if err == nil {
+		e.outcome.Unseated, err = now.Unseated(ctx, roll.Records)
+	}
 	if err == nil && roll.NeedsRanking(e.outcome) {
 		e.outcome.Election, _, err = now.AskElection(ctx)
 	}

@@ -28,7 +28,7 @@ const (
 )
 
 func governorFunctions() []string {
-	return append([]string{maySit, mayProduce, priority, mayChange, mayReceive, askDelegates, askSeats, vm.MaySet}, feeFunctions()...)
+	return append([]string{maySit, mayProduce, priority, mayChange, mayReceive, askDelegates, askSeats, askUnseat, vm.MaySet}, feeFunctions()...)
 }
 
 // QuestionSteps bounds the work of one answer. It is part of the rules, since a function that takes more

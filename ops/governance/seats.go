@@ -11,6 +11,7 @@ import (
 	"aergo/consensus/directory"
 	"aergo/consensus/term"
 	"aergo/internal/hint"
+	"aergo/ops/plumbing"
 	"aergo/repo/key"
 	"aergo/table/value"
 )
@@ -19,6 +20,7 @@ import (
 const (
 	askDelegates = "delegates" // () RETURNS LIST
 	askSeats     = "seats"     // () RETURNS INTEGER
+	askUnseat    = "unseat"    // (report LIST) RETURNS LIST
 	hookEndTerm  = "end_term"  // (term INTEGER, report LIST, seed BYTES)
 	hookConvict  = "convict"   // (name TEXT)
 )
@@ -66,15 +68,16 @@ func (c *Charter) AskElection(ctx context.Context) (e *term.Election, notices []
 	}
 
 	answered := *c.Election
-	names, rankingErr := c.governor.delegates(ctx)
+	names, rankingErr := c.governor.callNames(ctx, askDelegates)
 	answered.Ranking = answered.Rank(names)
 	if len(names) > 0 && len(answered.Ranking) == 0 {
 		rankingErr = noAnswerError{askDelegates + " names no candidate of the Directory"}
 	}
 	seats, seatsErr := c.governor.seats(ctx)
 	answered.Seats = int(min(seats, int64(answered.MaxSeats)))
+	_, unseatErr := c.askUnseat(ctx, nil) // only for its notice
 
-	for _, err := range []error{rankingErr, seatsErr} {
+	for _, err := range []error{rankingErr, seatsErr, unseatErr} {
 		if errors.Is(err, ErrNoAnswer) {
 			notices = append(notices, c.describeNoAnswer(err))
 		} else if err != nil {
@@ -84,14 +87,28 @@ func (c *Charter) AskElection(ctx context.Context) (e *term.Election, notices []
 	return &answered, notices, nil
 }
 
-// delegates returns the governor's list of names, best first.
-func (g *governor) delegates(ctx context.Context) ([]string, error) {
-	answer, err := g.callWithin(ctx, rankingSteps, askDelegates)
+// Unseated returns the delegates whose seats the governor offers to the backups, given the records of this
+// term so far. Without an answer there are none.
+func (c *Charter) Unseated(ctx context.Context, records []term.Record) ([]string, error) {
+	names, err := c.askUnseat(ctx, records)
+	return names[:min(len(names), term.MaxRanking)], plumbing.Ignore(err, ErrNoAnswer)
+}
+
+func (c *Charter) askUnseat(ctx context.Context, records []term.Record) ([]string, error) {
+	if !c.HasHook(askUnseat) {
+		return nil, nil
+	}
+	return c.governor.callNames(ctx, askUnseat, c.encodeReport(records))
+}
+
+// callNames returns the answer of a function that lists names.
+func (g *governor) callNames(ctx context.Context, function string, args ...[]byte) ([]string, error) {
+	answer, err := g.callWithin(ctx, rankingSteps, function, args...)
 	if err != nil {
 		return nil, err
 	}
 
-	errNotNames := noAnswerError{askDelegates + " did not return a list of names"}
+	errNotNames := noAnswerError{function + " did not return a list of names"}
 	if value.KindOf(answer) != value.KindList {
 		return nil, errNotNames
 	}

@@ -41,6 +41,7 @@ type books struct {
 	reported uint64   // blocks in the reports of these calls
 	rewarded uint64   // blocks for which the treasury has had to mint a reward
 	done     []string // the calls that have succeeded in the last block with content
+	unseated []string // the governor's answer after that block
 }
 
 // foundEconomy draws a governor and its settings, and returns the books of the genesis.
@@ -98,20 +99,32 @@ func (e *economy) addCandidate(name string, k key.Public) {
 // counts as none.
 func (e *economy) askGovernor(b *books) *term.Election {
 	l, election := b.ledger.Clone(), e.directory
-	if answer, err := l.Call(network, "governor.delegates"); err == nil && answer.Value.Kind() == lang.List {
-		var names []string
-		_ = answer.Value.Elements(0, func(name lang.Value) (bool, error) { // the list is well formed
-			names = append(names, name.Plain())
-			return true, nil
-		})
-		election.Ranking = election.Rank(names)
-	}
+	election.Ranking = election.Rank(askNames(l, "governor.delegates"))
 	if answer, err := l.Call(network, "governor.seats"); err == nil {
 		if seats, ok := answer.Value.Int(1, 1<<40); ok {
 			election.Seats = min(seats, election.MaxSeats)
 		}
 	}
 	return &election
+}
+
+// askNames returns the answer of a function that lists names, and nil if it fails.
+func askNames(l *memledger.Ledger, function string, args ...any) (names []string) {
+	if answer, err := l.Call(network, function, args...); err == nil && answer.Value.Kind() == lang.List {
+		_ = answer.Value.Elements(0, func(name lang.Value) (bool, error) { // the list is well formed
+			names = append(names, name.Plain())
+			return true, nil
+		})
+	}
+	return names
+}
+
+func (e *economy) listRecords(records []term.Record) []any {
+	lines := []any{}
+	for _, r := range records {
+		lines = append(lines, []any{e.names[r.Key], r.Made, r.Missed, r.Convicted, r.Originated})
+	}
+	return lines
 }
 
 // callTermHooks tells the governor of convictions and of the end of a term.
@@ -142,10 +155,8 @@ func (e *economy) callHook(w *world, b *books, hook string, args ...any) bool {
 }
 
 func (e *economy) endTerm(w *world, b *books, report *term.Report) {
-	var lines []any
 	rewarded := uint64(0)
 	for _, r := range report.Records {
-		lines = append(lines, []any{e.names[r.Key], r.Made, r.Missed, r.Convicted, r.Originated})
 		b.reported += r.Made
 		if !r.Convicted {
 			rewarded += r.Made
@@ -153,7 +164,7 @@ func (e *economy) endTerm(w *world, b *books, report *term.Report) {
 	}
 
 	b.terms++
-	if e.callHook(w, b, "end_term", report.Term, lines, report.Seed[:]) {
+	if e.callHook(w, b, "end_term", report.Term, e.listRecords(report.Records), report.Seed[:]) {
 		b.rewarded += rewarded
 	}
 }

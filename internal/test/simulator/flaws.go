@@ -20,6 +20,7 @@ const (
 	createFunction = "CREATE FUNCTION "
 	delegatesHook  = createFunction + "delegates() RETURNS LIST AS "
 	seatsHook      = createFunction + "seats() RETURNS INTEGER AS "
+	unseatHook     = createFunction + "unseat(report LIST) RETURNS LIST AS "
 	endTermHook    = createFunction + "end_term(term INTEGER, report LIST, seed BYTES) AS "
 	convictHook    = createFunction + "convict(name TEXT) AS "
 	priceHook      = createFunction + "price(steps INTEGER, stored INTEGER, sent INTEGER) RETURNS INTEGER AS "
@@ -37,6 +38,7 @@ var flaws = []flaw{
 	{"ranks anew each term", delegatesHook + `
 		RETURN [SELECT holder FROM treasury_balances ORDER BY sha256(holder || (SELECT term FROM stake_about WHERE id = 1))];
 	END;` + seatsHook + "RETURN 4 + (SELECT term FROM stake_about WHERE id = 1) % 3; END;", ""},
+	{"unseats the best", unseatHook + "RETURN [SELECT name FROM stake_ranks WHERE rank BETWEEN 1 AND 4]; END;", ""},
 	{"never ranks", delegatesHook + endlessLoop + "RETURN []; END;", ""},
 	{"never ends a term", endTermHook + endlessLoop + "END;", "end_term"},
 	{"fails after paying", endTermHook + "CALL sound_end_term(term, report, seed); REQUIRE term % 2 = 0; END;", "end_term"},

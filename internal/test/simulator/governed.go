@@ -147,6 +147,7 @@ func (g *governed) build(w *world, host int, p consensus.Produce) *consensus.Bui
 func (g *governed) runContracts(w *world, s *governedState, h *consensus.Header) term.Outcome {
 	batches := g.batches[h.Content]
 	s.books = g.economy.execute(w, s.books, h.TimeMillis, s.roll.Due(), batches)
+	s.books.unseated = askNames(s.books.ledger.Clone(), "governor.unseat", g.economy.listRecords(s.roll.Records))
 	if s.roll.Due().EndTerm != nil || !s.roll.Elected {
 		s.election = g.economy.askGovernor(s.books)
 	}
@@ -155,7 +156,7 @@ func (g *governed) runContracts(w *world, s *governedState, h *consensus.Header)
 
 func (g *governed) outcome(s *governedState, h *consensus.Header) term.Outcome {
 	originated := map[key.Public]uint64{h.Producer: uint64(len(g.batches[h.Content]))}
-	return term.Outcome{Election: s.election, Called: true, Originated: originated}
+	return term.Outcome{Election: s.election, Called: true, Originated: originated, Unseated: s.books.unseated}
 }
 
 // validate recomputes the roll after a block with a host's own engine, and holds all hosts to one result.
