@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 
 	"aergo/consensus/directory"
@@ -16,8 +17,8 @@ import (
 	"aergo/table"
 )
 
-// A file has two parts. The lines that name $founder wait for the network, whose delegates they are about.
-// All other lines apply when the ledger is founded.
+// A file has two parts. The lines with $founder or $seats wait for the network, which they are about. All
+// other lines apply when the ledger is founded.
 
 // directoryChanges returns the changes of the Directory that name no founder.
 func (f *File) directoryChanges() []directory.Change {
@@ -27,6 +28,9 @@ func (f *File) directoryChanges() []directory.Change {
 	}
 	for _, place := range f.volumes {
 		changes = append(changes, directory.Change{Volume: &directory.VolumeListing{Place: place}})
+	}
+	for _, m := range f.members {
+		changes = append(changes, directory.Change{Add: &m})
 	}
 	for _, g := range f.grants {
 		if g.Subject != founderName {
@@ -50,7 +54,7 @@ func (f *File) founderGrants(founders []string) []directory.Change {
 	return changes
 }
 
-// install commits the contracts, and the calls that name no founder.
+// install commits the contracts, and the calls that need no network.
 func (f *File) install(ctx context.Context, r *plumbing.Repository) error {
 	for _, c := range f.contracts {
 		if _, err := contracts.Of(r).SetContractWith(ctx, c.Name, c.source, c.Message); err != nil {
@@ -58,24 +62,29 @@ func (f *File) install(ctx context.Context, r *plumbing.Repository) error {
 		}
 	}
 	for _, c := range f.calls {
-		if c.isForFounders() {
+		if c.needsNetwork() {
 			continue
 		}
-		if err := c.run(ctx, r, ""); err != nil {
+		if err := c.run(ctx, r, "", 0); err != nil {
 			return err
 		}
 	}
 	return commit(ctx, r, "Found the ledger from file "+f.Hash().Short())
 }
 
-// callForFounders makes the calls that name a founder, each once for every founder, and leaves them pending.
-func (f *File) callForFounders(ctx context.Context, r *plumbing.Repository, founders []string) error {
+// callForNetwork makes the calls that need the network, and leaves them pending. A call with $founder is made
+// once for every founder.
+func (f *File) callForNetwork(ctx context.Context, r *plumbing.Repository, founders []string, seats int) error {
 	for _, c := range f.calls {
-		if !c.isForFounders() {
+		if !c.needsNetwork() {
 			continue
 		}
-		for _, name := range founders {
-			if err := c.run(ctx, r, name); err != nil {
+		names := founders[:1]
+		if slices.Contains(c.words, founderName) {
+			names = founders
+		}
+		for _, name := range names {
+			if err := c.run(ctx, r, name, seats); err != nil {
 				return err
 			}
 		}
@@ -83,9 +92,11 @@ func (f *File) callForFounders(ctx context.Context, r *plumbing.Repository, foun
 	return nil
 }
 
-func (c call) isForFounders() bool { return slices.Contains(c.words, founderName) }
+func (c call) needsNetwork() bool {
+	return slices.Contains(c.words, founderName) || slices.Contains(c.words, seatsNumber)
+}
 
-func (c call) run(ctx context.Context, r *plumbing.Repository, founder string) error {
+func (c call) run(ctx context.Context, r *plumbing.Repository, founder string, seats int) error {
 	owner, err := callerName(ctx, r)
 	if err != nil {
 		return err
@@ -97,6 +108,8 @@ func (c call) run(ctx context.Context, r *plumbing.Repository, founder string) e
 			word = owner
 		case founderName:
 			word = founder
+		case seatsNumber:
+			word = strconv.Itoa(seats)
 		default:
 			word = strings.TrimPrefix(word, "$")
 		}

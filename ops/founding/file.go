@@ -1,5 +1,5 @@
 // Package founding creates a ledger, and later its network, from a founding file: one file of TOML with the
-// network's settings, the contracts and their first calls, the governor, limits, grants and volumes.
+// network's settings, the contracts and their first calls, the governor, limits, members, grants and volumes.
 // docs/operating/founding.md specifies the file.
 //
 // A founding is all or nothing. It runs the ordinary operations on refs in memory, and writes the result as
@@ -23,17 +23,23 @@ import (
 	"aergo/contract/languages"
 	"aergo/internal/hint"
 	"aergo/internal/problem"
+	"aergo/repo/key"
 	"aergo/repo/object"
 )
 
 // ErrInvalid says that a founding file cannot be used.
 var ErrInvalid = problem.New("founding.invalid", "invalid founding file")
 
-// Placeholders for the names that a file cannot know.
+// Placeholders for the values that a file cannot know.
 const (
 	ownerName   = "$owner"   // the person who founds the ledger
 	founderName = "$founder" // each founding delegate of the network
+	seatsNumber = "$seats"   // the network's setting seats
 )
+
+func isPlaceholder(text string) bool {
+	return text == ownerName || text == founderName || text == seatsNumber
+}
 
 // File is a founding file.
 type File struct {
@@ -43,6 +49,7 @@ type File struct {
 	intervalMillis uint64
 	fields         []directory.HeaderField
 	limits         []directory.Limit
+	members        []directory.Identity
 	grants         []directory.Grant
 	volumes        []string
 	contracts      []contract
@@ -76,6 +83,10 @@ type sections struct {
 		Value     string
 		Mandatory bool
 	}
+	Members map[string]struct {
+		Key   string
+		Roles []string
+	}
 	Contract []contract
 	Call     []struct {
 		Function string
@@ -84,7 +95,7 @@ type sections struct {
 }
 
 func sectionNames() []string {
-	return []string{"directory_interval_millis", "volumes", "limits", "grants", "tokens", "header", "contract", "call"}
+	return []string{"directory_interval_millis", "volumes", "limits", "members", "grants", "tokens", "header", "contract", "call"}
 }
 
 // Parse reads the text of a founding file, but not the sources of its contracts. It does not check the
@@ -120,12 +131,12 @@ func (f *File) parse() error {
 	if err != nil {
 		return err
 	}
-	for _, key := range meta.Undecoded() {
-		if len(key) > 1 {
-			return hint.With(fmt.Errorf("unknown key %s", key), "check the spelling; keys that belong to no section go above the first one")
+	for _, path := range meta.Undecoded() {
+		if len(path) > 1 {
+			return hint.With(fmt.Errorf("unknown key %s", path), "check the spelling; keys that belong to no section go above the first one")
 		}
 	}
-	for _, read := range []func(*sections) error{f.readDirectory, f.readFields, f.readContracts, f.readCalls} {
+	for _, read := range []func(*sections) error{f.readMembers, f.readDirectory, f.readFields, f.readContracts, f.readCalls} {
 		if err := read(&s); err != nil {
 			return err
 		}
@@ -143,9 +154,28 @@ func (f *File) addSetting(name string, v any) error {
 		f.Network = append(f.Network, directory.Setting{Name: name, Value: fmt.Sprint(v)})
 		return nil
 	case map[string]any, []map[string]any:
-		return hint.With(fmt.Errorf("unknown section %q", name), "the sections are limits, grants, tokens, header, contract and call")
+		return hint.With(fmt.Errorf("unknown section %q", name), "the sections are limits, members, grants, tokens, header, contract and call")
 	}
 	return fmt.Errorf("setting %q is neither a text nor a whole number", name)
+}
+
+func (f *File) readMembers(s *sections) error {
+	for _, name := range slices.Sorted(maps.Keys(s.Members)) {
+		if err := directory.CheckIdentity(name); err != nil {
+			return fmt.Errorf("members: %w", err)
+		}
+		public, err := key.ParsePublic(s.Members[name].Key)
+		if err != nil {
+			return hint.With(fmt.Errorf("members.%s: its key is not 64 hexadecimal digits", name), "ask them for the output of aergo directory key")
+		}
+		if slices.ContainsFunc(f.members, func(other directory.Identity) bool { return other.Key == public }) {
+			return fmt.Errorf("members.%s: another member has the same key", name)
+		}
+
+		roles := slices.Compact(slices.Sorted(slices.Values(s.Members[name].Roles)))
+		f.members = append(f.members, directory.Identity{Name: name, Kind: directory.Client, Key: public, Roles: roles})
+	}
+	return nil
 }
 
 func (f *File) readDirectory(s *sections) error {
@@ -164,12 +194,13 @@ func (f *File) readDirectory(s *sections) error {
 
 	for _, subject := range slices.Sorted(maps.Keys(s.Grants)) {
 		may, known := directory.ParsePermission(s.Grants[subject])
+		_, isMember := s.Members[subject]
 		switch {
 		case !known:
 			return fmt.Errorf("grants.%s: the permissions are read, propose, write and admin, not %q", subject, s.Grants[subject])
-		case subject != directory.Anyone && subject != founderName && !strings.HasPrefix(subject, directory.RolePrefix):
-			return hint.With(fmt.Errorf(`grants.%s: a founding file grants only to anyone, "role:NAME" and %q`, subject, founderName),
-				"grant to a role, and add people afterwards: aergo directory add NAME --key KEY --role ROLE")
+		case !isMember && subject != directory.Anyone && subject != founderName && !strings.HasPrefix(subject, directory.RolePrefix):
+			return hint.With(fmt.Errorf(`grants.%s: a founding file grants only to its members, anyone, "role:NAME" and %q`, subject, founderName),
+				fmt.Sprintf(`add a section [members] with the line %s = { key = "KEY" }`, subject))
 		}
 		f.grants = append(f.grants, directory.Grant{Subject: subject, Pattern: "*", May: may})
 	}
@@ -250,8 +281,8 @@ func (f *File) addCall(function string, args []any) error {
 // wordOf returns an argument as aergo call takes it.
 func wordOf(arg any) (string, error) {
 	if text, isText := arg.(string); isText {
-		if strings.HasPrefix(text, "$") && !strings.HasPrefix(text, "$$") && text != ownerName && text != founderName {
-			return "", fmt.Errorf("%q is neither %s nor %s; write $$ for a text that begins with $", text, ownerName, founderName)
+		if strings.HasPrefix(text, "$") && !strings.HasPrefix(text, "$$") && !isPlaceholder(text) {
+			return "", fmt.Errorf("%q is not %s, %s or %s; write $$ for a text that begins with $", text, ownerName, founderName, seatsNumber)
 		}
 		return text, nil
 	}
@@ -273,7 +304,7 @@ func isExact(v any) bool {
 	case int64, bool:
 		return true
 	case string:
-		return v != ownerName && v != founderName
+		return !isPlaceholder(v)
 	case []any:
 		return !slices.ContainsFunc(v, func(element any) bool { return !isExact(element) })
 	}
@@ -304,5 +335,6 @@ func (f *File) Governor() string {
 
 // HasOnlyNetworkSettings reports whether the file says no more than aergo network settings prints.
 func (f *File) HasOnlyNetworkSettings() bool {
-	return f.intervalMillis == 0 && len(f.fields)+len(f.limits)+len(f.grants)+len(f.volumes)+len(f.contracts)+len(f.calls) == 0
+	lines := len(f.fields) + len(f.limits) + len(f.members) + len(f.grants) + len(f.volumes) + len(f.contracts) + len(f.calls)
+	return f.intervalMillis == 0 && lines == 0
 }

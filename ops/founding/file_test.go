@@ -33,6 +33,7 @@ func repeated(format string, n int) string {
 func TestInvalidFiles(t *testing.T) {
 	const one = "[[contract]]\nname = 'one'\nfile = 'one.sql'\n"
 	const call = "[[call]]\nfunction = 'one.f'\nargs = "
+	const someKey = "123872ba716cc695b6b6e483190bec7a539fb846d9093bb34adb63bf58e66a15"
 	for _, test := range []struct{ text, says string }{
 		{" \n", "it is empty"},
 		{strings.Repeat("#", directory.MaxFoundingFileBytes+1), "more than 32768 bytes"},
@@ -52,6 +53,9 @@ func TestInvalidFiles(t *testing.T) {
 		{"[limits]\ncall_steps = 0", "each above 0"},
 		{"[grants]\nanyone = 'all'", "the permissions are"},
 		{"[grants]\nben = 'read'", "grants only to"},
+		{"[members]\nben = { key = 'abc' }", "64 hexadecimal digits"},
+		{"[members]\n'a b' = { key = '" + someKey + "' }", "members: "},
+		{"[members]\n" + repeated("m%d = { key = '"+someKey+"' }\n", 2), "the same key"},
 		{"[header]\na = { value = '' }", "needs a name and a value"},
 		{"[header]\na = { value = \"\\n\" }", "printable"},
 		{"[header]\n" + repeated("f%d = { value = 'x' }\n", directory.MaxHeaderFields+1), "17 header fields"},

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/go-git/go-billy/v5"
 	"github.com/go-git/go-billy/v5/memfs"
@@ -81,9 +82,10 @@ func (f *File) fill(ctx context.Context, r *plumbing.Repository, author string) 
 		if err != nil {
 			return err
 		}
-		changes = append(changes,
-			directory.Change{Add: &directory.Identity{Name: author, Kind: directory.Client, Key: signer.Identity.Key}},
-			directory.Change{Grant: &directory.Grant{Subject: author, Pattern: "*", May: directory.Admin}})
+		if !slices.ContainsFunc(f.members, func(m directory.Identity) bool { return m.Name == author }) {
+			changes = append(changes, directory.Change{Add: &directory.Identity{Name: author, Kind: directory.Client, Key: signer.Identity.Key}})
+		}
+		changes = append(changes, directory.Change{Grant: &directory.Grant{Subject: author, Pattern: "*", May: directory.Admin}})
 	}
 	if _, err := admin.ChangeDirectory(ctx, r, admin.DirectoryChange{Changes: changes, Message: "The founding file"}); err != nil {
 		return err
@@ -100,7 +102,11 @@ func (f *File) fill(ctx context.Context, r *plumbing.Repository, author string) 
 	}
 	// The file can never be corrected, so the calls that wait for the network are tried now. They stay
 	// pending, and are not copied.
-	return f.callForFounders(ctx, r, []string{owner})
+	network, err := NewNetwork(f.Network, DefaultSlot, 1)
+	if err != nil {
+		return err
+	}
+	return f.callForNetwork(ctx, r, []string{owner}, network.Seats)
 }
 
 func (f *File) checkVolumes(ctx context.Context) error {

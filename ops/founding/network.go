@@ -66,7 +66,7 @@ func ChangeDirectory(ctx context.Context, r *plumbing.Repository, req admin.Dire
 	req.Changes = slices.Concat(req.Changes, file.founderGrants(founders))
 
 	err = updateByDraft(ctx, r, func(draft *plumbing.Repository) (err error) {
-		if err := file.callForFounders(ctx, draft, founders); err != nil {
+		if err := file.callForNetwork(ctx, draft, founders, req.Changes[at].Found.Seats); err != nil {
 			return err
 		}
 		if err := commit(ctx, draft, "Seat the founders "+strings.Join(founders, ", ")); err != nil {

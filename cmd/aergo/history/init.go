@@ -42,6 +42,7 @@ The file's hash is in the first block. In place of a file, name a preset:
 
   public       open to anyone, with stakes, fees, rewards and reputation
   consortium   members share the costs, and blocks are final at once
+  side         takes its fees in the token of a parent ledger, and shares them
   hub          forwards messages between linked ledgers
   sale         auctions items, and runs no other contracts
 
