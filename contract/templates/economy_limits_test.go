@@ -41,7 +41,7 @@ func TestRewardsByTier(t *testing.T) {
 	}
 }
 
-// TestHooksFitTheirBudgets fills every bounded list: 100 seats in 10 tiers, 200 candidates with work and
+// TestHooksFitTheirBudgets fills every bounded list: 128 seats in 10 tiers, 200 candidates with work and
 // decaying stakes, 256 witnesses, and more stakes to return than a term visits. Each hook must take at most
 // half of the steps that the network gives it, and leave events for puzzles and reputation.
 func TestHooksFitTheirBudgets(t *testing.T) {
@@ -99,7 +99,7 @@ func TestHooksFitTheirBudgets(t *testing.T) {
 
 // fillEconomy plays two terms, and returns the report of a third in which all delegates are present.
 func fillEconomy(e economy) (report []reportLine) {
-	for name, value := range map[string]int{"seats": 100, "tiers": 10, "half_life": 1, "unbonding_terms": 1, "witness_share": 10} {
+	for name, value := range map[string]int{"seats": 128, "tiers": 10, "half_life": 1, "unbonding_terms": 1, "witness_share": 10} {
 		e.do("ada", "treasury.configure", name, value)
 	}
 	bridges := []any{"north", "east", "south", "west"}
@@ -119,7 +119,7 @@ func fillEconomy(e economy) (report []reportLine) {
 		e.do("ada", "treasury.mint", name, 1<<30)
 		e.do(name, "stake.nominate", 1<<29-i, 10)
 		work = append(work, []any{name, 1 << 28})
-		if i < 100 {
+		if i < 128 {
 			e.do("ada", "stake.back", name, 1<<27, 1)
 			report = append(report, reportLine{name: name, made: 10})
 		}

@@ -371,7 +371,7 @@ func (m *economyModel) rank() {
 }
 
 func (m *economyModel) beginTerm() {
-	m.seats = min(64, m.settings["seats"]+m.years*m.settings["seat_growth"])
+	m.seats = min(128, m.settings["seats"]+m.years*m.settings["seat_growth"])
 	m.tiers, m.slots = m.settings["tiers"], m.settings["absence_slots"]
 }
 

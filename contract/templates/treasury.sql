@@ -56,7 +56,7 @@ CREATE UPGRADE FUNCTION setup() AS
     ('kilostep_price', 10, 0, huge), ('stored_price', 2, 0, huge), ('sent_price', 1, 0, huge), ('allowance', 0, 0, huge),
     ('block_reward', 1000, 0, huge), ('burn_share', 0, 0, 100), ('witness_share', 0, 0, 100), ('parent_share', 0, 0, 100),
     ('least_remittance', 10000, 1, huge),
-    ('seats', 7, 1, 100), ('seat_growth', 0, 0, 100), ('tiers', 4, 1, 10), ('least_stake', 1000, 1, huge),
+    ('seats', 7, 1, 128), ('seat_growth', 0, 0, 100), ('tiers', 4, 1, 10), ('least_stake', 1000, 1, huge),
     ('most_commission', 100, 0, 100), ('half_life', 0, 0, 1000000), ('unbonding_terms', 10, 0, 1000000),
     ('penalty_terms', 1000, 0, 1000000), ('absence_slots', 5, 0, 1000000);
   INSERT INTO treasury_settings (name, value) VALUES
@@ -116,7 +116,7 @@ END;
 -- case: configure('minter', '') by ada
 -- then: mint('ada', 1) by ada  refuses only the minter
 -- case: configure('seats', 17) by ben  refuses only the founder
--- case: configure('seats', 101) by ada  refuses seats is a whole number from 1 to 100
+-- case: configure('seats', 129) by ada  refuses seats is a whole number from 1 to 128
 -- case: configure('puzzles', 'yes') by ada  refuses
 -- case: configure('parent', 'bank') by ada  refuses bank is not trusted here
 -- case: configure('chairs', 17) by ada  refuses there is no setting chairs

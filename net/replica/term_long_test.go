@@ -14,6 +14,7 @@ import (
 	"aergo/internal/test/must"
 	"aergo/internal/test/random"
 	"aergo/internal/test/repotest"
+	"aergo/ops/founding"
 	"aergo/repo"
 	"aergo/table/value"
 )
@@ -69,19 +70,92 @@ func TestLongStakes(t *testing.T) {
 				w.member("d4").stop()
 				first.writeUntil("a lower tier", func() bool { return first.has("stake_ranks", "d4", "tier", "2") })
 
-				for _, contract := range [][2]string{{"treasury", "check_supply"}, {"stake", "check_funds"}} {
-					req := repo.CallRequest{DryRun: true}
-					req.Contract, req.Function = contract[0], contract[1]
-					out, err := first.repo.Call(t.Context(), req)
-					if holds, _ := value.AsBool(out.Result); err != nil || !holds {
-						t.Errorf("%s does not hold: %v", contract, err)
-					}
-				}
+				first.checkTokens()
 				w.settled()
 				first.proves()
 			})
 		})
 	}
+}
+
+// checkTokens checks that the supply adds up, and that the contract stake has all that it owes.
+func (m *member) checkTokens() {
+	for _, contract := range [][2]string{{"treasury", "check_supply"}, {"stake", "check_funds"}} {
+		req := repo.CallRequest{DryRun: true}
+		req.Contract, req.Function = contract[0], contract[1]
+		out, err := m.repo.Call(m.w.t.Context(), req)
+		if holds, _ := value.AsBool(out.Result); err != nil || !holds {
+			m.w.t.Errorf("%s does not hold: %v", contract, err)
+		}
+	}
+}
+
+// TestLongBackupReplacesAbsentDelegate stops a delegate of the lowest tier in a term that does not end.
+func TestLongBackupReplacesAbsentDelegate(t *testing.T) {
+	for _, engine := range []string{directory.DPoS, directory.Instant} {
+		t.Run(engine, func(t *testing.T) {
+			inOwnTime(t, func(t *testing.T) {
+				w := newStaking(t, engine)
+				first := w.member("d0")
+				first.call("d4", "stake.nominate", 1000, 10)
+				w.amend("term_rounds=1000")
+				first.writeUntil("a backup", func() bool { return first.has("stake_ranks", "d4", "rank", "5") })
+				first.writeUntilSeated("d0 d1 d2 d3")
+				began := first.status().Election.Term
+
+				w.member("d3").stop()
+				first.writeUntilSeated("d0 d1 d2 d4")
+				if now := first.status().Election.Term; now != began {
+					t.Errorf("the delegate has stopped in term %d, and the backup sits in term %d", began, now)
+				}
+
+				w.amend("term_rounds=2") // which ends the term
+				first.writeUntil("it leaves", func() bool { return first.has("stake_candidates", "d3", "standing", `"absent"`) })
+				first.checkTokens()
+			})
+		})
+	}
+}
+
+// TestLongPublicNetworkLosesAThird founds ten delegates from the preset public, and stops any three. The
+// others go on naming repositories for a fee, and share the rewards. In the end the three lose their seats.
+func TestLongPublicNetworkLosesAThird(t *testing.T) {
+	inOwnTime(t, func(t *testing.T) {
+		file, err := founding.Load("", "public", func(string) string { return "" })
+		must.Do(t, err)
+		w := newWorldFrom(t, file, directory.DPoS, 10)
+		for _, name := range w.names {
+			w.member(name).start()
+		}
+		must.Become(t, "the founder has a seat", w.member("d0").node.Seated)
+		w.member("d0").call("d0", "treasury.configure", "allowance", 0)
+		w.settled()
+
+		order := slices.Clone(w.names)
+		random.New(t).Shuffle(len(order), func(i, j int) { order[i], order[j] = order[j], order[i] })
+		gone, running := order[:3], slices.Sorted(slices.Values(order[3:]))
+		for _, name := range gone {
+			w.member(name).stop()
+		}
+
+		m := w.member(running[0])
+		before := m.balance(m.name)
+		must.Do(t, m.govern(directory.Change{Name: &directory.Name{Name: "stock", Addresses: []string{"host:1"}}}))
+		if names := m.directory().Names; len(names) != 1 || m.balance(m.name) >= before {
+			t.Errorf("the names are %v, and %s has %d of %d tokens", names, m.name, m.balance(m.name), before)
+		}
+
+		m.writeUntilSeated(strings.Join(running, " "))
+		last := m.table("stake_rewards")
+		for i, row := range last[len(last)-len(running):] {
+			if row["key"] != running[i] || row["backers"] == "0" {
+				t.Errorf("%s sit, but the last term has paid %v", running, row)
+			}
+		}
+		m.checkTokens()
+		w.settled()
+		m.proves()
+	})
 }
 
 // TestLongSeatsGrow stops a network for a year, after which it has one more seat.

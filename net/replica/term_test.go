@@ -41,6 +41,14 @@ CREATE FUNCTION delegates() RETURNS LIST AS
   RETURN coalesce((SELECT names FROM ranks WHERE id = 1), []);
 END;
 
+CREATE FUNCTION expel(expelled LIST) AS
+  INSERT INTO ranks (id, names) VALUES (2, expelled);
+END;
+
+CREATE FUNCTION unseat(_report LIST) RETURNS LIST AS
+  RETURN coalesce((SELECT names FROM ranks WHERE id = 2), []);
+END;
+
 CREATE FUNCTION end_term(ended INTEGER, report LIST, seed BYTES) AS
   FOR line IN report LOOP
     INSERT INTO reports (term, name, made, missed, convicted, originated) VALUES (ended, line[1], line[2], line[3], line[4], line[5]);
@@ -245,6 +253,40 @@ func TestGovernorElects(t *testing.T) {
 	}, directory.Instant, directory.DPoS, directory.Raft, directory.Solo)
 }
 
+// lastHandover returns the height of the last block of the previous delegates, as a light client sees it.
+func (m *member) lastHandover() uint64 {
+	changes := m.proves().Changes
+	h, err := consensus.DecodeHeader(changes[len(changes)-1].Raw)
+	must.Do(m.w.t, err)
+	return h.Height
+}
+
+// TestSeatsChangeAtExactBlocks has the engine instant hand over in the block after an election: in the second
+// block of a term for a new ranking, and within a term for a delegate that the governor unseats.
+func TestSeatsChangeAtExactBlocks(t *testing.T) {
+	inOwnTime(t, func(t *testing.T) {
+		w := newRecorded(t, directory.Instant)
+		w.amend("term_rounds=3")
+		first := w.member("d0")
+		first.submitFinal("d0", repotest.PutLine("the term begins", 1))
+		first.call("d0", "council.choose", []string{"d4", "d0", "d1", "d2", "d3"})
+		ending := first.status().Election
+
+		first.writeUntilSeated("d0 d1 d2 d4")
+		if got := first.lastHandover(); got != ending.End+2 {
+			t.Errorf("the term has ended with block %d, and its delegates with %d", ending.End, got)
+		}
+
+		first.call("d0", "council.expel", []string{"d1"})
+		expelled := first.status().FinalWork
+		must.Become(t, "the backup sits", func() bool { return first.delegates() == "d0 d2 d3 d4" })
+		first.submitFinal("d0", repotest.PutLine("with the backup", 1))
+		if got, now := first.lastHandover(), first.status().Election.Term; got != expelled+1 || now != ending.Term+1 {
+			t.Errorf("block %d has unseated a delegate, who has left after block %d, in term %d", expelled, got, now)
+		}
+	})
+}
+
 // TestAbsentNodeProvesAHandover starts a node long after a handover that it has missed. It catches up block
 // by block.
 func TestAbsentNodeProvesAHandover(t *testing.T) {
@@ -295,10 +337,12 @@ func TestNoGovernorStalls(t *testing.T) {
 	const spin = "FOR i IN 1..1000000000 LOOP LET x = i; END LOOP;"
 	governors := []string{
 		`CREATE FUNCTION delegates() RETURNS LIST AS RETURN ['d4', 'nobody', 'd4']; END;
-		 CREATE FUNCTION seats() RETURNS INTEGER AS RETURN 1; END;`,
+		 CREATE FUNCTION seats() RETURNS INTEGER AS RETURN 1; END;
+		 CREATE FUNCTION unseat(_report LIST) RETURNS LIST AS RETURN ['d0', 'd1', 'd2', 'd3', 'd4']; END;`,
 		`CREATE FUNCTION may_sit(who TEXT) RETURNS BOOLEAN AS RETURN who = 'd4'; END;`,
 		`CREATE FUNCTION delegates() RETURNS LIST AS RETURN [1, NULL]; END;
 		 CREATE FUNCTION seats() RETURNS INTEGER AS RETURN -1; END;
+		 CREATE FUNCTION unseat(_report LIST) RETURNS INTEGER AS RETURN 1; END;
 		 CREATE FUNCTION end_term(only TEXT) AS DELETE FROM ranks WHERE id = 1; END;`,
 		`CREATE FUNCTION delegates() RETURNS LIST AS ` + spin + ` RETURN []; END;
 		 CREATE FUNCTION end_term(n INTEGER, report LIST, seed BYTES) AS REQUIRE n < 0 ELSE 'never'; END;

@@ -23,6 +23,7 @@ import (
 	"aergo/internal/test/repotest"
 	"aergo/net/peer"
 	"aergo/net/statemachine"
+	"aergo/ops/founding"
 	"aergo/repo"
 	"aergo/repo/key"
 	"aergo/repo/lock"
@@ -89,13 +90,25 @@ func newWorld(t testing.TB, n int) *world {
 // newWorldBy is newWorld with another engine, and with further changes of the Directory.
 func newWorldBy(t testing.TB, engine string, n int, more ...directory.Change) *world {
 	t.Helper()
+	return newWorldFrom(t, nil, engine, n, more...)
+}
+
+// newWorldFrom is newWorldBy with the contracts and the governor of a founding file, which may be nil.
+func newWorldFrom(t testing.TB, file *founding.File, engine string, n int, more ...directory.Change) *world {
+	t.Helper()
 	w := &world{t: t, nodes: map[peer.ID]*member{}}
 	for i := range n {
 		w.names = append(w.names, fmt.Sprintf("d%d", i))
 	}
 	w.ring = repotest.Keyring(t, w.names...)
 	first := faultfs.New()
-	r, err := repo.Init(t.Context(), first, w.options("d0"))
+	var r *repo.Repo
+	var err error
+	if file == nil {
+		r, err = repo.Init(t.Context(), first, w.options("d0"))
+	} else {
+		r, err = repo.InitFrom(t.Context(), first, w.options("d0"), founding.LedgerRequest{File: file})
+	}
 	must.Do(t, err)
 	repotest.Put(t, r, "first", "n", 1)
 	w.found(r, engine, more)
@@ -127,13 +140,16 @@ func (w *world) found(r *repo.Repo, engine string, more []directory.Change) {
 	t := w.t
 	d, err := r.Directory(t.Context())
 	must.Do(t, err)
-	changes := []directory.Change{}
+	changes, governor := []directory.Change{}, ""
+	if d.Settings != nil {
+		governor = d.Settings.Governor
+	}
 	for i, name := range w.names {
 		anchor := hashchain.New(hashchain.Seed(repotest.Key(name), d.Lineage, 0), chainLength).Anchor()
 		if i == 0 {
 			changes = append(changes, directory.Change{Found: &directory.NetworkSpec{Network: directory.Network{
 				Engine: engine, SlotMillis: slotMillis, ToleranceMillis: slotMillis / 2,
-				Seats: len(w.names), TermRounds: 10, WindowRounds: 1, CertifyEvery: 1,
+				Seats: len(w.names), TermRounds: 10, WindowRounds: 1, CertifyEvery: 1, Governor: governor,
 			}, Anchor: anchor, Tokens: 100}})
 			continue
 		}
