@@ -49,9 +49,12 @@ func TestHooksFitTheirBudgets(t *testing.T) {
 	e := newEconomy(t)
 	e.Steps = 5_000_000
 	report := fillEconomy(e)
-	absent, convicted := slices.Clone(report), slices.Clone(report)
+	absent, down, convicted := slices.Clone(report), slices.Clone(report), slices.Clone(report)
 	for i := range report {
-		absent[i].missed = 100
+		if 3*(len(report)-i) < len(report) { // any more would be excused
+			absent[i].missed = 100
+		}
+		down[i].missed = 100
 		convicted[i].convicted = true
 	}
 
@@ -61,7 +64,7 @@ func TestHooksFitTheirBudgets(t *testing.T) {
 			t.Errorf("%s takes %d of %d steps", hook, steps, budget)
 		}
 	}
-	for name, lines := range map[string][]reportLine{"present": report, "absent": absent, "convicted": convicted} {
+	for name, lines := range map[string][]reportLine{"present": report, "absent": absent, "down": down, "convicted": convicted} {
 		result := economy{e.Clone(), t}.endTerm(9, lines)
 		check(fmt.Sprintf("end_term with %d events, all %s", len(result.Events), name), result.Steps, 5_000_000)
 		isSkip := func(event execution.Event) bool { return event.Name == "Skipped" }
@@ -71,6 +74,7 @@ func TestHooksFitTheirBudgets(t *testing.T) {
 	}
 	check("delegates", e.do("ada", "governor.delegates").Steps, 100_000)
 	check("unseat", e.do("ada", "governor.unseat", listReport(absent)).Steps, 100_000)
+	check("unseat in an outage", e.do("ada", "governor.unseat", listReport(down)).Steps, 100_000)
 	check("price", e.do("ada", "governor.price", 1, 1, 1).Steps, 20_000)
 	check("funds", e.do("ada", "governor.funds", "ada").Steps, 20_000)
 	var bill []any

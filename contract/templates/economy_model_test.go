@@ -383,6 +383,21 @@ func (m *economyModel) isAbsent(line reportLine) bool {
 	return m.slots > 0 && missed >= m.slots && line.missed > line.made
 }
 
+// excuseOutage forgives all missed turns unless more than two thirds of the delegates have kept up.
+func excuseOutage(report []reportLine) []reportLine {
+	keptUp, excused := 0, slices.Clone(report)
+	for i, line := range report {
+		excused[i].missed = 0
+		if line.made >= line.missed {
+			keptUp++
+		}
+	}
+	if 3*keptUp > 2*len(report) {
+		return report
+	}
+	return excused
+}
+
 // endTerm ends a term, in which solvers have done some work for the next one.
 func (m *economyModel) endTerm(report []reportLine, work amounts) {
 	pot := plus(m.undivided, m.shareIncome(report))
@@ -397,6 +412,7 @@ func (m *economyModel) endTerm(report []reportLine, work amounts) {
 			m.voters = append(m.voters, line.name)
 		}
 	}
+	report = excuseOutage(report)
 	m.divide(pot, report)
 	m.judge(report)
 

@@ -34,7 +34,8 @@ CREATE FUNCTION seats() RETURNS INTEGER AS
 END;
 
 -- The delegates who give way to backups before the term ends. The report is that of the term so far.
--- case: unseat([['ben', 3, 0, FALSE, 1], ['cy', 0, 5, FALSE, 0]])  answers ["cy"]
+-- case: stake.resign() by cy
+-- then: unseat([['ben', 3, 0, FALSE, 1], ['cy', 1, 0, FALSE, 0]])  answers ["cy"]
 CREATE FUNCTION unseat(report LIST) RETURNS LIST AS
   LET leaving = CALL stake.unseat(report);
   RETURN leaving;

@@ -174,13 +174,16 @@ END;
 
 -- The delegates in a report of this term so far who give way to backups at once: those who no longer run, and those who are
 -- absent in the lowest tier. The end of the term judges them.
--- case: unseat([['ada', 0, 9, FALSE, 0], ['ben', 0, 4, FALSE, 0], ['cy', 4, 5, FALSE, 0]])  answers ["cy"]
+-- case: unseat([['ada', 1, 0, FALSE, 0], ['ben', 1, 0, FALSE, 0], ['cy', 4, 5, FALSE, 0], ['dan', 1, 0, FALSE, 0]])  answers ["cy","dan"]
+-- case: unseat([['ada', 0, 9, FALSE, 0], ['ben', 1, 0, FALSE, 0], ['cy', 5, 5, FALSE, 0], ['dan', 1, 0, FALSE, 0]])  answers ["dan"]
+-- case: unseat([['ada', 9, 0, FALSE, 0], ['ben', 0, 9, FALSE, 0], ['cy', 0, 9, FALSE, 0]])  answers []
 -- case: resign() by ada
 -- then: unseat([['ada', 1, 0, FALSE, 0], ['ben', 1, 0, FALSE, 0]])  answers ["ada"]
 CREATE FUNCTION unseat(report LIST) RETURNS LIST AS
   LET lowest = (SELECT tiers FROM stake_about WHERE id = 1);
   LET leaving = [];
-  FOR line IN report LOOP
+  LET counted = CALL excuseOutage(report);
+  FOR line IN counted LOOP
     LET level = (SELECT tier FROM stake_ranks WHERE name = line[1]);
     LET absent = CALL isAbsent(line);
     IF level IS NULL OR (absent AND level IN (0, lowest)) THEN
@@ -586,14 +589,15 @@ CREATE FUNCTION end_term(network_term INTEGER, report LIST, seed BYTES, income I
       CALL punish(line[1]);
     END IF;
   END LOOP;
+  LET counted = CALL excuseOutage(report);
   TRY
-    CALL divide(report, income);
+    CALL divide(counted, income);
   CATCH (why) -- which only puzzles can cause, so the stakes get the solvers' part
     EMIT Skipped('puzzles', why);
     UPDATE stake_ranks SET work = 0 WHERE work > 0;
-    CALL divide(report, income);
+    CALL divide(counted, income);
   END TRY;
-  CALL judge(report);
+  CALL judge(counted);
 
   UPDATE stake_about SET term = term + 1 WHERE id = 1;
   CALL readSettings();
@@ -670,11 +674,13 @@ END;
 -- An absent delegate drops by a tier until they are present for a term, and leaves from the lowest tier.
 -- case: nominate(10, 0) by dan
 -- then: back('ada', 1, 9) by eve
--- then: end_term(2, [['ada', 4, 5, FALSE, 0], ['ben', 5, 5, FALSE, 0], ['cy', 0, 4, FALSE, 0]], x'00', 0) by contract:governor
+-- then: judge([['ada', 4, 5, FALSE, 0], ['ben', 5, 5, FALSE, 0], ['cy', 0, 4, FALSE, 0]]) by aergo.links
 -- emits: Demoted('ada', 2)
+-- then: end_term(2, [], x'00', 0) by contract:governor
 -- then: delegates()  answers ["ben","ada","cy","dan"]
--- then: end_term(3, [['ada', 1, 0, FALSE, 0], ['cy', 0, 9, FALSE, 0]], x'00', 0) by contract:governor
+-- then: judge([['ada', 1, 0, FALSE, 0], ['cy', 0, 9, FALSE, 0]]) by aergo.links
 -- emits: Left('cy', 'absent')
+-- then: end_term(3, [], x'00', 0) by contract:governor
 -- then: delegates()  answers ["ada","ben","dan"]
 CREATE PRIVATE FUNCTION judge(report LIST) AS
   LET lowest = (SELECT tiers FROM stake_about WHERE id = 1);
@@ -698,16 +704,34 @@ CREATE PRIVATE FUNCTION judge(report LIST) AS
   UPDATE stake_about SET elects = elects OR 3 * running > 2 * length(report) WHERE id = 1;
 END;
 
+-- The report without its missed turns, if a third of the delegates have missed more than they have made. The network was then down
+-- as a whole, as it is until most founders have started their nodes, and a delegate that was up could not have been heard.
+-- case: end_term(2, [['ada', 14, 0, FALSE, 0], ['ben', 1, 12, FALSE, 0], ['cy', 0, 7, FALSE, 0]], x'00', 0) by contract:governor
+-- has: stake_ranks {"name":"cy","rank":3,"missed":0}
+CREATE PRIVATE FUNCTION excuseOutage(report LIST) RETURNS LIST AS
+  LET lagging = 0;
+  FOR line IN report LOOP
+    LET lagging = lagging + iif(line[3] > line[2], 1, 0);
+  END LOOP;
+  IF 3 * lagging < length(report) THEN
+    RETURN report;
+  END IF;
+
+  LET excused = [];
+  FOR line IN report LOOP
+    LET excused = excused || [[line[1], line[2], 0, line[4], line[5]]];
+  END LOOP;
+  RETURN excused;
+END;
+
 -- Missed turns add up over terms until the delegate makes a block, because one term may have too few: dpos skips an absent
 -- delegate, instant seldom lets it lead, and a network that mostly rests has few turns at all.
--- case: end_term(2, [['cy', 0, 4, FALSE, 0]], x'00', 0) by contract:governor
--- then: end_term(3, [['cy', 0, 0, FALSE, 0]], x'00', 0) by contract:governor
--- then: unseat([['cy', 1, 2, FALSE, 0]])  answers []
--- then: end_term(4, [['cy', 0, 1, FALSE, 0]], x'00', 0) by contract:governor
--- emits: Left('cy', 'absent')
--- case: end_term(2, [['cy', 0, 4, FALSE, 0]], x'00', 0) by contract:governor
--- then: end_term(3, [['cy', 1, 0, FALSE, 0]], x'00', 0) by contract:governor
--- then: unseat([['cy', 0, 4, FALSE, 0]])  answers []
+-- case: judge([['cy', 0, 4, FALSE, 0]]) by aergo.links
+-- then: judge([['cy', 0, 0, FALSE, 0]]) by aergo.links
+-- then: isAbsent(['cy', 1, 2]) by aergo.links  answers false
+-- then: isAbsent(['cy', 0, 1]) by aergo.links  answers true
+-- then: judge([['cy', 1, 0, FALSE, 0]]) by aergo.links
+-- then: isAbsent(['cy', 0, 4]) by aergo.links  answers false
 CREATE PRIVATE FUNCTION isAbsent(line LIST) RETURNS BOOLEAN AS
   IF line[3] <= line[2] THEN
     RETURN FALSE;
