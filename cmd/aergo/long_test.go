@@ -82,11 +82,11 @@ func TestLongEconomyGuide(t *testing.T) {
 	runTour(t, "docs/operating/economy.md", 20, func(r *tour) { r.varying = regexp.MustCompile(` *\b[1-9][\d,]*\b`) })
 }
 
-// TestLongDemoStakes follows a backer to her first reward.
+// TestLongDemoStakes follows a backer to her first reward, and her tokens to a side ledger.
 func TestLongDemoStakes(t *testing.T) {
 	t.Parallel()
 	exit, out, errs := runDemo(t, "network", "--stakes")
-	want := regexp.MustCompile(`(?s)stake.earned d3 ann\n +[1-9].*\n +d3\W+1\W+400,?000\n.*check_supply\n +true\n`)
+	want := regexp.MustCompile(`(?s)stake.earned d3 ann\n +[1-9].*\n +d3\W+1\W+\d\W+400,?000\n.*totalSupply\n +5000\n.*check_supply\n +true\n`)
 	if exit != 0 || errs != "" || !want.MatchString(out) {
 		t.Errorf("exit code %d, with %s and\n%s", exit, errs, out)
 	}

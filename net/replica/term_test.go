@@ -255,6 +255,7 @@ func TestGovernorElects(t *testing.T) {
 
 // lastHandover returns the height of the last block of the previous delegates, as a light client sees it.
 func (m *member) lastHandover() uint64 {
+	m.submitFinal("d0", repotest.PutLine(fmt.Sprint("row ", m.rows()), 1)) // a proof ends with a block that has content
 	changes := m.proves().Changes
 	h, err := consensus.DecodeHeader(changes[len(changes)-1].Raw)
 	must.Do(m.w.t, err)
@@ -280,7 +281,6 @@ func TestSeatsChangeAtExactBlocks(t *testing.T) {
 		first.call("d0", "council.expel", []string{"d1"})
 		expelled := first.status().FinalWork
 		must.Become(t, "the backup sits", func() bool { return first.delegates() == "d0 d2 d3 d4" })
-		first.submitFinal("d0", repotest.PutLine("with the backup", 1))
 		if got, now := first.lastHandover(), first.status().Election.Term; got != expelled+1 || now != ending.Term+1 {
 			t.Errorf("block %d has unseated a delegate, who has left after block %d, in term %d", expelled, got, now)
 		}

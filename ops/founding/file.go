@@ -161,18 +161,19 @@ func (f *File) addSetting(name string, v any) error {
 
 func (f *File) readMembers(s *sections) error {
 	for _, name := range slices.Sorted(maps.Keys(s.Members)) {
-		if err := directory.CheckIdentity(name); err != nil {
-			return fmt.Errorf("members: %w", err)
+		roles := slices.Compact(slices.Sorted(slices.Values(s.Members[name].Roles)))
+		for _, word := range append([]string{name}, roles...) {
+			if err := directory.CheckIdentity(word); err != nil {
+				return fmt.Errorf("members.%s: %w", name, err)
+			}
 		}
 		public, err := key.ParsePublic(s.Members[name].Key)
 		if err != nil {
-			return hint.With(fmt.Errorf("members.%s: its key is not 64 hexadecimal digits", name), "ask them for the output of aergo directory key")
+			return hint.With(fmt.Errorf("members.%s has no valid key", name), "ask them for the output of aergo directory key")
 		}
 		if slices.ContainsFunc(f.members, func(other directory.Identity) bool { return other.Key == public }) {
 			return fmt.Errorf("members.%s: another member has the same key", name)
 		}
-
-		roles := slices.Compact(slices.Sorted(slices.Values(s.Members[name].Roles)))
 		f.members = append(f.members, directory.Identity{Name: name, Kind: directory.Client, Key: public, Roles: roles})
 	}
 	return nil

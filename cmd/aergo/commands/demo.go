@@ -82,7 +82,7 @@ repositories are not touched. For a folder named like a demo, write ./network.`,
 			return playInTemp(c.Context(), a, script)
 		},
 	}
-	c.Flags().BoolVar(&stakes, "stakes", false, "with network: show stakes, fees and a first reward instead")
+	c.Flags().BoolVar(&stakes, "stakes", false, "with network: show stakes, fees, a reward and a side ledger instead")
 	return c
 }
 

@@ -16,12 +16,13 @@ function = "treasury.configure"
 args = ["absence_slots", 0]
 `
 
-// Stakes shows a backer's way to a first reward.
+// Stakes shows a backer's way to a first reward, and the same token in a linked ledger.
 func Stakes() []Scene {
-	ann := typistIn("ann", NetworkFolder+"/nodes/d1/sample")
+	const node = NetworkFolder + "/nodes/d1/sample"
+	ann, shop := typistIn("ann", node), typistIn("ann", "shop")
 	earned := ann("call", "stake.earned", "d3", "ann")
 	earned.Meanwhile = []Command{ann("call", "-q", "treasury.transfer", "d1", "1"), ann("commit", "-q", "-m", "Keep the network busy")}
-	ranks := ann("sql", "SELECT name, rank, backing FROM stake_ranks ORDER BY rank")
+	ranks := ann("sql", "SELECT name, rank, tier, backing FROM stake_ranks ORDER BY rank")
 
 	return []Scene{
 		{`The founders have equal stakes, and Ann has tokens.`, []Command{
@@ -40,8 +41,23 @@ func Stakes() []Scene {
 			ann("call", "stake.withdraw", "d3"),
 			ann("commit", "-m", "Take my reward"),
 		}},
+		{`Her shop is a side ledger, which makes no tokens of its own. The two ledgers link
+   each other, and believe only proofs.`, []Command{
+			typistIn("ann", ".")("init", "-q", "--settings", "side", "shop"),
+			shop("link", "add", "parent", "../"+node),
+			ann("link", "add", "shop", "../../../../shop"),
+		}},
+		{`She moves tokens there. Relays carry the message and its answer.`, []Command{
+			ann("call", "treasury.trust", "shop", "0", "0"),
+			ann("call", "treasury.move", "shop", "ann", "5000"),
+			ann("commit", "-m", "Tokens for the shop"),
+			shop("relay"),
+			ann("relay"),
+			shop("call", "treasury.totalSupply"),
+		}},
 		{`Every token is accounted for.`, []Command{
 			ann("sql", "SELECT term, fees, minted, delegates FROM treasury_terms"),
+			ann("sql", "SELECT supply, minted, burned AS moved FROM treasury_about"),
 			ann("call", "treasury.check_supply"),
 		}},
 	}
