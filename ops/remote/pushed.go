@@ -121,6 +121,9 @@ func recordPushed(ctx context.Context, c *plumbing.Change, rc *Receiver, req exc
 	if err != nil {
 		return err
 	}
+	if out.Created && slices.ContainsFunc(req.Tags, func(t ref.Tag) bool { return t.Name == req.Branch }) {
+		return hint.With(fmt.Errorf("tag %s: %w", req.Branch, ref.ErrExists), "a push sends all tags, so leave out the name: aergo push")
+	}
 	if out.Created {
 		if err := adoptMergeLogic(ctx, c, &out.Branch, head); err != nil {
 			return err
