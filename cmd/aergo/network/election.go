@@ -186,6 +186,9 @@ func (a Commands) vote(ctx context.Context, change func(v *directory.Vote, token
 		if tokens == 0 {
 			a.UI.Note("you have no tokens to stake; an administrator can give you some with aergo directory allot")
 		}
+		if governor := d.Network.Governor; governor != "" {
+			a.UI.Note("this vote does not count while the contract %s elects the delegates; aergo network status shows whether it does", governor)
+		}
 		return a.changeDirectoryOf(ctx, r, repo.DirectoryChange{Changes: []directory.Change{{Vote: &v}}}, done)
 	})
 }

@@ -58,6 +58,7 @@ func (a Commands) joinNetwork(ctx context.Context, typed, dir string, depth uint
 	var made repo.CloneResult
 	var self member
 	var trust object.Hash
+	var governor string
 	path, err := a.InNewRepository(ctx, dir, func(path string, opts repo.Options) error {
 		r, out, err := repo.Replicate(ctx, cli.OpenFolder(path), opts, from, depth)
 		if errors.Is(err, directory.ErrNoNetwork) {
@@ -73,6 +74,7 @@ func (a Commands) joinNetwork(ctx context.Context, typed, dir string, depth uint
 			return err
 		}
 		trust = n.Trust
+		governor = n.Settings.Governor
 		d, err := r.Directory(ctx)
 		if err != nil {
 			return err
@@ -97,6 +99,9 @@ func (a Commands) joinNetwork(ctx context.Context, typed, dir string, depth uint
 	if !self.stands {
 		a.UI.Printf("To become a delegate, stand for election and ask others to vote for you:\n  aergo directory candidate\n  aergo directory vote %s\n",
 			self.name)
+	}
+	if !self.stands && governor != "" {
+		a.UI.Printf("The contract %[1]s governs this network, and may elect by other rules:\n  aergo contract show %[1]s\n", governor)
 	}
 	a.UI.Printf("%s", describeTrust(trust))
 	return nil
