@@ -481,7 +481,7 @@ func (m *economyModel) divide(pot *big.Int, report []reportLine) {
 
 	m.undivided = pot
 	for _, line := range report {
-		if !line.convicted && !m.isAbsent(line) {
+		if !line.convicted && !m.isAbsent(line) && (line.made > 0 || line.missed == 0) {
 			share := portion(pot, 1, int64(len(sizes))*sizes[tierOf[line.name]])
 			m.undivided = minus(m.undivided, share)
 			m.balances.add(line.name, minus(share, m.shareReward(m.candidates[line.name], share)))

@@ -609,7 +609,11 @@ CREATE FUNCTION end_term(network_term INTEGER, report LIST, seed BYTES, income I
 END;
 
 -- Gives each tier an equal share, and its seats equal parts of that, rounded down. A delegate without a tier, such as one whom
--- the engine has not yet replaced, is added to the lowest. The parts of seats that were empty or absent join the next term's.
+-- the engine has not yet replaced, is added to the lowest. The parts of seats that were empty or absent, or missed all their turns,
+-- join the next term's.
+-- case: divide([['ada', 1, 0, FALSE, 0], ['ben', 0, 1, FALSE, 0], ['cy', 0, 0, FALSE, 0]], 400) by aergo.links
+-- lacks: stake_rewards {"term":2,"delegate":"ben"}
+-- has: stake_about {"undivided":100}
 CREATE PRIVATE FUNCTION divide(report LIST, income INTEGER) AS
   LET now = CALL term();
   LET lowest = (SELECT tiers FROM stake_about WHERE id = 1);
@@ -629,7 +633,8 @@ CREATE PRIVATE FUNCTION divide(report LIST, income INTEGER) AS
   LET rest = pot;
   FOR line IN report LOOP
     LET absent = CALL isAbsent(line);
-    IF NOT line[4] AND NOT absent THEN
+    LET silent = line[2] = 0 AND line[3] > 0;
+    IF NOT line[4] AND NOT absent AND NOT silent THEN
       LET level = coalesce((SELECT tier FROM stake_ranks WHERE name = line[1] AND tier > 0), lowest);
       LET share = CALL part(pot, 1, filled * sizes[level]);
       CALL reward(line[1], level, share);

@@ -146,11 +146,12 @@ func TestLongPublicNetworkLosesAThird(t *testing.T) {
 		}
 
 		m.writeUntilSeated(strings.Join(running, " "))
-		last := m.table("stake_rewards")
-		for i, row := range last[len(last)-len(running):] {
-			if row["key"] != running[i] || row["backers"] == "0" {
-				t.Errorf("%s sit, but the last term has paid %v", running, row)
-			}
+		paid := map[string]int{}
+		for _, row := range m.table("stake_rewards") {
+			paid[row["key"]]++
+		}
+		if slices.ContainsFunc(running, func(name string) bool { return paid[name] <= max(paid[gone[0]], paid[gone[1]], paid[gone[2]]) }) {
+			t.Errorf("%s have stopped, and these are the numbers of rewards: %v", gone, paid)
 		}
 		m.checkTokens()
 		w.settled()
