@@ -75,6 +75,14 @@ func TestHooksFitTheirBudgets(t *testing.T) {
 	check("delegates", e.do("ada", "governor.delegates").Steps, 100_000)
 	check("unseat", e.do("ada", "governor.unseat", listReport(absent)).Steps, 100_000)
 	check("unseat in an outage", e.do("ada", "governor.unseat", listReport(down)).Steps, 100_000)
+	ending := economy{e.Clone(), t}
+	for _, isLast := range []bool{false, true} {
+		result := ending.do("ada", "stake.dissolve")
+		check("dissolve", result.Steps, 1_000_000)
+		if result.Value.IsTrue() != isLast {
+			t.Errorf("dissolve answers %v, want %t", result.Value, isLast)
+		}
+	}
 	check("price", e.do("ada", "governor.price", 1, 1, 1).Steps, 20_000)
 	check("funds", e.do("ada", "governor.funds", "ada").Steps, 20_000)
 	var bill []any

@@ -21,8 +21,8 @@ CREATE TABLE stake_about (
   absence_slots INTEGER NOT NULL DEFAULT 0
 ) CLOSED;
 
--- Everybody who has been a candidate. The standing is running, resigned, outbid, absent or convicted. The weight is that of
--- this term for those who run, and for others that of the term counted_in. unpaid is what the backers have yet to withdraw.
+-- Everybody who has been a candidate. The standing is running, resigned, outbid, absent, convicted or dissolved. The weight is
+-- that of this term for those who run, and for others that of the term counted_in. unpaid is what the backers have yet to withdraw.
 CREATE TABLE stake_candidates (
   name            TEXT PRIMARY KEY,
   standing        TEXT NOT NULL,
@@ -287,6 +287,37 @@ CREATE FUNCTION resign() AS
   CALL checkCandidate(caller());
   CALL dismiss(caller(), 'resigned');
   CALL rank();
+END;
+
+-- Ends all candidacies and all locks, so that backers can withdraw. It is for a network whose delegates have voted the governor
+-- out, since no term ends there. It counts more terms as passed than a stake, its unbonding and a penalty can last together.
+-- Only an administrator does this, who could as well replace this contract. It answers false if it has to be called again, since one
+-- call ends at most 100 candidacies.
+-- given: member ada {"may":"admin"}
+-- case: back('cy', 15, 1000000) by eve
+-- then: end_term(1, [], x'00', 0) by contract:governor
+-- then: end_term(2, [['cy', 1, 0, FALSE, 0]], x'00', 140) by contract:governor
+-- then: convict('ben') by contract:governor
+-- then: dissolve() by ada  answers true
+-- then: withdraw('cy') by eve  answers 27
+-- emits: Returned('cy', 'eve', 15)
+-- then: withdraw('ben') by ben
+-- emits: Returned('ben', 'ben', 20)
+-- then: nominate(0, 10) by cy
+-- then: end_term(3, [['cy', 1, 0, FALSE, 0]], x'00', 0) by contract:governor
+-- has: stake_ranks {"name":"cy","backing":20}
+-- then: check_funds()  answers true
+-- case: dissolve() by eve  refuses only an administrator
+CREATE FUNCTION dissolve() RETURNS BOOLEAN AS
+  REQUIRE may(caller(), 'admin') ELSE 'only an administrator ends the locks';
+  LET running = [SELECT name FROM stake_ranks LIMIT 100];
+  FOR who IN running LOOP
+    CALL dismiss(who, 'dissolved');
+  END LOOP;
+
+  LET done = NOT EXISTS (SELECT 1 FROM stake_ranks);
+  UPDATE stake_about SET elects = FALSE, term = term + iif(done, 4000000, 0) WHERE id = 1;
+  RETURN done;
 END;
 
 -- Backs a candidate with tokens of the caller, for so many terms from the next one on. The tokens stay locked for unbonding_terms
