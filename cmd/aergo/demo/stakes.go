@@ -22,6 +22,8 @@ func Stakes() []Scene {
 	ann, shop := typistIn("ann", node), typistIn("ann", "shop")
 	earned := ann("call", "stake.earned", "d3", "ann")
 	earned.Meanwhile = []Command{ann("call", "-q", "treasury.transfer", "d1", "1"), ann("commit", "-q", "-m", "Keep the network busy")}
+	arrived := shop("call", "treasury.totalSupply")
+	arrived.Meanwhile = []Command{shop("relay")} // the message can be proved a moment after it is final
 	ranks := ann("sql", "SELECT name, rank, tier, backing FROM stake_ranks ORDER BY rank")
 
 	return []Scene{
@@ -52,8 +54,8 @@ func Stakes() []Scene {
 			ann("call", "treasury.move", "shop", "ann", "5000"),
 			ann("commit", "-m", "Tokens for the shop"),
 			shop("relay"),
+			arrived,
 			ann("relay"),
-			shop("call", "treasury.totalSupply"),
 		}},
 		{`Every token is accounted for.`, []Command{
 			ann("sql", "SELECT term, fees, minted, delegates FROM treasury_terms"),
