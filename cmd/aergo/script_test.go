@@ -84,7 +84,7 @@ func storyParams(t *testing.T, served bool) testscript.Params {
 			"sheet": cmdSheet, "parts": cmdParts, "secret": cmdSecret, "holds": cmdHolds,
 			"keep-line": cmdKeepLine, "recipe": cmdRecipe, "jobs": cmdJobs, "accounted": cmdAccounted,
 			"certify": cmdCertify, "found": cmdFound, "await": cmdAwait, "visit": cmdVisit, "unpack": cmdUnpack,
-			"await-page": cmdAwaitPage, "work": cmdWork,
+			"await-page": cmdAwaitPage, "work": cmdWork, "distant": cmdDistant,
 		},
 	}
 }

@@ -34,6 +34,9 @@ type ClientOptions struct {
 	Lineage object.Hash
 	// Signer, if not zero, signs a Warrant for each push. It is the key by which the server knows the client.
 	Signer key.Private
+	// ExtraDial, if not nil, opens a further stream for a large fetch from a distant server. It must use a
+	// connection of its own, and be safe for concurrent use.
+	ExtraDial Dialer
 	// Timeouts bound the waiting for the other side.
 	Timeouts Timeouts
 	// Attempts bounds the reconnections in a row that bring no object: 5 if it is 0, none if it is negative.
@@ -84,10 +87,20 @@ type Client struct {
 	objects uint64
 	bytes   uint64
 	wire    Traffic // of streams that are over
+
+	roundTrip time.Duration // the shortest that a greeting or a listing has taken
+	extras    [maxStreams - 1]extraStream
 }
 
 // Traffic is what has gone over streams, in bytes.
 type Traffic struct{ Sent, Received uint64 }
+
+// add adds the traffic of a wire, which may be nil.
+func (t *Traffic) add(w *wire) {
+	if w != nil {
+		t.Sent, t.Received = t.Sent+w.sent, t.Received+w.got
+	}
+}
 
 // Open begins a conversation about a repository. The error wraps ErrCut if the other side
 // is silent, is a *RemoteError if it refuses, or is the Dialer's.
@@ -115,28 +128,41 @@ func Open(ctx context.Context, dial Dialer, repository string, opts ClientOption
 	return c, nil
 }
 
-// connect opens a stream, and a conversation on it. The caller holds the lock, but in Open.
+// connect opens the main stream. The caller holds the lock, but in Open.
 func (c *Client) connect(ctx context.Context) error {
-	s, err := c.dial(ctx)
+	var dialed time.Time
+	w, home, err := c.converse(ctx, func(ctx context.Context) (Stream, error) {
+		defer func() { dialed = time.Now() }()
+		return c.dial(ctx)
+	})
 	if err != nil {
-		return interrupted(ctx, err)
+		return err
+	}
+	c.w, c.home, c.roundTrip = w, *home, time.Since(dialed)
+	return nil
+}
+
+// converse opens a stream, and a conversation on it. It does not change the client.
+func (c *Client) converse(ctx context.Context, dial Dialer) (*wire, *welcome, error) {
+	s, err := dial(ctx)
+	if err != nil {
+		return nil, nil, interrupted(ctx, err)
 	}
 	w := newWire(s, c.opts.Timeouts, c.opts.limits)
 	w.received = &c.received
 	home, err := c.greet(ctx, w)
 	if err != nil {
 		w.abort()
-		return interrupted(ctx, err)
+		return nil, nil, interrupted(ctx, err)
 	}
 	if !c.home.Lineage.IsZero() && home.Lineage != c.home.Lineage {
 		w.abort()
-		return problem.Explain(fmt.Errorf("%w: the name %q now belongs to another repository", ErrProtocol, c.repository),
+		return nil, nil, problem.Explain(fmt.Errorf("%w: the name %q now belongs to another repository", ErrProtocol, c.repository),
 			"the remote is no longer the same repository",
 			"check the remote's address with aergo remote; if it is right, ask the host's operator what became of the repository")
 	}
 	w.version = home.Version
-	c.w, c.home = w, *home
-	return nil
+	return w, home, nil
 }
 
 func (c *Client) greet(ctx context.Context, w *wire) (*welcome, error) {
@@ -175,8 +201,10 @@ func (c *Client) Traffic() Traffic {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	t := c.wire
-	if c.w != nil {
-		t.Sent, t.Received = t.Sent+c.w.sent, t.Received+c.w.got
+	t.add(c.w)
+	for _, x := range c.extras {
+		t.Sent, t.Received = t.Sent+x.past.Sent, t.Received+x.past.Received
+		t.add(x.w)
 	}
 	return t
 }
@@ -190,7 +218,7 @@ func (c *Client) dropStream() {
 		return
 	}
 	c.w.abort()
-	c.wire.Sent, c.wire.Received = c.wire.Sent+c.w.sent, c.wire.Received+c.w.got
+	c.wire.add(c.w)
 	c.w = nil
 }
 
@@ -273,11 +301,13 @@ func (c *Client) Home(context.Context) (repo.Home, error) {
 func (c *Client) Refs(ctx context.Context) (repo.RemoteRefs, error) {
 	var out repo.RemoteRefs
 	err := c.withStream(ctx, func(w *wire) error {
+		began := time.Now()
 		r, err := listRefs(w)
 		if err != nil {
 			return err
 		}
-		if r.Lineage != c.home.Lineage { // its Directory may have grown
+		c.roundTrip = min(c.roundTrip, time.Since(began)) // the greeting may have waited for the disk
+		if r.Lineage != c.home.Lineage {                  // its Directory may have grown
 			return fmt.Errorf("%w: the remote listed the branches of another repository", ErrProtocol)
 		}
 		out = r.RemoteRefs
@@ -352,6 +382,11 @@ func (c *Client) Close() error {
 	defer c.mu.Unlock()
 	if c.w != nil {
 		c.w.stream.Close()
+	}
+	for _, x := range c.extras {
+		if x.w != nil {
+			x.w.stream.Close()
+		}
 	}
 	c.dial = func(context.Context) (Stream, error) {
 		return nil, hint.With(errors.New("transfer: the connection is closed"),

@@ -48,6 +48,10 @@ type gatherer struct {
 	asked  []link        // requests that are not answered yet, in order
 	bodies []object.Hash // that are to be looked into when their pieces are there
 
+	fetchBulk bulkFetcher  // nil if there is only one stream
+	bulk      []bulkObject // that wait for it
+	bulkBytes int64        // of all chunks and pieces so far
+
 	kept   bool // something has come since run was called
 	shrink uint // how often it was not: so much less is asked for at once, by powers of 4
 }
@@ -94,6 +98,8 @@ func (g *gatherer) run(ctx context.Context, ask *objectRequester) error {
 			err = g.step(ctx)
 		case len(g.bodies) > 0:
 			err = g.openBodies(ctx)
+		case len(g.bulk) > 0:
+			err = g.gatherBulk(ctx)
 		default:
 			return nil
 		}
@@ -278,11 +284,13 @@ func (g *gatherer) expand(ctx context.Context, l link, data []byte) error {
 // blobs puts pieces of large records and of long values on the stack.
 func (g *gatherer) blobs(ctx context.Context, refs []object.BlobRef) error {
 	for _, ref := range refs {
-		as := roleEnd
+		var err error
 		if ref.Level > 0 {
-			as = roleAny
+			err = g.push(ctx, roleAny, ref.Hash)
+		} else {
+			err = g.pushBulk(ctx, roleEnd, ref.Hash, ref.SizeBytes)
 		}
-		if err := g.push(ctx, as, ref.Hash); err != nil {
+		if err != nil {
 			return err
 		}
 	}
@@ -386,7 +394,7 @@ func (g *gatherer) batch(ctx context.Context, l link, data []byte) error {
 		if g.walk.Rows != nil && l.role != roleWhole {
 			break
 		}
-		if err := g.push(ctx, as, chunk.Hash); err != nil {
+		if err := g.pushBulk(ctx, as, chunk.Hash, chunk.Count*transactionBytes); err != nil {
 			return err
 		}
 	}

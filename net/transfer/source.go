@@ -23,11 +23,14 @@ type source struct {
 }
 
 // Gather implements repo.Gatherer.
-func (s *source) Gather(ctx context.Context, w repo.Walk) error {
+func (s *source) Gather(ctx context.Context, w repo.Walk) error { return s.gather(ctx, w, nil) }
+
+func (s *source) gather(ctx context.Context, w repo.Walk, fetchBulk bulkFetcher) error {
 	g, err := newGatherer(ctx, s.spool, w, s.came)
 	if err != nil {
 		return err
 	}
+	g.fetchBulk = fetchBulk
 	return s.turn(ctx, func(a *objectRequester) error { return g.run(ctx, a) })
 }
 
@@ -105,6 +108,11 @@ func fetchOne(a *objectRequester, s *spool, h object.Hash) (data, seal []byte, e
 type remoteSource struct {
 	source
 	c *Client
+}
+
+// Gather implements repo.Gatherer.
+func (s *remoteSource) Gather(ctx context.Context, w repo.Walk) error {
+	return s.gather(ctx, w, s.c.bulkFetcher())
 }
 
 // progressEvery is how many objects come between two reports of progress.

@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"sync"
 
 	"aergo/net/transfer"
 	"aergo/repo"
@@ -33,7 +34,7 @@ func (c *connector) dial(ctx context.Context, typed string) (repo.Remote, error)
 		return nil, err
 	}
 
-	client, err := c.open(ctx, way)
+	client, err := c.open(ctx, way, c.extraDialer(typed))
 	if err != nil {
 		_ = os.Remove(c.spoolFolder())
 		return nil, errors.Join(err, way.Close())
@@ -63,7 +64,7 @@ func (c *connector) openStore(typed string) (repo.Remote, error) {
 }
 
 // open connects to a repository over a transport.
-func (c *connector) open(ctx context.Context, to transport) (*transfer.Client, error) {
+func (c *connector) open(ctx context.Context, to transport, extra transfer.Dialer) (*transfer.Client, error) {
 	if err := os.MkdirAll(c.spoolFolder(), 0o777); err != nil {
 		return nil, err
 	}
@@ -87,16 +88,42 @@ func (c *connector) open(ctx context.Context, to transport) (*transfer.Client, e
 		return s, err
 	}
 	client, err := transfer.Open(ctx, dial, name, transfer.ClientOptions{
-		Spool:    spool,
-		Signer:   signer,
-		Progress: func(objects, _ uint64) { c.reportProgress("receiving", objects) },
-		Sent:     func(objects uint64) { c.reportProgress("sending", objects) },
+		Spool:     spool,
+		Signer:    signer,
+		ExtraDial: extra,
+		Progress:  func(objects, _ uint64) { c.reportProgress("receiving", objects) },
+		Sent:      func(objects uint64) { c.reportProgress("sending", objects) },
 	})
 	if first != nil { // the name was refused before anything was said
 		first.Close()
 	}
 	return client, err
 }
+
+// extraDialer returns a dialer that makes a transport for each stream, since the streams of one transport
+// share a connection.
+func (c *connector) extraDialer(typed string) transfer.Dialer {
+	return func(ctx context.Context) (transfer.Stream, error) {
+		way, err := c.transportFor(ctx, typed)
+		if err != nil {
+			return nil, err
+		}
+		s, _, err := way.open(ctx, transfer.Protocol)
+		if err != nil {
+			return nil, errors.Join(err, way.Close())
+		}
+		return soleStream{s, sync.OnceValue(way.Close)}, nil
+	}
+}
+
+// soleStream is the only stream of a transport, which ends with it.
+type soleStream struct {
+	transfer.Stream
+	closeTransport func() error
+}
+
+// Close implements transfer.Stream.
+func (s soleStream) Close() error { return errors.Join(s.Stream.Close(), s.closeTransport()) }
 
 func (c *connector) reportProgress(phase string, objects uint64) {
 	if c.user.Progress != nil {

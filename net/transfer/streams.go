@@ -1,0 +1,199 @@
+package transfer
+
+import (
+	"context"
+	"slices"
+	"sync"
+
+	"aergo/repo/object"
+)
+
+// Over a long distance, one TCP connection carries only its window in each round trip, and a lost packet
+// halves that window. So a client that is far from its server fetches the bulk of a large transfer, which is
+// chunks and the pieces of files, over several connections. Each is an ordinary conversation, so the server
+// need not know of this.
+//
+// The extra streams only fill the spool, in any order. The walk then visits the same objects, and asks over
+// the main stream for those that are missing. So an extra stream may be refused or fail at any time.
+const (
+	maxStreams = 4
+	// maxBulk bounds the objects that are set aside for several streams.
+	maxBulk = 1 << 18
+	// transactionBytes is a guess, since a batch states only the number of transactions in a chunk.
+	transactionBytes = 40
+)
+
+// bulkObject is an object that is set aside for several streams.
+type bulkObject struct {
+	link
+	sizeBytes int // about
+}
+
+// bulkFetcher passes as many of the objects as it can to store. An error is that of the main stream.
+type bulkFetcher func(ctx context.Context, main *objectRequester, all []bulkObject, store func(object.Hash, reply) error) error
+
+// pushBulk is like push for an object of about the given size, which may be set aside. The first objects are
+// not, so that a small transfer takes no more round trips than with one stream.
+func (g *gatherer) pushBulk(ctx context.Context, as role, h object.Hash, sizeBytes uint64) error {
+	before := len(g.stack)
+	if err := g.push(ctx, as, h); err != nil || g.fetchBulk == nil || len(g.stack) == before {
+		return err
+	}
+
+	o := bulkObject{g.stack[before], int(min(sizeBytes, object.MaxSizeBytes))}
+	g.bulkBytes += int64(o.sizeBytes)
+	if g.bulkBytes > g.ask.w.limits.streamBytes && len(g.bulk) < maxBulk {
+		g.stack, g.bulk = g.stack[:before], append(g.bulk, o)
+	}
+	return nil
+}
+
+// gatherBulk fetches the objects that were set aside, and returns them to the walk.
+func (g *gatherer) gatherBulk(ctx context.Context) error {
+	if g.shrink == 0 { // else the line is too poor for large requests
+		missing := slices.DeleteFunc(slices.Clone(g.bulk), func(o bulkObject) bool { return g.spool.has(o.hash) })
+		if err := g.fetchBulk(ctx, g.ask, missing, g.store); err != nil {
+			return err
+		}
+	}
+	for _, o := range slices.Backward(g.bulk) {
+		g.stack = append(g.stack, o.link)
+	}
+	g.bulk = nil
+	return nil
+}
+
+// bulkFetcher returns fetchBulk if the server is far away, and otherwise nil.
+func (c *Client) bulkFetcher() bulkFetcher {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.opts.ExtraDial == nil || c.roundTrip < c.opts.limits.farTime {
+		return nil
+	}
+	return c.fetchBulk
+}
+
+// fetchBulk is a bulkFetcher. The caller holds the lock.
+func (c *Client) fetchBulk(ctx context.Context, main *objectRequester, all []bulkObject, store func(object.Hash, reply) error) error {
+	q := &bulkQueue{objects: all, minWindow: c.opts.limits.streamBytes / 2, store: store}
+	for _, o := range all {
+		q.leftBytes += int64(o.sizeBytes)
+	}
+	extras := int(min(maxStreams-1, q.leftBytes/c.opts.limits.streamBytes))
+	q.streams = 1 + extras
+
+	ctx, abort := context.WithCancel(ctx)
+	defer abort()
+	dialing, stopDialing := context.WithCancel(ctx)
+	var running sync.WaitGroup
+	for i := range extras {
+		running.Go(func() {
+			defer q.leave()
+			c.runExtra(ctx, dialing, &c.extras[i], q)
+		})
+	}
+
+	err := q.drain(main)
+	stopDialing() // nothing is left for a stream that is not ready yet
+	if err != nil {
+		abort()
+	}
+	running.Wait()
+	return err
+}
+
+// extraStream is a further conversation with the server. It stays open for the next bulk.
+type extraStream struct {
+	w    *wire   // nil if there is none
+	past Traffic // of earlier wires
+}
+
+// runExtra has an extra stream take objects from the queue. It dials if necessary.
+func (c *Client) runExtra(ctx, dialing context.Context, x *extraStream, q *bulkQueue) {
+	if x.w == nil {
+		w, _, err := c.converse(dialing, c.opts.ExtraDial)
+		if err != nil {
+			return
+		}
+		x.w = w
+	}
+
+	stop := x.w.guard(ctx)
+	err := q.drain(&objectRequester{w: x.w, codec: c.codec})
+	if !stop() || err != nil {
+		x.w.abort()
+		x.past.add(x.w)
+		x.w = nil
+	}
+}
+
+// bulkQueue shares out objects among streams. It is safe for concurrent use.
+type bulkQueue struct {
+	mu        sync.Mutex
+	objects   []bulkObject // that no stream has asked for
+	leftBytes int64        // of them
+	streams   int          // that work or dial
+	minWindow int64        // bytes
+	store     func(object.Hash, reply) error
+}
+
+func (q *bulkQueue) leave() {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	q.streams--
+}
+
+// take returns the objects of the next request of a stream that awaits so many bytes, or none if that is
+// enough. A stream's window is half of its share of the rest. The windows thus shrink, and the streams end at
+// about the same time even if their speeds differ.
+func (q *bulkQueue) take(awaitedBytes int64) []bulkObject {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	window := max(q.minWindow, q.leftBytes/int64(2*q.streams))
+	if awaitedBytes >= window {
+		return nil
+	}
+
+	n, sizeBytes := 0, int64(0)
+	for ; n < min(len(q.objects), maxWant) && sizeBytes <= 2*window/maxAhead; n++ {
+		sizeBytes += int64(q.objects[n].sizeBytes)
+	}
+	taken := q.objects[:n]
+	q.objects, q.leftBytes = q.objects[n:], q.leftBytes-sizeBytes
+	return taken
+}
+
+// drain fetches objects over one stream until the queue is empty.
+func (q *bulkQueue) drain(a *objectRequester) error {
+	var awaited []bulkObject
+	var awaitedBytes int64
+	for {
+		for len(a.unanswered) < maxAhead {
+			var hashes []object.Hash
+			for _, o := range q.take(awaitedBytes) {
+				hashes, awaited = append(hashes, o.hash), append(awaited, o)
+				awaitedBytes += int64(o.sizeBytes)
+			}
+			if hashes == nil {
+				break
+			}
+			if err := a.want(hashes); err != nil {
+				return err
+			}
+		}
+		if len(awaited) == 0 {
+			return nil
+		}
+
+		err := a.receive(func(r reply) error {
+			o := awaited[0]
+			awaited, awaitedBytes = awaited[1:], awaitedBytes-int64(o.sizeBytes)
+			q.mu.Lock()
+			defer q.mu.Unlock()
+			return q.store(o.hash, r)
+		})
+		if err != nil {
+			return err
+		}
+	}
+}
