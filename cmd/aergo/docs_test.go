@@ -186,7 +186,7 @@ func shapes() map[string]any {
 		"link check":                     &linkcheck.Finding{},
 		"split":                          &ledgers.SplitJSON{},
 		"split --follow":                 &ledgers.FollowedJSON{},
-		"commit --price, submit --price": &cli.PriceJSON{},
+		"commit --price, submit --price": &shape.Price{},
 		"link ticket":                    &ledgers.TicketJSON{},
 		"people revoke":                  &peoplecmd.RevokedJSON{},
 		"people prove":                   &peoplecmd.ProofJSON{},

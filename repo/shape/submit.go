@@ -92,3 +92,20 @@ func countApplied(runs []object.Run) uint64 {
 	}
 	return n
 }
+
+// Price is the fee that a network would charge for a batch.
+type Price struct {
+	Charged bool   `json:"charged"`
+	Payer   string `json:"payer,omitempty"`
+	Steps   uint64 `json:"steps"`
+	Stored  uint64 `json:"stored"`
+	Sent    uint64 `json:"sent"`
+	Fee     uint64 `json:"fee"`
+	Funds   uint64 `json:"funds"`
+	Refusal string `json:"refusal,omitempty"`
+}
+
+// OfPrice returns the shape of a price.
+func OfPrice(q repo.Price) Price {
+	return Price{q.IsCharged, q.Payer, q.Usage.Steps, q.Usage.Stored, q.Usage.Sent, q.Fee, q.Funds, q.Refusal}
+}

@@ -92,6 +92,7 @@ func apiRoutes() []route {
 		about("events", (*visit).listEvents, "rev", "after", "contract", "event", "limit"),
 		{name: "objects", repository: true, rest: true, handle: (*visit).serveObject},
 		post("submit", (*visit).submit, "branch", "wait", "each"),
+		post("price", (*visit).showPrice, "branch"),
 		post("upload", (*visit).upload, "branch"),
 		post("join", (*visit).joinUploads, "branch"),
 		put,

@@ -124,26 +124,48 @@ func (v *visit) submitLines(to repo.Submitter, name ref.Name, until repo.Until) 
 	return a, err
 }
 
-// submitBatch takes a batch in that its author has signed.
-func (v *visit) submitBatch(to repo.Submitter, name ref.Name, until repo.Until) (answer, error) {
+// readBatch reads a batch for a branch from the request. The caller has to be its author.
+func (v *visit) readBatch(name ref.Name) (s repo.Submission, err error) {
 	data, err := io.ReadAll(v.req.Body)
 	if err != nil {
-		return answer{}, err
+		return s, err
 	}
 	var in submissionJSON
 	if err := json.Unmarshal(data, &in); err != nil {
-		return answer{}, usageError("a submission must be a JSON object with batch, seal and chunks")
+		return s, usageError("a submission must be a JSON object with batch, seal and chunks")
 	}
-	s, err := in.decode(name)
-	if err != nil {
-		return answer{}, usageError("batch, seal and chunks must be hexadecimal")
+	if s, err = in.decode(name); err != nil {
+		return s, usageError("batch, seal and chunks must be hexadecimal")
 	}
 	batch, err := object.DecodeBatch(s.Batch)
 	if err != nil {
-		return answer{}, asBadRequest(err)
+		return s, asBadRequest(err)
 	}
 	if batch.Author.Key != v.who.Key {
-		return answer{}, v.errNotAllowed("submit what " + quoteUntrusted(batch.Author.Name) + " has signed")
+		return s, v.errNotAllowed("submit what " + quoteUntrusted(batch.Author.Name) + " has signed")
+	}
+	return s, nil
+}
+
+// showPrice answers with the fee that a network would charge for a signed batch.
+func (v *visit) showPrice() (answer, error) {
+	_, name, err := v.submitter()
+	if err != nil {
+		return answer{}, err
+	}
+	s, err := v.readBatch(name)
+	if err != nil {
+		return answer{}, err
+	}
+	q, err := v.repo.Price(v.ctx, repo.PriceRequest{Signed: &s})
+	return answer{contentType: jsonType, body: encode(shape.OfPrice(q)), transient: true}, asBadRequest(err)
+}
+
+// submitBatch takes a batch in that its author has signed.
+func (v *visit) submitBatch(to repo.Submitter, name ref.Name, until repo.Until) (answer, error) {
+	s, err := v.readBatch(name)
+	if err != nil {
+		return answer{}, err
 	}
 	out, err := to.Submit(v.ctx, s)
 	if err == nil && !out.Reached(until, true) {

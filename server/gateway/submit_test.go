@@ -180,3 +180,30 @@ func TestSubmissionsThatAreRefused(t *testing.T) {
 		t.Errorf("something was taken in: %s", rows)
 	}
 }
+
+func TestPriceSubmitsNothing(t *testing.T) {
+	t.Parallel()
+	const price = "/api/v1/repositories/shared/-/price?branch=master"
+	w := newWorld(t)
+	g := w.gateway(func(o *Options) { o.Submissions = true })
+	batch := signed(t, w, "ada", repotest.PutLine("z", 1))
+	if out := post(g, price, "Bearer token-of-ada", bodyOf(batch)); !strings.HasPrefix(out.Body.String(), `{"charged":false,`) {
+		t.Errorf("%d %s", out.Code, out.Body.String())
+	}
+	record, _ := hex.DecodeString(batch.Batch)
+	if _, err := w.repos["shared"].Submission(t.Context(), "master", object.Sum(record), repo.UntilNow); err == nil {
+		t.Error("the batch was submitted")
+	}
+
+	elsewhere := repotest.Resign(t, "ada", repotest.Draft(t, w.repos["shared"], "master", repotest.PutLine("z", 1)),
+		func(b *object.Batch) { b.Mark.Block[0]++ })
+	batch.Batch, batch.Seal = hex.EncodeToString(elsewhere.Batch), hex.EncodeToString(elsewhere.Seal)
+	for body, want := range map[string]int{
+		bodyOf(batch): http.StatusBadRequest, "{": http.StatusBadRequest,
+		bodyOf(signed(t, w, "bob", repotest.PutLine("z", 1))): http.StatusForbidden,
+	} {
+		if out := post(g, price, "Bearer token-of-ada", body); out.Code != want {
+			t.Errorf("%d %s, want %d", out.Code, out.Body.String(), want)
+		}
+	}
+}

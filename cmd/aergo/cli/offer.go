@@ -8,6 +8,7 @@ import (
 	"aergo/cmd/aergo/ui"
 	"aergo/repo"
 	"aergo/repo/object"
+	"aergo/repo/shape"
 )
 
 // AddOfferFlags gives a command that signs a batch the options for a network with fees.
@@ -32,18 +33,6 @@ func CheckOffer(o repo.Offer) error {
 	return nil
 }
 
-// PriceJSON is the fee that a network would charge.
-type PriceJSON struct {
-	Charged bool   `json:"charged"`
-	Payer   string `json:"payer,omitempty"`
-	Steps   uint64 `json:"steps"`
-	Stored  uint64 `json:"stored"`
-	Sent    uint64 `json:"sent"`
-	Fee     uint64 `json:"fee"`
-	Funds   uint64 `json:"funds"`
-	Refusal string `json:"refusal,omitempty"`
-}
-
 // PrintPrice prints the fee of a batch. It returns ErrNo if the network would refuse the batch.
 func (a *App) PrintPrice(ctx context.Context, r repo.API, req repo.PriceRequest) error {
 	q, err := r.Price(ctx, req)
@@ -53,7 +42,7 @@ func (a *App) PrintPrice(ctx context.Context, r repo.API, req repo.PriceRequest)
 
 	switch u := q.Usage; {
 	case a.UI.JSON:
-		err = a.UI.PrintJSON(PriceJSON{q.IsCharged, q.Payer, u.Steps, u.Stored, u.Sent, q.Fee, q.Funds, q.Refusal})
+		err = a.UI.PrintJSON(shape.OfPrice(q))
 	case !q.IsCharged:
 		a.UI.Printf("This repository charges no fees\n")
 	default:
