@@ -53,7 +53,8 @@ func (m *orderBuilder) mergeCells(ctx context.Context, p *Plan) error {
 	if err := cmp.Or(err, recalculated.failed); err != nil {
 		return err
 	}
-	if (p.hasBase(p.Target) || p.hasBase(p.Source)) && len(found.Spans)+len(found.Edits)+len(found.Carried) == 0 {
+	isEmpty := len(found.Spans)+len(found.Edits)+len(found.Carried) == 0
+	if isEmpty && (p.hasBase(p.Source) || p.hasBase(p.Target) && !m.KeepsEmpty) {
 		return errDecided
 	}
 

@@ -41,6 +41,8 @@ type Request struct {
 	Settled map[SchemaField]bool
 	// IsProtected says that the target is protected, and so takes no choices of the signer.
 	IsProtected bool
+	// KeepsEmpty makes a block even if the source only adds commits without transactions to the target.
+	KeepsEmpty bool
 }
 
 // Result summarizes the verdicts on the transactions of an order.

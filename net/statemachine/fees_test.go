@@ -211,8 +211,14 @@ func TestABatchThatCannotBePaidAnyMoreIsRefused(t *testing.T) {
 	x.finalize(x.prepare())
 	repotest.WantField(t, x.node, "a", "n", "1")
 
-	if open, err := machine(x.ada).OpenSubmissions(t.Context()); err != nil || len(open) > 0 {
-		t.Errorf("%d batches still wait: %v", len(open), err)
+	// The other node drops its copy before the author hears of the refusal, and signs the change again.
+	machine(x.node).AddRelayed([]repo.Submission{second})
+	for want := 1; want >= 0; want-- {
+		open, err := machine(x.ada).OpenSubmissions(t.Context())
+		machine(x.node).AddRelayed(open)
+		if err != nil || len(open) != want || machine(x.node).HasRelayed() {
+			t.Errorf("%d batches still wait, or the other node has its copy: %v", len(open), err)
+		}
 	}
 	status, err := x.ada.Submission(t.Context(), "master", accepted.Batch, repo.UntilNow)
 	if err != nil || status.State != repo.SubmissionRefused || !strings.Contains(status.Refusal, "not enough funds") {
@@ -519,6 +525,79 @@ func TestAGovernorCannotPriceItsRemoval(t *testing.T) {
 	repotest.Submit(t, x.ada, x.sign("ada", repo.Offer{}, repotest.PutLine("a", 1)))
 }
 
+// TestFreeChangesAreBounded has a delegate without funds propose and vote.
+func TestFreeChangesAreBounded(t *testing.T) {
+	t.Parallel()
+	x := newGovernedLeague(t, feeHooks("RETURN 2000;", "REQUIRE bill[1][2] <= 1000 ELSE 'too much';"))
+	ctx := t.Context()
+	try := func(what string, isFree bool, all ...repo.Submission) {
+		t.Helper()
+		early := machine(x.ada).CheckDirectoryChange(ctx, all[0])
+		next, err := x.sandbox().PrepareProposal(ctx, all, time.Minute)
+		must.Do(t, err)
+		if isFree != (early == nil) || isFree != (next != x.at) || !isFree && !errors.Is(early, repo.ErrFunds) {
+			t.Fatalf("%s: the early answer is %v, and it has made a block: %t", what, early, next != x.at)
+		}
+		x.finalize(next)
+	}
+	sign := func(message string, changes ...directory.Change) repo.Submission {
+		s, err := admin.SignDirectory(ctx, x.ada.Inside(), admin.DirectoryChange{Changes: changes, Message: message})
+		must.Do(t, err)
+		return s
+	}
+	settings := []directory.Setting{{Name: "seats", Value: "2"}}
+	propose := directory.Change{Propose: &directory.Amendment{Settings: settings, At: 1000, Until: math.MaxInt64}}
+
+	try("a long message", false, sign(strings.Repeat("m", 40_000), propose))
+	try("with another change", false, sign("", propose, repotest.Added("carol")))
+	for range 8 {
+		try("a proposal", true, sign("", propose))
+	}
+	try("the ninth proposal", false, sign("", propose))
+
+	reject := directory.Change{Ballot: &directory.Ballot{Name: "ada", Number: 2}}
+	first, second := sign("first", reject), sign("second", reject)
+	try("a ballot", true, first, second)
+	if _, done, err := x.ada.DirectoryDecided(ctx, second); err != nil || done {
+		t.Errorf("the same ballot has entered the block twice: %v", err)
+	}
+}
+
+// TestReviewersPay has peers, whose keys are not on the node, open and merge a proposal.
+func TestReviewersPay(t *testing.T) {
+	t.Parallel()
+	x := newLeagueOf(t, func(r *repo.Repo) { setTreasury(t, r, "bob") })
+	ctx := t.Context()
+	x.charged(func(r *repo.Repo) error { return errorOf(r.CheckoutNew(ctx, "side", "master")) })
+	onSide := x.sign("bob", repo.Offer{}, repotest.PutLine("a", 1))
+	onSide = repotest.Resign(t, "bob", onSide, func(b *object.Batch) {
+		root, err := x.ada.Resolve(ctx, "side")
+		must.Do(t, err)
+		b.Mark = object.Mark{Block: root.ID, Height: root.Height}
+	})
+	onSide.Branch = "side"
+	repotest.Submit(t, x.ada, onSide)
+	x.finalize(x.prepare())
+
+	review := func(req proposal.Request) (*directorytree.Tree, error) {
+		return x.execute(req.As, true, func(r *repo.Repo) error { return errorOf(r.Review(ctx, req)) })
+	}
+	if _, err := review(proposal.Request{As: "mallory", Kind: proposal.Open, From: "side"}); !errors.Is(err, repo.ErrFunds) {
+		t.Errorf("a proposal without funds: %v", err)
+	}
+	for _, req := range []proposal.Request{
+		{As: "bob", Kind: proposal.Open, From: "side"},
+		{As: "bob", Kind: proposal.Comment, Number: 1, Text: strings.Repeat("t", proposal.MaxTextBytes)},
+		{As: "bob", Kind: proposal.Merge, Number: 1},
+	} {
+		next, err := review(req)
+		if err != nil || x.paidBy("bob", next) <= uint64(len(req.Text)) {
+			t.Fatalf("%s is free: %v", req.Kind, err)
+		}
+	}
+	repotest.WantField(t, x.node, "a", "n", "1")
+}
+
 func TestTurnsBeforeAnErasureAreAcceptedAfterIt(t *testing.T) {
 	t.Parallel()
 	x := newPaidLeague(t)
@@ -534,6 +613,12 @@ func TestTurnsBeforeAnErasureAreAcceptedAfterIt(t *testing.T) {
 	must.Do(t, err)
 	if paid := x.paidBy("ada", next); paid != 0 {
 		t.Errorf("the erasure has cost %d", paid)
+	}
+	again := func(r *repo.Repo) error {
+		return errorOf(r.Erase(t.Context(), repo.EraseRequest{Table: "t", Key: "a", Reason: "law"}))
+	}
+	if next, err := x.execute("ada", false, again); err == nil || next != x.at {
+		t.Errorf("the same value is erased twice for free: %v", err)
 	}
 	x.at = before
 	must.Do(t, x.validate(written))

@@ -12,6 +12,7 @@ import (
 	"aergo/internal/hint"
 	"aergo/ops/fees"
 	"aergo/ops/mempool"
+	"aergo/ops/proposal"
 	"aergo/repo/key"
 	"aergo/repo/object"
 	"aergo/repo/ref"
@@ -25,6 +26,7 @@ import (
 //   - The author of a batch pays when the network first gets it, and the signer of a tag pays for that.
 //   - The overhead of a block is everything else: batches that run again, orders, and pushed history. The
 //     signer of a payment for the block pays it, or else the signer of a merge's source if that is new.
+//   - A person's signed act on a proposal is a payment for the block that records it, and for its merge.
 //   - The delegate pays whatever is left. So an honest delegate refuses a change that leaves something.
 type meter struct {
 	*transition
@@ -32,9 +34,10 @@ type meter struct {
 	payers map[object.Hash]key.Public // from the payments, by subject
 
 	items    []fees.Item
-	seen     map[object.Hash]bool // batches and blocks that the turn has brought so far
-	overhead map[object.Hash]int  // by branch ID, the index in items of its first overhead
-	unsigned []object.Hash        // subjects without a payment, for which the delegate may have to pay
+	seen     map[object.Hash]bool   // batches and blocks that the turn has brought so far
+	overhead map[object.Hash]int    // by branch ID, the index in items of its first overhead
+	founding map[object.Hash]uint64 // by block ID, the size of a founding block that joins the merge on it
+	unsigned []object.Hash          // subjects without a payment, for which the delegate may have to pay
 }
 
 // refBytes is the size that counts for a branch or tag, besides its name.
@@ -46,8 +49,11 @@ func (t *transition) measure(
 	ctx context.Context, tariff *fees.Tariff, change *directorytree.Change, system *newBlock, payments []payment,
 ) (*meter, error) {
 	m := &meter{
-		transition: t, tariff: tariff,
+		transition: t, tariff: tariff, founding: map[object.Hash]uint64{},
 		payers: map[object.Hash]key.Public{}, seen: map[object.Hash]bool{}, overhead: map[object.Hash]int{},
+	}
+	if err := m.readActs(ctx); err != nil {
+		return nil, err
 	}
 	for _, p := range payments {
 		m.payers[p.subject] = p.payer
@@ -88,6 +94,32 @@ func (t *transition) measure(
 		}
 	}
 	return m, nil
+}
+
+// readActs notes the signers of the acts in the new blocks of the branch of proposals as payers.
+func (m *meter) readActs(ctx context.Context) error {
+	acts, exists := m.to.Branch(proposal.Branch)
+	for _, b := range m.blocks {
+		if !exists || b.Branch != acts.ID {
+			continue
+		}
+		e, err := proposal.ReadEvent(ctx, m.ledger, b.Block)
+		if err != nil {
+			return err
+		}
+		if e == nil {
+			continue
+		}
+
+		m.payers[b.ID] = e.By
+		isMerge := func(other *newBlock) bool {
+			return other.ID == e.Block && other.Branch == e.Target && other.Absorbed == e.Head
+		}
+		if e.Kind == proposal.Merge && slices.ContainsFunc(m.blocks, isMerge) {
+			m.payers[e.Block] = e.By
+		}
+	}
+	return nil
 }
 
 // checkTargets refuses a new branch or tag that would keep blocks for which nobody pays.
@@ -181,6 +213,11 @@ type blockEntry struct {
 // readEntries returns the entries of a block, one for each batch. It leaves out the network's own calls,
 // and the free changes of the Directory.
 func (m *meter) readEntries(ctx context.Context, b *newBlock, receipts *object.Receipts) ([]blockEntry, error) {
+	free, err := m.findExemptions(ctx, b)
+	if err != nil {
+		return nil, err
+	}
+
 	var entries []blockEntry
 	var batches []branch.Batch
 	places, left := map[object.Hash]int{}, receiptReader{runs: receipts.Runs}
@@ -190,8 +227,8 @@ func (m *meter) readEntries(ctx context.Context, b *newBlock, receipts *object.R
 		if batch.IsSystem() && e.Order == 0 {
 			continue
 		}
-		if b.Branch.IsZero() {
-			isFree, err := fees.IsFree(ctx, m.ledger.Objects, m.ledger.Runtime, m.tariff.Charter.Directory, batch)
+		if free != nil {
+			isFree, err := free.Take(ctx, m.ledger.Objects, batch)
 			if err != nil {
 				return nil, err
 			}
@@ -228,6 +265,23 @@ func (m *meter) readEntries(ctx context.Context, b *newBlock, receipts *object.R
 	return entries, err
 }
 
+// findExemptions returns the exemptions in a block of the Directory, and nil for a block of a branch.
+func (m *meter) findExemptions(ctx context.Context, b *newBlock) (*fees.Exemptions, error) {
+	if !b.Branch.IsZero() {
+		return nil, nil
+	}
+	l := m.ledger
+	parent, err := l.Block(ctx, b.Parent)
+	if err != nil {
+		return nil, err
+	}
+	d, err := l.DirectoryAt(ctx, b.Parent)
+	return &fees.Exemptions{
+		Directory: d, Runtime: l.Runtime, TimeMillis: b.TimeMillis,
+		Before: branch.NewOverlay(ctx, l.Runtime, l.State(parent)), After: branch.NewOverlay(ctx, l.Runtime, l.State(b.Block)),
+	}, err
+}
+
 // receiptReader reads the receipts of a block in order.
 type receiptReader struct {
 	runs []object.ReceiptRun
@@ -260,9 +314,14 @@ func (m *meter) addOverhead(ctx context.Context, b *newBlock, usage fees.Usage, 
 	if err != nil {
 		return err
 	}
-	usage.Add(fees.Usage{Sent: own + pushed})
+	usage.Add(fees.Usage{Sent: own + pushed + m.founding[b.Parent]})
 
-	if _, hasPayment := m.payers[b.ID]; hasPayment || pushed == 0 {
+	_, hasPayment := m.payers[b.ID]
+	if !hasPayment && m.isFoundedForMerge(b) {
+		m.founding[b.ID] = usage.Sent
+		return nil
+	}
+	if hasPayment || pushed == 0 {
 		m.noteOverhead(b, m.addSubject(b.ID, usage))
 		return nil
 	}
@@ -283,6 +342,16 @@ func (m *meter) addOverhead(ctx context.Context, b *newBlock, usage fees.Usage, 
 	m.items[at].Usage.Add(usage)
 	m.noteOverhead(b, at)
 	return nil
+}
+
+// isFoundedForMerge reports whether a block only gives a new branch its merge logic, and a merge follows. A
+// push makes these two blocks.
+func (m *meter) isFoundedForMerge(b *newBlock) bool {
+	_, isFounding := object.FindExtension(b.Extensions, object.ExtensionFounding)
+	isMergeOnIt := func(next *newBlock) bool {
+		return next.Parent == b.ID && next.Branch == b.Branch && !next.Absorbed.IsZero()
+	}
+	return isFounding && len(b.batches) == 0 && slices.ContainsFunc(m.blocks, isMergeOnIt)
 }
 
 func (m *meter) noteOverhead(b *newBlock, item int) {
@@ -358,11 +427,13 @@ func (m *meter) addRefs(ctx context.Context, change *directorytree.Change) error
 		if _, known := m.from.Branch(b.Name); known {
 			continue
 		}
+		usage := refUsage(b.Name)
+		usage.Sent *= 2 // it pays for its deletion, which nobody signs
 		_, hasPayment := m.payers[b.ID]
 		if at, found := m.overhead[b.ID]; found && !hasPayment {
-			m.items[at].Usage.Add(refUsage(b.Name))
+			m.items[at].Usage.Add(usage)
 		} else {
-			m.addSubject(b.ID, refUsage(b.Name))
+			m.addSubject(b.ID, usage)
 		}
 	}
 

@@ -36,6 +36,8 @@ type MergeRequest struct {
 	Strict  bool // fail with ErrConflict if a transaction that the merge brings stays unresolved
 	// IsPushed is set by package remote if another repository has pushed the source.
 	IsPushed bool `json:"-"`
+	// KeepsEmpty makes a merge block even if the source only adds commits without transactions.
+	KeepsEmpty bool `json:"-"`
 	// Orderer, if not nil, signs the order to merge in place of the key that seals the block. It must be
 	// allowed to write on every branch.
 	Orderer *branch.Signer `json:"-"`
@@ -365,6 +367,7 @@ func (m *mergeJob) replay(ctx context.Context) (*merge.Result, error) {
 
 	order := merge.Request{Branch: m.target.ID, Mode: m.Mode, Message: m.Message, Signer: signer, Now: m.repo.Now()}
 	order.Orderer = m.Orderer
+	order.KeepsEmpty = m.KeepsEmpty
 	order.Extensions = approval.Extensions(m.Approvals)
 	order.Settled = m.resolvedFields
 	order.IsProtected = plumbing.CheckUnprotected(m.ledger.Directory, m.target) != nil

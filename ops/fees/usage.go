@@ -5,11 +5,8 @@ import (
 
 	"aergo/branch"
 	"aergo/branch/runset"
-	"aergo/consensus/directory"
 	"aergo/repo/key"
 	"aergo/repo/object"
-	rowkey "aergo/repo/state/key"
-	"aergo/table/execution"
 	"aergo/table/value"
 )
 
@@ -99,26 +96,6 @@ func contentBytes(b branch.Batch, chunk *object.Chunk) (size uint64) {
 		size = Add(size, ref.SizeBytes)
 	}
 	return size
-}
-
-// IsFree reports whether a change of the Directory d only proposes amendments or votes on them, and its
-// author may do that. Such a change costs nothing, or a governor could price its own removal out of reach.
-func IsFree(ctx context.Context, objects object.Getter, runtime branch.Runtime, d *directory.Directory, b branch.Batch) (bool, error) {
-	isFree := d.MayAmend(b.Author.Key)
-	for i := 0; isFree && i < len(b.Chunks); i++ {
-		_, chunk, err := readChunk(ctx, objects, b.Chunks[i])
-		if err != nil {
-			return false, err
-		}
-		dict := runtime.Prepare(chunk.Names)
-		for j := range chunk.Transactions {
-			runtime.Declare(&chunk.Transactions[j], dict, nil, func(a execution.Access) {
-				_, table, _, _ := rowkey.Split(a.Key) // no table if it is malformed
-				isFree = isFree && (table == directory.TableAmendments || table == directory.TableBallots)
-			})
-		}
-	}
-	return isFree, nil
 }
 
 func readChunk(ctx context.Context, objects object.Getter, ref object.ChunkRef) (size uint64, chunk *object.Chunk, err error) {

@@ -4,12 +4,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"slices"
 	"sync"
 
 	"aergo/branch"
-	"aergo/branch/inbox"
 	"aergo/consensus/directorytree"
 	"aergo/ops/fees"
 	"aergo/ops/plumbing"
@@ -137,7 +135,7 @@ func checkUnknown(ctx context.Context, tariff *fees.Tariff, to object.Hash, batc
 	return err
 }
 
-// checkAlone is checkFee for a batch that runs by itself after a block of a branch, or of the Directory.
+// checkAlone is checkFee for a batch that runs by itself after a block.
 func checkAlone(ctx context.Context, tariff *fees.Tariff, on tip, a *branch.AcceptedBatch, now uint64) error {
 	re, runs, err := on.runAlone(ctx, a, now)
 	if err != nil {
@@ -162,81 +160,24 @@ func CheckDirectoryFee(ctx context.Context, r *plumbing.Repository, s Submission
 	if err != nil {
 		return err
 	}
-	if isFree, err := fees.IsFree(ctx, chunksOf{a}, l.Runtime, l.Directory, a.Batch); err != nil || isFree {
-		return err
-	}
 	head, err := l.Block(ctx, l.Directory.ID)
 	if err != nil {
 		return err
 	}
-	return checkAlone(ctx, tariff, tip{ledger: l, head: head}, a, r.Now())
-}
-
-// feePatienceMillis is how long an accepted batch waits for a block before its fee is checked again.
-const feePatienceMillis = 1000
-
-// mayStillEnter ends the refusal of a batch that was relayed to the delegates. Each drops its copy in its
-// next turn, unless the batch can be paid for by then.
-const mayStillEnter = "; a delegate may still take it if funds arrive soon, so check aergo log before you sign it again"
-
-// refuseUnpaid records the refusal of the oldest open batches, as long as they cannot be paid for any more.
-// Delegates leave such a batch out without a word, so it would wait for ever. It reports whether it has
-// refused any.
-func (p *Pool) refuseUnpaid(ctx context.Context, open map[ref.Name][]*branch.AcceptedBatch) (bool, error) {
-	tariff, err := p.tariff(ctx)
-	if err != nil || tariff == nil {
-		return false, err
-	}
-
-	hasRefused := false
-	for _, name := range slices.Sorted(maps.Keys(open)) {
-		refused, err := findUnpaid(ctx, p.home, tariff, name, open[name])
-		if err != nil {
-			return false, err
-		}
-		if len(refused) == 0 {
-			continue
-		}
-		if err := p.recordOutcomes(ctx, p.lookupQueue(name), refused); err != nil {
-			return false, err
-		}
-		p.notifyOutcomes()
-		hasRefused = true
-	}
-	return hasRefused, nil
-}
-
-func findUnpaid(
-	ctx context.Context, r *plumbing.Repository, tariff *fees.Tariff, name ref.Name, open []*branch.AcceptedBatch,
-) (refused []inbox.Outcome, err error) {
 	now := r.Now()
-	young := slices.IndexFunc(open, func(a *branch.AcceptedBatch) bool { return a.Receipt.TimeMillis+feePatienceMillis > now })
-	if young >= 0 {
-		open = open[:young]
-	}
-	b, exists := tariff.Tree.Branch(name)
-	if len(open) == 0 || !exists {
-		return nil, nil
+	re, runs, err := tip{ledger: l, head: head}.runAlone(ctx, a, now)
+	if err != nil {
+		return err
 	}
 
-	on := tip{ledger: r.NewLedger(r.Store, tariff.Charter.Directory), branch: b}
-	if on.head, err = on.ledger.Block(ctx, b.Head); err != nil {
-		return nil, err
+	free := fees.Exemptions{
+		Directory: l.Directory, Runtime: l.Runtime, TimeMillis: now,
+		Before: branch.NewOverlay(ctx, l.Runtime, re.Base()), After: branch.NewOverlay(ctx, l.Runtime, re.Base()).WithRows(re.Changes()),
 	}
-	if open, err = Undecided(ctx, on.ledger, on.head, open); err != nil {
-		return nil, err
+	if isFree, err := free.Take(ctx, chunksOf{a}, a.Batch); err != nil || isFree {
+		return err
 	}
-	for _, a := range open {
-		err := checkUnknown(ctx, tariff, b.ID, a.Batch)
-		if err == nil {
-			err = checkAlone(ctx, tariff, on, a, now)
-		}
-		if !fees.IsRefusal(err) {
-			return refused, err
-		}
-		refused = append(refused, inbox.Outcome{Receipt: a.Receipt, Refusal: err.Error() + mayStillEnter})
-	}
-	return refused, nil
+	return checkFee(ctx, tariff, re, a, runs)
 }
 
 // Price is the fee that a batch would cost now.
@@ -260,7 +201,11 @@ func PriceOf(ctx context.Context, r *plumbing.Repository, s Submission) (Price, 
 	if on.ledger, err = r.Ledger(ctx); err != nil {
 		return Price{}, err
 	}
-	if on.head, err = on.ledger.Block(ctx, a.Batch.Mark.Block); err != nil {
+	on.head, err = on.ledger.Block(ctx, a.Batch.Mark.Block)
+	if errors.Is(err, store.ErrNotFound) {
+		return Price{}, fmt.Errorf("batch %s: %w: it was signed on an unknown commit", a.Batch.ID.Short(), branch.FaultBatchElsewhere)
+	}
+	if err != nil {
 		return Price{}, err
 	}
 	tariff, err := tariffFor(ctx, r, on)

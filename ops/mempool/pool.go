@@ -34,17 +34,18 @@ type Pool struct {
 
 	mu          sync.Mutex
 	queues      map[ref.Name]*queue
-	settled     chan struct{} // closed, and replaced, when the outcome of a submission is known
-	accepted    chan struct{} // holds a token when a batch was accepted
-	unsealed    int           // batches accepted since a sealing loop has last sealed all
-	unrelayed   []Submission  // batches that AwaitSubmissions has not returned yet
-	relaying    bool          // AwaitSubmissions was called
-	nextRelay   time.Time     // earliest time of its next answer
-	wanting     int           // callers who wait for the lock
-	holding     *queue        // holds the lock while it waits for a group; nil if none does
-	unrelayedIn chan struct{} // holds a token when unrelayed has grown
-	relayNow    chan struct{} // holds a token when unrelayed is not to wait for nextRelay
-	sealers     int           // number of loops, here or in the network, that seal accepted batches
+	settled     chan struct{}          // closed, and replaced, when the outcome of a submission is known
+	accepted    chan struct{}          // holds a token when a batch was accepted
+	unsealed    int                    // batches accepted since a sealing loop has last sealed all
+	unrelayed   []Submission           // batches that AwaitSubmissions has not returned yet
+	withdrawn   map[object.Hash]uint64 // see reviewUnpaid: by batch, since when; replaced as a whole
+	relaying    bool                   // AwaitSubmissions was called
+	nextRelay   time.Time              // earliest time of its next answer
+	wanting     int                    // callers who wait for the lock
+	holding     *queue                 // holds the lock while it waits for a group; nil if none does
+	unrelayedIn chan struct{}          // holds a token when unrelayed has grown
+	relayNow    chan struct{}          // holds a token when unrelayed is not to wait for nextRelay
+	sealers     int                    // number of loops, here or in the network, that seal accepted batches
 	closed      bool
 	working     sync.WaitGroup
 }

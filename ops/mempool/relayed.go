@@ -50,7 +50,8 @@ func RelayedTo(r *plumbing.Repository) *RelayedBatches {
 }
 
 // Add adds batches that another node has sent, and keeps their bytes. Malformed ones are ignored; signatures
-// are verified later, many at once. If there are too many batches the oldest are dropped.
+// are verified later, many at once. If there are too many batches the oldest are dropped. So is a batch that
+// comes again without a seal, which withdraws it.
 func (m *RelayedBatches) Add(all []Submission) { m.add(all, false) }
 
 func (m *RelayedBatches) add(all []Submission, own bool) {
@@ -59,9 +60,14 @@ func (m *RelayedBatches) add(all []Submission, own bool) {
 	if m.batches == nil {
 		m.batches, m.chunks = map[object.Hash]*relayedBatch{}, map[object.Hash][]byte{}
 	}
+	hasWithdrawal := false
 	for _, s := range all {
 		id := object.Sum(s.Batch)
-		if m.batches[id] != nil {
+		if held := m.batches[id]; held != nil {
+			if len(s.Seal) == 0 {
+				m.drop(held)
+				hasWithdrawal = true
+			}
 			continue
 		}
 		record, err := object.DecodeBatch(s.Batch)
@@ -85,6 +91,9 @@ func (m *RelayedBatches) add(all []Submission, own bool) {
 			}
 			m.chunks[record.Chunks[i].Hash] = data
 		}
+	}
+	if hasWithdrawal {
+		m.order = slices.DeleteFunc(m.order, func(b *relayedBatch) bool { return b.dropped })
 	}
 	for m.bytes > m.maxBytes {
 		m.drop(m.order[0])
@@ -453,14 +462,14 @@ func (p *Pool) RelayNow() {
 	}
 }
 
-// OpenSubmissions returns the batches that were accepted here and are in no final block. It first refuses
-// those that cannot be paid for any more.
+// OpenSubmissions returns the batches that were accepted here and are in no final block. A batch that cannot
+// be paid for any more comes as its withdrawal, until it is refused.
 func OpenSubmissions(ctx context.Context, r *plumbing.Repository) ([]Submission, error) {
 	open, err := Of(r).Open(ctx)
 	if err != nil {
 		return nil, err
 	}
-	hasRefused, err := Of(r).refuseUnpaid(ctx, open)
+	withdrawn, hasRefused, err := Of(r).reviewUnpaid(ctx, open)
 	if err == nil && hasRefused {
 		open, err = Of(r).Open(ctx)
 	}
@@ -471,7 +480,11 @@ func OpenSubmissions(ctx context.Context, r *plumbing.Repository) ([]Submission,
 	var all []Submission
 	for _, name := range slices.Sorted(maps.Keys(open)) {
 		for _, a := range open[name] {
-			all = append(all, submissionOf(name, a))
+			if withdrawn[a.Batch.ID] != 0 {
+				all = append(all, withdrawalOf(name, a))
+			} else {
+				all = append(all, submissionOf(name, a))
+			}
 		}
 	}
 	return all, nil

@@ -5,6 +5,8 @@ import (
 	"slices"
 
 	"aergo/ops/plumbing"
+	"aergo/repo/key"
+	"aergo/repo/object"
 	"aergo/table"
 )
 
@@ -31,3 +33,30 @@ func Fill(ctx context.Context, r *plumbing.Repository, number uint64, acts int) 
 		return err
 	})
 }
+
+// RecordAgain records the last act of a proposal once more, as a delegate who wants its fee could. change may
+// alter the event, and the operations that record it.
+func RecordAgain(
+	ctx context.Context, r *plumbing.Repository, number uint64, change func(e *Event, record func() []table.Spec) [][]table.Spec,
+) error {
+	return r.Update(ctx, "proposal", func(c *plumbing.Change) error {
+		if _, _, err := c.Begin(ctx); err != nil {
+			return err
+		}
+		at, err := originOf(ctx, c.Repo, "")
+		if err != nil {
+			return err
+		}
+		p, err := at.readProposal(ctx, number)
+		if err != nil {
+			return err
+		}
+
+		e := &p.events[len(p.events)-1]
+		_, err = appendBlock(ctx, c, p.target, "", change(e, func() []table.Spec { return appendEventSpecs(e, len(p.events), p.From) }))
+		return err
+	})
+}
+
+// Sign signs an event's act.
+func (e *Event) Sign(lineage object.Hash, by key.Private) { e.sign(lineage, by) }

@@ -117,7 +117,7 @@ func Push(ctx context.Context, r *plumbing.Repository, req PushRequest) (PushRes
 		return out, err
 	}
 	// Do not hold the local lock here: two repositories may push to each other.
-	answer, err := other.Merge(ctx, localSource{repo: r}, exchange.RemoteMerge{
+	answer, err := requestMerge(ctx, r, other, b, exchange.RemoteMerge{
 		Branch: req.Branch, Head: b.Head, Tags: tags, Mode: req.Mode, Strict: req.Strict, Message: req.Message,
 	})
 	if err == nil {
@@ -159,6 +159,45 @@ func Push(ctx context.Context, r *plumbing.Repository, req PushRequest) (PushRes
 		explain.ReportPush(ctx, r, b.Head, out.LocalMoved, &out.Merged)
 	}
 	return out, nil
+}
+
+// requestMerge asks a remote to merge the head of b.
+//
+// A network with fees charges only people who have signed, and refuses a push that brings no new commit. That
+// push is repeated with an empty commit on top. The commit is the pusher's consent to pay, and no delegate
+// can use it twice, since the network then has it. b stays where it is.
+func requestMerge(
+	ctx context.Context, r *plumbing.Repository, other exchange.Remote, b ref.Branch, req exchange.RemoteMerge,
+) (exchange.RemoteMergeResult, error) {
+	answer, err := other.Merge(ctx, localSource{repo: r}, req)
+	if !errors.Is(err, fees.ErrUnsigned) {
+		return answer, err
+	}
+
+	signErr := r.Update(ctx, "push", func(c *plumbing.Change) error {
+		l, w, err := c.Begin(ctx)
+		if err != nil {
+			return err
+		}
+		head, err := l.Block(ctx, b.Head)
+		if err != nil {
+			return err
+		}
+		sealer, author, err := edit.Signers(ctx, r, l, "")
+		if err != nil {
+			return err
+		}
+		now := r.Now()
+		empty, _, err := l.Commit(ctx, w, branch.NewPendingBatch(head), branch.CommitRequest{
+			Branch: b.ID, Head: head, Author: author, Sealer: sealer, Authored: now, Now: now,
+		})
+		req.Head = empty.ID
+		return err
+	})
+	if signErr != nil {
+		return answer, errors.Join(err, signErr)
+	}
+	return other.Merge(ctx, localSource{repo: r}, req)
 }
 
 // isRefusal reports whether err proves that the remote has not merged a push. After other errors, such as a

@@ -1,0 +1,86 @@
+package proposal
+
+import (
+	"context"
+
+	"aergo/branch"
+	"aergo/repo/object"
+	"aergo/repo/state"
+	rowkey "aergo/repo/state/key"
+)
+
+// A network with fees charges the signer of an act for the block that records it. The delegate makes that
+// block, so these bounds keep it from adding to the fee, and from recording an old act again.
+const (
+	recordSlackBytes = 4 << 10        // that the block's batch may have beyond the act
+	freshMillis      = 60 * 60 * 1000 // from the signature to the block
+)
+
+// ReadEvent returns the event that a block of the branch of proposals records, with its signatures verified.
+// It returns nil if the block does more than that, or if the act is old or was recorded before.
+func ReadEvent(ctx context.Context, l *branch.Ledger, b branch.Block) (*Event, error) {
+	size, err := measureRecord(ctx, l, b)
+	if err != nil || size == 0 {
+		return nil, err
+	}
+	parent, err := l.Block(ctx, b.Parent)
+	if err != nil {
+		return nil, err
+	}
+	before, after := l.CachedState(parent), l.CachedState(b)
+	events, err := diffEvents(ctx, before, after)
+	if err != nil || len(events) != 1 {
+		return nil, err
+	}
+
+	act := events[0].signed()
+	isOld := b.TimeMillis > act.TimeMillis && b.TimeMillis-act.TimeMillis > freshMillis
+	if isOld || size > len(act.encode())+recordSlackBytes || act.verify(l.Keys, l.Directory.Lineage) != nil {
+		return nil, nil //nolint:nilerr // a bad signature is no error of reading
+	}
+
+	id := act.id()
+	if number, err := (eventLog{&before}).readNumber(ctx, tableSeen, rowkey.Bytes(id[:])); err != nil || number > 0 {
+		return nil, err
+	}
+	if number, err := (eventLog{&after}).readNumber(ctx, tableSeen, rowkey.Bytes(id[:])); err != nil || number == 0 {
+		return nil, err
+	}
+	return &events[0], nil
+}
+
+// measureRecord returns the size of a block's batch, or 0 unless all that the block has is one transaction of
+// operations without long values.
+func measureRecord(ctx context.Context, l *branch.Ledger, b branch.Block) (int, error) {
+	body, err := l.Body(ctx, b)
+	if err != nil || len(body.Entries) != 1 || !b.Absorbed.IsZero() {
+		return 0, err
+	}
+	batch, err := l.Batch(ctx, body.Entries[0].Batch)
+	if err != nil || batch.Count != 1 || batch.NamesValues() {
+		return 0, err
+	}
+	data, err := l.Objects.Get(ctx, batch.Chunks[0].Hash)
+	if err != nil {
+		return 0, err
+	}
+	chunk, err := object.DecodeChunk(data)
+	if err != nil || chunk.Transactions[0].Kind == object.TransactionCall {
+		return 0, err
+	}
+	return len(batch.Encode()) + len(data), nil
+}
+
+// diffEvents returns the events in the rows that differ between two states.
+func diffEvents(ctx context.Context, before, after state.Tree) (events []Event, err error) {
+	prefix := rowkey.TablePrefix(tableActs)
+	err = state.DiffWithin(ctx, before, after, state.Span{From: prefix, To: rowkey.PrefixEnd(prefix)}, func(k, _, row []byte) error {
+		var number int64
+		if parts, err := rowkey.Decode(k[len(prefix):]); err == nil && len(parts) > 0 {
+			number, _ = parts[0].Int() // under another key, the signature does not hold
+		}
+		events = append(events, decodeEvent(uint64(number), row))
+		return nil
+	})
+	return events, err
+}
