@@ -32,6 +32,12 @@
 // A search is answered only from proven rows, and with --quote as the other ledger would answer it. A quarter
 // of the histories go on until every message has ended.
 //
+// # Fees
+//
+// [NewPaidPlan] makes a third kind, in which a ledger is founded from a preset and run by one delegate. People
+// push, submit, branch, tag, propose and review from their clones. After every such command, its author has
+// paid if and only if the network has changed, nobody else has paid, and the supply adds up.
+//
 // # Failures
 //
 // [Shrink] leaves out steps for as long as the same promise is broken. The result is a shell script that runs
@@ -50,12 +56,13 @@
 //	stage.go, linked.go      the start of a linked history, and its course
 //	holding.go               what a linked ledger holds
 //	supply.go, quotes.go     the invariants of linked ledgers
+//	paid.go                  the course and the invariants of a paid history
 //	known.go                 the combinations that are known to fail, and are not generated
 //
 // # Limits
 //
-// Commands run one at a time. Networks of delegates, which internal/test/simulator covers, are left
-// out. The model does not predict which side of a conflict is shown:
+// Commands run one at a time. Networks of several delegates, which internal/test/simulator covers, are left
+// out. Paid histories have a real clock, and no crashes. The model does not predict which side of a conflict is shown:
 // internal/test/historycheck holds merges to their finer rules. Crashes spare submit, bundle and store.
 // Linked histories have no daemons, and no links to databases or other chains.
 package simulation

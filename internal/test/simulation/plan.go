@@ -22,7 +22,9 @@ type Plan struct {
 	StaysOpen bool
 	// IsLinked is set for a history of three linked ledgers. The Person of its steps is a folder.
 	IsLinked bool
-	Steps    []Step
+	// IsPaid is set for a history of a network with fees.
+	IsPaid bool
+	Steps  []Step
 }
 
 // Step is one operation by one person. The operation draws its rows and options from Seed and from what the
@@ -79,6 +81,9 @@ func (p Plan) uses(f family) bool {
 
 // team returns the actors of a plan: the owner and everyone with a step, or the sites of linked ledgers.
 func (p Plan) team() (names []string) {
+	if p.IsPaid {
+		return payers()
+	}
 	if p.IsLinked {
 		for _, at := range linkedSites() {
 			names = append(names, at.name)

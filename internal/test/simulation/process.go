@@ -86,6 +86,10 @@ func (w *world) environment(s *site) cli.Environment {
 		Random:     repotest.NewRandom(w.plan.Seed<<16 + number),
 		Edition:    &w.plan.Edition,
 	}
+	if w.plan.IsPaid { // a delegate's slots pass in real time
+		env.Clock = time.Now
+		return env
+	}
 	env.Open = func(ctx context.Context, path string, by local.User) (api repo.API, err error) {
 		if w.plan.IsLinked {
 			api, err = w.openLinked(ctx, path, by)

@@ -90,6 +90,7 @@ type world struct {
 	lastAmount  int64      // of an addition
 
 	linkedState
+	paidState
 
 	commands  atomic.Int64 // so far; it is also the clock, which the daemon reads
 	variables map[string]string
@@ -102,6 +103,9 @@ type world struct {
 func Play(ctx context.Context, plan Plan, opts Options) (Result, error) {
 	if plan.IsLinked {
 		return playLinked(ctx, plan, opts)
+	}
+	if plan.IsPaid {
+		return playPaid(ctx, plan, opts)
 	}
 	if plan.Seed%2 == 1 { // the small working files are then read in excerpts, as large ones are
 		ctx = pieces.WithScale(ctx, pieces.Scale{Size: 8, LeadRows: 1})

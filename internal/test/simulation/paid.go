@@ -1,0 +1,152 @@
+package simulation
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"aergo/internal/problem"
+)
+
+// In a paid history, people work in clones of a network that was founded from the preset consortium. Its one
+// delegate runs in the hub's daemon. The last person may write like the others, but has no tokens.
+//
+// There is no model of the tables. Whatever a command does or refuses, its author and nobody else pays for
+// each change of the network, and the supply stays the same.
+
+const (
+	paidPlanLength = 12
+	pauper         = "eve"
+)
+
+// payers are the people of a paid history. The delegate is not among them, because she earns their fees.
+func payers() []string { return []string{"ben", "cyd", pauper} }
+
+// paidState is the part of a world that only paid histories use.
+type paidState struct {
+	network      networkView // after the last command
+	sideBranches []string    // of the network, that master has not merged
+}
+
+// networkView is the state of a network that the invariants of a paid history compare.
+type networkView struct {
+	master string // its branch, as JSON
+	others string // the other branches, and the tags
+	term   string
+	tokens map[string]int
+}
+
+// playPaid plays a paid history.
+func playPaid(ctx context.Context, plan Plan, opts Options) (Result, error) {
+	root, err := os.MkdirTemp(memoryFolder(), "aergo-simulation-")
+	if err != nil {
+		return Result{}, err
+	}
+	w := &world{
+		Options: opts, ctx: ctx, plan: plan, root: root, operations: operationsByName([]family{paidFamily()}),
+		variables: map[string]string{}, played: map[string]int{},
+	}
+
+	w.foundNetwork()
+	for _, step := range plan.Steps {
+		w.take(step)
+	}
+	w.actor(w.hub, 0).prepare("verify --all")
+	return w.close()
+}
+
+// foundNetwork founds the ledger and its network, lets the people in, and has them clone it.
+func (w *world) foundNetwork() {
+	w.hub = &site{name: "hub", identity: people[0], folder: hubFolder}
+	w.script.add("mkdir -p " + hubFolder)
+	w.check(os.MkdirAll(w.path(hubFolder), 0o777))
+	owner := w.actor(w.hub, w.plan.Seed)
+	owner.prepare("init --settings consortium")
+
+	for _, name := range payers() {
+		s := &site{name: name, identity: name, folder: name, remote: "origin"}
+		w.team = append(w.team, s)
+		w.check(os.Mkdir(w.path(name), 0o777))
+		w.setVariable("key", name+" directory key", w.actor(s, 0).execute("directory key").output)
+		owner.prepare("directory add " + name + " --key $key --role members")
+		if name != pauper {
+			owner.prepare("call treasury.transfer " + name + " 1000000")
+		}
+	}
+	owner.prepare("commit -m tokens")
+	owner.prepare("network init --seats 1 --slot 100ms --engine " + owner.oneOf("instant", "dpos"))
+
+	w.startDaemon()
+	owner.prepare("network status --until ready --wait 1m")
+	for _, s := range w.team {
+		w.actor(s, 0).prepare("clone $address .")
+	}
+	w.network = w.readNetwork()
+}
+
+// readNetwork returns the network's state, and checks its supply.
+func (w *world) readNetwork() networkView {
+	b := networkView{tokens: map[string]int{}}
+	if w.violation != nil {
+		return b
+	}
+
+	owner := w.actor(w.hub, 0)
+	branches := owner.execute("branch").output
+	b.master = regexp.MustCompile(`\{"name":"master"[^}]*}`).FindString(branches)
+	b.others = strings.Replace(branches, b.master, "", 1) + owner.execute("tag").output
+	b.term = owner.execute("get treasury_about 1 term").output
+	for _, name := range payers() {
+		var err error
+		b.tokens[name], err = strconv.Atoi(owner.execute("call treasury.funds " + name).field("result"))
+		w.check(err)
+	}
+	if owner.execute("call treasury.check_supply").field("result") != "true" {
+		w.report(violationf("supply", "hub call treasury.check_supply | grep -q true", "the supply does not add up"))
+	}
+	return b
+}
+
+// pay runs a command that may change the network, and reports whether it has succeeded. It has to succeed
+// unless the person has no tokens, or it is refused with one of some codes.
+func (a *actor) pay(line string, refusals ...string) bool {
+	return a.changeNetwork(line, false, refusals)
+}
+
+// changeNetwork is pay for a command that may also be free.
+func (a *actor) changeNetwork(line string, isFree bool, refusals []string) bool {
+	if a.violation != nil {
+		return false
+	}
+	a.last = a.execute(line)
+	a.script.addCommand(a.site, line, a.last)
+	succeeded := a.last.exit == problem.ExitDone
+	if a.name == pauper {
+		refusals = append(refusals, "no-funds")
+	}
+	if !succeeded && !slices.Contains(refusals, a.last.problem.Code) {
+		a.reportFailure("refusal", line)
+	}
+
+	before := a.network
+	a.network = a.readNetwork()
+	paidBy := func(name string) int { return before.tokens[name] - a.network.tokens[name] }
+	hasChanged := a.network.others != before.others
+	if a.network.term == before.term {
+		hasChanged = hasChanged || a.network.master != before.master
+	} else { // any request can wake the network, which then ends a term on master by itself
+		hasChanged = hasChanged || succeeded && paidBy(a.name) > 0
+	}
+
+	for _, name := range payers() {
+		if mustPay := name == a.name && hasChanged && !isFree; paidBy(name) > 0 != mustPay {
+			what := fmt.Sprintf("%s has paid %d for %s %s", name, paidBy(name), a.name, line)
+			a.report(violationf("fee", "", "%s; the network has changed: %t", what, hasChanged))
+		}
+	}
+	return succeeded && a.violation == nil
+}
