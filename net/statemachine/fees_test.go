@@ -20,6 +20,7 @@ import (
 	"aergo/ops/proposal"
 	"aergo/repo"
 	"aergo/repo/object"
+	"aergo/repo/ref"
 	"aergo/repo/store"
 )
 
@@ -408,6 +409,29 @@ func TestPushesAreCharged(t *testing.T) {
 	must.Do(t, errorOf(rich.Commit(ctx, repo.CommitRequest{Message: "Cheap", Offer: repo.Offer{MaxFee: 500}})))
 	if _, err := push("bob", rich, repo.RemoteMerge{Branch: "new"}); !errors.Is(err, repo.ErrLimit) {
 		t.Errorf("a push above the commit's maximum: %v", err)
+	}
+}
+
+// TestNewBranchesOfClonesArePaidFor pushes new branches with an empty commit, and with a commit that the
+// delegate's key has sealed.
+func TestNewBranchesOfClonesArePaidFor(t *testing.T) {
+	t.Parallel()
+	x := newPaidLeague(t)
+	ctx := t.Context()
+	for i, c := range []struct {
+		who  string
+		work func(r *repo.Repo)
+	}{
+		{"bob", func(r *repo.Repo) { must.Do(t, errorOf(r.Commit(ctx, repo.CommitRequest{AllowEmpty: true}))) }},
+		{"ada", func(r *repo.Repo) { repotest.Put(t, r, "a", "n", 1) }},
+	} {
+		clone := x.w.Clone("ada", fmt.Sprint("clone", i), c.who)
+		c.work(clone)
+		to := repo.RemoteMerge{Branch: ref.Name(c.who), Head: repotest.Head(t, clone)}
+		next, err := x.execute(c.who, true, func(r *repo.Repo) error { return errorOf(r.Receive(ctx, repo.AsRemote(clone).Objects(), to)) })
+		if err != nil || x.paidBy(c.who, next) == 0 {
+			t.Errorf("the branch of %s is free: %v", c.who, err)
+		}
 	}
 }
 

@@ -10,12 +10,14 @@ import (
 
 	"aergo/branch"
 	"aergo/internal/hint"
+	"aergo/merge"
 	"aergo/ops/blobstore"
 	"aergo/ops/edit"
 	"aergo/ops/erase"
 	"aergo/ops/exchange"
 	"aergo/ops/plumbing"
 	"aergo/ops/walk"
+	"aergo/repo/editions"
 	"aergo/repo/key"
 	"aergo/repo/object"
 	"aergo/repo/ref"
@@ -273,6 +275,9 @@ func pushTarget(
 	start := head
 	for {
 		own, err := validator.CanBeHead(ctx, start, r.Now)
+		if err == nil && own && mayChargeFees(l) { // a delegate's commits in a clone are paid for by their merge, too
+			own, err = isOnBranch(ctx, r, l, start)
+		}
 		if err != nil {
 			return b, false, err
 		}
@@ -297,4 +302,28 @@ func pushTarget(
 	return ref.Branch{
 		Name: name, ID: object.BranchID(l.Directory.Genesis, start.ID, string(name), nonce), Root: start.ID, Head: start.ID, Nonce: nonce,
 	}, true, nil
+}
+
+// mayChargeFees reports whether a ledger is that of a network whose governor can charge fees.
+func mayChargeFees(l *branch.Ledger) bool {
+	n := l.Directory.Network()
+	return n != nil && n.Governor != "" && editions.Of(l.Edition).SystemCalls
+}
+
+// isOnBranch reports whether one of the repository's branches has a block, itself or by a merge.
+func isOnBranch(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, b branch.Block) (bool, error) {
+	branches, err := r.Refs.Branches(ctx)
+	if err != nil {
+		return false, err
+	}
+	for _, on := range branches {
+		head, err := l.Block(ctx, on.Head)
+		if err != nil {
+			return false, err
+		}
+		if has, err := merge.IsAncestor(ctx, l.Chain, b, head); err != nil || has {
+			return has, err
+		}
+	}
+	return false, nil
 }
