@@ -15,26 +15,34 @@ import (
 	"aergo/repo"
 )
 
-// BenchmarkNeighbour reports the time until a single row is in a block, alone and while 16 clients keep
+// BenchmarkNeighbour reports the time until a single row is in a block, alone and while 64 clients keep
 // another repository of the daemon busy with long calls. The two conditions take turns, so that a change of
 // the machine's speed affects both.
 func BenchmarkNeighbour(b *testing.B) {
-	const turns, writes = 10, 50
+	const turns, writes = 5, 80
 	w := newWorld(b)
 	w.init("ledger")
 	w.init("busy")
 	d := w.start(func(o *Options) { o.Settings.Conversations, o.Settings.LogLevel = 256, "warn" })
-	load := newCallLoad(w, d, 16)
-	writer, err := w.connect(d, "ada", "ledger")
-	must.Do(b, err)
+	load := newCallLoad(w, d, 64)
+	writers := w.connectMany(d, "ledger", 8)
 
 	drafts := w.drafts(d, 2*turns*writes*b.N)
-	write := func() (took []time.Duration) {
-		for _, draft := range drafts[:writes] {
-			began := time.Now()
-			must.Do(b, submitUntilBlock(b.Context(), writer, draft))
-			took = append(took, time.Since(began))
+	write := func() []time.Duration {
+		took := make([]time.Duration, writes)
+		var all sync.WaitGroup
+		for first, writer := range writers {
+			all.Go(func() {
+				for i := first; i < writes; i += len(writers) {
+					began := time.Now()
+					if err := submitUntilBlock(b.Context(), writer, drafts[i]); err != nil {
+						b.Error(err)
+					}
+					took[i] = time.Since(began)
+				}
+			})
 		}
+		all.Wait()
 		drafts = drafts[writes:]
 		return took
 	}
@@ -82,13 +90,16 @@ func newCallLoad(w *world, d *Daemon, clients int) *callLoad {
 	_, err = clone.Push(w.t.Context(), repo.PushRequest{})
 	must.Do(w.t, err)
 
-	l := &callLoad{t: w.t, clone: clone}
-	for range clients {
-		client, err := w.connect(d, "ada", "busy")
+	return &callLoad{t: w.t, clone: clone, clients: w.connectMany(d, "busy", clients)}
+}
+
+func (w *world) connectMany(d *Daemon, name string, count int) (all []*transfer.Client) {
+	for range count {
+		client, err := w.connect(d, "ada", name)
 		must.Do(w.t, err)
-		l.clients = append(l.clients, client)
+		all = append(all, client)
 	}
-	return l
+	return all
 }
 
 // during calls fn while the load runs.
