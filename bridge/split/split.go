@@ -33,6 +33,8 @@ type Request struct {
 	// it is missing.
 	Index  string
 	DryRun bool
+	// Force allows a split on another branch although the default branch has the table.
+	Force bool
 	// Open opens the repository at an address, and makes it if there is none and that is asked for. Otherwise
 	// the error wraps repo.ErrNoRepository. The caller closes what it has opened, when the split has
 	// returned.
@@ -180,8 +182,8 @@ func (j *job) plan(ctx context.Context) error {
 	return j.checkBranches(ctx, status.Branch)
 }
 
-// checkBranches notes what other branches have to do. If the default branch has the table, the rows are in
-// both ledgers until it merges the split.
+// checkBranches notes what other branches have to do. It refuses a split beside the default branch, if that
+// has the table: the rows would be in both ledgers until a merge, and for good if they changed before it.
 func (j *job) checkBranches(ctx context.Context, current ref.Name) error {
 	branches, _, err := j.old.API.Branches(ctx)
 	if err != nil || len(branches) < 2 {
@@ -193,12 +195,17 @@ func (j *job) checkBranches(ctx context.Context, current ref.Name) error {
 		return nil
 	}
 	schema, err := j.old.API.Schema(ctx, j.Table, string(repo.DefaultBranch))
-	if err == nil && schema != nil {
-		j.Notes = append(j.Notes, fmt.Sprintf(
-			"warning: %s keeps its copy of the rows until you run aergo merge %s there; do that before any of them changes",
-			repo.DefaultBranch, current))
+	if err != nil || schema == nil {
+		return err
 	}
-	return err
+	if !j.Force {
+		return refuse("run aergo checkout master first; if master is protected, add --force and merge this branch at once",
+			"this is branch %s, so %s would keep a second copy of the rows", current, repo.DefaultBranch)
+	}
+	j.Notes = append(j.Notes, fmt.Sprintf(
+		"warning: %s keeps its copy of the rows until you run aergo merge %s there; do that before any of them changes",
+		repo.DefaultBranch, current))
+	return nil
 }
 
 // status returns the old ledger's status, once all is in a block that an earlier run has submitted. It
