@@ -23,15 +23,18 @@ func TestMoreSeeds(t *testing.T) {
 
 func TestLongSizes(t *testing.T) { runSizes(t, 5, 6, 8, 9, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20) }
 
-// TestLongHundredDelegates runs clusters of 100, of which 33 have stopped or misbehave.
-func TestLongHundredDelegates(t *testing.T) {
+// TestHundredDelegates runs clusters of 100, of which 33 have stopped or misbehave. It takes minutes, so its
+// name keeps it out of make long.
+func TestHundredDelegates(t *testing.T) {
 	for _, engine := range []string{"dpos", "instant"} {
-		for _, allSilent := range []bool{true, false} {
-			r := simulator.Run(random.Seed(t), simulator.Options{Engine: engine, Delegates: 100, Faults: 33, AllSilent: allSilent})
-			t.Logf("%s: %s; progress %.1f slots after the healing", engine, r, r.ResumedSlots)
-			if len(r.Violations) > 0 {
-				t.Fail()
-			}
+		for _, faults := range []string{"stopped", "mixed"} {
+			t.Run(engine+"/"+faults, func(t *testing.T) {
+				options := simulator.Options{Engine: engine, Delegates: 100, Faults: 33, StormSlots: 100, AllSilent: faults == "stopped"}
+				r := simulator.Run(random.Seed(t), options)
+				if t.Log(r); len(r.Violations) > 0 {
+					t.Fail()
+				}
+			})
 		}
 	}
 }

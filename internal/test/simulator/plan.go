@@ -1,6 +1,7 @@
 package simulator
 
 import (
+	"cmp"
 	"fmt"
 	"math/rand/v2"
 	"slices"
@@ -36,10 +37,11 @@ const (
 
 // Options narrow what is drawn from a seed.
 type Options struct {
-	Engine    string // "dpos", which is the default, "instant" or "raft"
-	Delegates int    // 0 draws 4 to 7, now and then up to 21; with raft two fewer
-	Faults    int    // 0 draws up to f; negative for none
-	AllSilent bool   // the faulty delegates have all stopped
+	Engine     string // "dpos", which is the default, "instant" or "raft"
+	Delegates  int    // 0 draws 4 to 7, now and then up to 21; with raft two fewer
+	Faults     int    // 0 draws up to f; negative for none
+	StormSlots uint64 // 0 draws 3 to 12 rounds, now and then four times as many
+	AllSilent  bool   // the faulty delegates have all stopped
 	// WithoutOracle leaves out what is computed again at the end: only what must hold of
 	// every engine is watched.
 	WithoutOracle bool
@@ -114,6 +116,7 @@ func newPlan(seed uint64, o Options) *plan {
 	if rng.IntN(10) == 0 {
 		p.stormEnds *= 4 // so long that delegates give up
 	}
+	p.stormEnds = cmp.Or(o.StormSlots, p.stormEnds)
 	p.weather = weather{
 		loss: rng.Float64() * 0.3, double: rng.Float64() * 0.2, late: rng.Float64() * 0.3, lateMilli: slotMillis * (1 + rng.Uint64N(6)),
 		delay: slotMillis/20 + rng.Uint64N(slotMillis), calmDelay: slotMillis / 5,
