@@ -34,9 +34,9 @@
 //
 // # Fees
 //
-// [NewPaidPlan] makes a third kind, in which a ledger is founded from a preset and run by one delegate. People
-// push, submit, branch, tag, propose and review from their clones. After every such command, its author has
-// paid if and only if the network has changed, nobody else has paid, and the supply adds up.
+// [NewPaidPlan] makes a third kind, in which a ledger is founded from a preset and run by one delegate.
+// People push, submit, branch, tag, propose and review from their clones. After every such command, its
+// author has paid if and only if the network has changed, nobody else has paid, and the supply adds up.
 //
 // # Failures
 //
@@ -62,7 +62,8 @@
 // # Limits
 //
 // Commands run one at a time. Networks of several delegates, which internal/test/simulator covers, are left
-// out. Paid histories have a real clock, and no crashes. The model does not predict which side of a conflict is shown:
-// internal/test/historycheck holds merges to their finer rules. Crashes spare submit, bundle and store.
+// out. Paid histories have a real clock, and no crashes. The model does not predict which side of a conflict
+// is shown: internal/test/historycheck holds merges to their finer rules. Crashes spare submit, bundle and
+// store.
 // Linked histories have no daemons, and no links to databases or other chains.
 package simulation
