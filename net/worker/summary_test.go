@@ -65,7 +65,7 @@ func TestAggregates(t *testing.T) {
 		for _, sql := range []string{
 			byCity,
 			"SELECT sum(price), max(city) FROM orders WHERE id >= 777 AND id < 39000 AND amount > 5000",
-			"SELECT city, sum(amount) FROM orders WHERE city IN ('city 3', 'city 5') GROUP BY 1",
+			"SELECT city, avg(amount) FROM orders WHERE city IN ('city 3', 'city 5') GROUP BY 1",
 			"SELECT sum(amount), min(price) FROM orders WHERE amount < 0",
 		} {
 			if jobs, _ := compare(t, sql); jobs < 2 {
