@@ -74,7 +74,7 @@ func cmdBtcd(ts *testscript.TestScript, neg bool, args []string) {
 
 // askNode calls a method of a node that the story has started.
 func askNode[T any](ts *testscript.TestScript, node, method string, params ...any) (result T) {
-	client, _ := noderpc.New("http://ada:secret@"+ts.Getenv(node+"_AT"), "1.0", errors.New("btcd"))
+	client, _ := noderpc.New("http://ada:secret@"+ts.Getenv(node+"_AT"), "", "1.0", errors.New("btcd"))
 	ts.Check(client.Call(storyOf(ts).ctx, &result, method, params...))
 	return result
 }
