@@ -199,7 +199,9 @@ func PutGenesis(w store.Writer, owner Signer, nonce [directory.NonceSize]byte, n
 }
 
 // PutGenesisWith is PutGenesis for a new ledger that is founded from a file.
-func PutGenesisWith(w store.Writer, owner Signer, nonce [directory.NonceSize]byte, now uint64, s *directory.GenesisSettings) (Block, error) {
+func PutGenesisWith(
+	w store.Writer, owner Signer, nonce [directory.NonceSize]byte, now uint64, s *directory.GenesisSettings,
+) (Block, error) {
 	empty, err := putEmpty(w)
 	if err != nil {
 		return Block{}, err

@@ -131,7 +131,8 @@ func TestNoAdministratorChangesWhatIsBuiltIn(t *testing.T) {
 		"claim":     {Key: schema("forged"), Fields: []execution.FieldEffect{{Name: closedField(), Value: claim}}},
 		"same name": {Key: row, Kind: execution.EffectPut},
 	} {
-		if why, err := w.rt.checkClosed(w, &execution.Outcome{Effects: []execution.Effect{e}}); err != nil || why == nil || !strings.Contains(string(why.Found), BuiltIn) {
+		why, err := w.rt.checkClosed(w, &execution.Outcome{Effects: []execution.Effect{e}})
+		if err != nil || why == nil || !strings.Contains(string(why.Found), BuiltIn) {
 			t.Errorf("%s: %+v, %v", name, why, err)
 		}
 	}

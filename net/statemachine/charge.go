@@ -160,7 +160,9 @@ func retryWithout(refusals map[object.Hash]error) error {
 
 // measureSubmissions returns the priced items of a block of submissions, whose chunks are in objects. The
 // error is a *mempool.RetryError if some are over their limits, or are in the network already.
-func (m *meter) measureSubmissions(ctx context.Context, objects object.Getter, b *newBlock, receipts *object.Receipts) ([]fees.Item, error) {
+func (m *meter) measureSubmissions(
+	ctx context.Context, objects object.Getter, b *newBlock, receipts *object.Receipts,
+) ([]fees.Item, error) {
 	entries, err := m.readEntries(ctx, b, receipts)
 	if err != nil {
 		return nil, err

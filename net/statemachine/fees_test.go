@@ -520,7 +520,9 @@ func TestABrokenGovernorChargesNothing(t *testing.T) {
 	t.Parallel()
 	const fails = "REQUIRE FALSE ELSE 'broken';"
 	private := strings.Replace(feeHooks("RETURN 1;", fails), "FUNCTION reserve", "PRIVATE FUNCTION reserve", 1)
-	for _, source := range []string{feeHooks(fails+" RETURN 1;", fails), feeHooks("RETURN -1;", fails), feeHooks("RETURN 1;", fails), private} {
+	for _, source := range []string{
+		feeHooks(fails+" RETURN 1;", fails), feeHooks("RETURN -1;", fails), feeHooks("RETURN 1;", fails), private,
+	} {
 		x := newGovernedLeague(t, source)
 		repotest.Submit(t, x.ada, x.sign("bob", repo.Offer{}, repotest.PutLine("a", 1)))
 		repotest.Submit(t, x.ada, x.sign("mallory", repo.Offer{MaxFee: 9}, repotest.PutLine("b", 1)))

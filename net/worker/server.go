@@ -65,7 +65,7 @@ func (s *Server) Serve(ctx context.Context, l net.Listener) {
 			continue
 		}
 		conns.Go(func() {
-			defer conn.Close()
+			defer func() { _ = conn.Close() }()
 			defer context.AfterFunc(ctx, func() { _ = conn.Close() })()
 			s.serveDaemon(conn)
 		})

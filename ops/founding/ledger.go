@@ -44,7 +44,7 @@ func Init(ctx context.Context, fs billy.Filesystem, opts plumbing.Options, req L
 	if err != nil {
 		return nil, err
 	}
-	defer draft.Close()
+	defer func() { _ = draft.Close() }()
 	if err := req.File.fill(ctx, draft, author); err != nil {
 		return nil, err
 	}

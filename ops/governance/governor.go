@@ -28,7 +28,8 @@ const (
 )
 
 func governorFunctions() []string {
-	return append([]string{maySit, mayProduce, priority, mayChange, mayReceive, askDelegates, askSeats, askUnseat, vm.MaySet}, feeFunctions()...)
+	names := []string{maySit, mayProduce, priority, mayChange, mayReceive, askDelegates, askSeats, askUnseat, vm.MaySet}
+	return append(names, feeFunctions()...)
 }
 
 // QuestionSteps bounds the work of one answer. It is part of the rules, since a function that takes more
@@ -84,7 +85,8 @@ func governorAt(ctx context.Context, r *plumbing.Repository, d *directory.Direct
 func contractAt(ctx context.Context, r *plumbing.Repository, d *directory.Directory, head branch.Block, name string) (*governor, error) {
 	// No clock has a say: a function that asks for the time gets the earliest that the next block can have.
 	l := r.NewLedger(r.Store, d)
-	g := &governor{name: name, repo: r, state: query.Snapshot{Ledger: l, Tree: l.CachedState(head), Next: branch.After(head, head.TimeMillis+1)}}
+	next := branch.After(head, head.TimeMillis+1)
+	g := &governor{name: name, repo: r, state: query.Snapshot{Ledger: l, Tree: l.CachedState(head), Next: next}}
 
 	runtime, knowsContracts := l.Runtime.(*vm.Runtime)
 	if knowsContracts {

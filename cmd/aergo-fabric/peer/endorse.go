@@ -196,11 +196,11 @@ func (p *Peer) collect(ctx context.Context, e *execution, own wire.ProposalRespo
 	}
 
 	if len(endorsements) < e.contract.needed {
-		message := fmt.Sprintf("only %d of %d required endorsers agree", len(endorsements), e.contract.needed)
+		parts := []string{fmt.Sprintf("only %d of %d required endorsers agree", len(endorsements), e.contract.needed)}
 		for _, f := range failures {
-			message += "; " + f.Address + ": " + f.Message
+			parts = append(parts, f.Address+": "+f.Message)
 		}
-		return nil, detailedError(codes.Aborted, message, failures...)
+		return nil, detailedError(codes.Aborted, strings.Join(parts, "; "), failures...)
 	}
 	return endorsements, nil
 }

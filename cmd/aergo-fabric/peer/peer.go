@@ -66,7 +66,7 @@ type Peer struct {
 
 // Serve runs a peer until ctx ends. It closes the listener.
 func Serve(ctx context.Context, listener net.Listener, config Config) error {
-	defer listener.Close()
+	defer func() { _ = listener.Close() }()
 	if config.ServerTLS == nil && !isLocal(listener.Addr().String()) {
 		return hint.With(fmt.Errorf("cannot listen on %s without TLS", listener.Addr()), "add --tls-cert FILE --tls-key FILE")
 	}

@@ -74,7 +74,7 @@ func (a *command) run(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	defer l.Close()
+	defer func() { _ = l.Close() }()
 	address := l.Addr().String()
 	if err := cmp.Or(a.UI.Result(ReadyJSON{address}, "%s\n", address), a.UI.Flush()); err != nil {
 		return err
