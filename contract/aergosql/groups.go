@@ -29,7 +29,7 @@ type groupSet struct {
 	all   []*group
 }
 
-// groupFor returns the group of some values, which begins at the present rows if it is new.
+// groupFor returns the group for the GROUP BY values in by. A new group starts with the current rows.
 func (g *groupSet) groupFor(m *machine, q *query, by []lang.Value) *group {
 	var key []byte
 	for _, v := range by {

@@ -167,7 +167,7 @@ type selectRun struct {
 	sortKeys []lang.SortKey // in which the ledger gives the rows of its one table; nil for that of their keys
 }
 
-// runSelect calls fn for the rows of one SELECT, each with what it is to be sorted by.
+// runSelect calls fn for the rows of one SELECT, with the values of its columns and its sort keys.
 func (m *machine) runSelect(q selectRun, fn func(values, by []lang.Value) (bool, error)) error {
 	seen := len(m.scopes)
 	defer func() { m.scopes = m.scopes[:seen] }()

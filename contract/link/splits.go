@@ -30,7 +30,7 @@ const HandedOver = "may have been handed over"
 // maxConditionBytes bounds the conditions that the guard evaluates, since it takes no steps.
 const maxConditionBytes = 1 << 10
 
-// Split says that a ledger has handed over some rows of a table.
+// Split records that a linked ledger has moved some rows of a table to another ledger, with aergo split.
 type Split struct {
 	Ledger    string // that has the rows, by the name of the splitting ledger's link
 	Condition string // that the rows meet; empty if it is too long
