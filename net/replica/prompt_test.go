@@ -81,6 +81,29 @@ func TestInstantWaitsForNoSlot(t *testing.T) {
 	})
 }
 
+// TestVanishedWorkMakesNoBlock clears a submission outside the loop, as repeatSubmissions does when it finds
+// the submission final. An engine that is not told would ask for a turn and get an idle block.
+func TestVanishedWorkMakesNoBlock(t *testing.T) {
+	inOwnTime(t, func(t *testing.T) {
+		w := newWorldBy(t, directory.Instant, 4)
+		w.begin()
+		for _, name := range w.names {
+			letPass(t, 2*slot)
+			n := w.member(name).node
+			must.Do(t, n.awaitInLoop(t.Context(), func() {
+				n.hasOpenSubmissions.Store(true)
+				n.reportNewWork()
+				n.hasOpenSubmissions.Store(false)
+			}))
+		}
+
+		letPass(t, 2*slot)
+		if height := w.member("d0").stands().HeadHeight; height != 0 {
+			t.Errorf("%d blocks were made without work", height)
+		}
+	})
+}
+
 // TestInstantReplacesItsLeader kills the leader. That costs one timeout, and the next blocks none.
 func TestInstantReplacesItsLeader(t *testing.T) {
 	inOwnTime(t, func(t *testing.T) {

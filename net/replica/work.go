@@ -16,6 +16,7 @@ type workWatch struct {
 	arrived atomic.Bool // a notice of new work is queued for the loop
 
 	// The following fields are accessed only by the loop.
+	isReported   bool // the last Work input said that work is waiting
 	foundNothing bool // the last turn found nothing to do, and nothing has arrived since
 	sweeping     bool // sweepTask is queued
 	sweptAt      time.Time
@@ -61,16 +62,19 @@ func (n *Node) reportWork() {
 	if n.engine == nil || !n.genesis.Prompt || n.work.foundNothing || !n.pacemaker.turnBegan.IsZero() {
 		return
 	}
-	n.step(consensus.Work{NowMillis: n.nowMillis(), Waits: n.hasWork(), Own: n.calls.hasWaiting()})
+	n.work.isReported = n.hasWork()
+	n.step(consensus.Work{NowMillis: n.nowMillis(), Waits: n.work.isReported, Own: n.calls.hasWaiting()})
 }
 
 // sweep queues a sweepTask if it is due. With an engine that is not Prompt, delegates need no sweeps, because
-// their regular turns do the same job.
+// their regular turns do the same job. Reported work needs a sweep even if it has vanished since, because
+// the engine would otherwise keep waiting for a block.
 func (n *Node) sweep(now time.Time) {
 	if n.work.sweeping || now.Sub(n.work.sweptAt).Abs() < n.slotDuration()/sweepsPerSlot {
 		return
 	}
-	if needed := n.genesis.Prompt && n.hasWork() || !n.Seated() && n.changes.hasChanges(); !needed {
+	isNeeded := n.genesis.Prompt && (n.work.isReported || n.hasWork()) || !n.Seated() && n.changes.hasChanges()
+	if !isNeeded {
 		return
 	}
 	n.work.sweeping = true
