@@ -262,12 +262,28 @@ func (m *member) lastHandover() uint64 {
 	return h.Height
 }
 
+// awaitPresences waits until every node counts every candidate as present. A node drops the presences that
+// arrive before it has opened the current epoch, and a leader seats only candidates that it knows as present.
+func (w *world) awaitPresences() {
+	w.t.Helper()
+	for _, name := range w.names {
+		n := w.member(name).node
+		must.Become(w.t, name+" has all presences", func() (hasAll bool) {
+			must.Do(w.t, n.awaitInLoop(w.t.Context(), func() {
+				hasAll = len(n.elections.pool.Present(n.nowMillis())) == len(w.names)
+			}))
+			return hasAll
+		})
+	}
+}
+
 // TestSeatsChangeAtExactBlocks has the engine instant hand over in the block after an election: in the second
 // block of a term for a new ranking, and within a term for a delegate that the governor unseats.
 func TestSeatsChangeAtExactBlocks(t *testing.T) {
 	inOwnTime(t, func(t *testing.T) {
 		w := newRecorded(t, directory.Instant)
 		w.amend("term_rounds=3")
+		w.awaitPresences()
 		first := w.member("d0")
 		first.submitFinal("d0", repotest.PutLine("the term begins", 1))
 		first.call("d0", "council.choose", []string{"d4", "d0", "d1", "d2", "d3"})
