@@ -40,8 +40,9 @@ type chain struct {
 	id    *big.Int
 }
 
-func newChain(t testing.TB) *chain {
-	w := repotest.NewWorld(t)
+func newChain(t testing.TB) *chain { return newChainIn(t, repotest.NewWorld(t)) }
+
+func newChainIn(t testing.TB, w *repotest.World) *chain {
 	c := &chain{Repo: w.Init("origin", "ada"), t: t, world: w}
 	c.id, _ = new(big.Int).SetString(c.do("aergo.evm.setting", "chain_id"), 10)
 	return c

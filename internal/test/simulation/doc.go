@@ -38,11 +38,16 @@
 // People push, submit, branch, tag, propose and review from their clones. After every such command, its
 // author has paid if and only if the network has changed, nobody else has paid, and the supply adds up.
 //
+// # Workers
+//
+// In a quarter of the ordinary and of the linked histories, calls and aggregates run on workers that die at
+// random moments. The same invariants must hold. The scheduler decides which job meets a death.
+//
 // # Failures
 //
 // [Shrink] leaves out steps for as long as the same promise is broken. The result is a shell script that runs
-// the same commands with the real program. It cannot repeat a crash, or begin with an earlier edition: a
-// comment marks those lines, and the seed repeats them.
+// the same commands with the real program. It cannot repeat a crash, use workers, or begin with an earlier
+// edition: a comment marks those lines, and the seed repeats them.
 //
 // # Files
 //
@@ -57,6 +62,7 @@
 //	holding.go               what a linked ledger holds
 //	supply.go, quotes.go     the invariants of linked ledgers
 //	paid.go                  the course and the invariants of a paid history
+//	workers.go               the workers of a history
 //	known.go                 the combinations that are known to fail, and are not generated
 //
 // # Limits

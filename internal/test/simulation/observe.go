@@ -26,10 +26,11 @@ func (w *world) observe(s *site) {
 	}
 	err := w.inspect(s, func(r *repo.Repo) error {
 		v, err := readView(w.ctx, r, true)
-		if err == nil {
-			s.view = v
+		if err != nil {
+			return err
 		}
-		return err
+		s.view = v
+		return w.checkAggregate(r, v)
 	})
 	if err != nil {
 		probe := fmt.Sprintf("%[1]s conflicts && %[1]s excluded && %[1]s export %[2]s --format csv", s.name, stock)

@@ -51,9 +51,10 @@ func (w *world) startDaemon() {
 	w.daemon = &daemon{stop, make(chan struct{})}
 	output, stdout := io.Pipe()
 	env := w.environment(w.hub)
+	args := append(strings.Fields(line), w.workerArguments()...)
 	go func() {
 		defer close(w.daemon.ended)
-		commands.Run(ctx, strings.Fields(line), &ui.Streams{Out: stdout, Err: io.Discard, JSON: true}, env)
+		commands.Run(ctx, args, &ui.Streams{Out: stdout, Err: io.Discard, JSON: true}, env)
 		_ = stdout.Close() // a pipe always closes
 	}()
 

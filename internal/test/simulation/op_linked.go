@@ -42,6 +42,7 @@ func NewLinkedPlan(seed uint64) Plan {
 	}
 
 	plan := Plan{Seed: seed, Edition: editions.Latest, StaysOpen: random.IntN(32) > 0, IsLinked: true}
+	plan.HasWorkers = drawsWorkers(seed)
 	length := usualLinkedLength
 	if isLong(seed) {
 		length = longLinkedLength

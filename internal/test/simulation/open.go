@@ -47,6 +47,7 @@ func (w *world) openWithHub(s *site, opts repo.Options, by local.User) (repo.API
 
 // openFolder opens a site's repository. If the plan says so, all callers share its objects and caches.
 func (w *world) openFolder(s *site, opts repo.Options) (*repo.Repo, error) {
+	opts = w.withWorkers(opts)
 	if w.disk != nil && slices.Contains(w.disk.mounted, s) {
 		return w.disk.open(s, opts)
 	}
@@ -55,7 +56,7 @@ func (w *world) openFolder(s *site, opts repo.Options) (*repo.Repo, error) {
 		return repo.Open(folder, opts)
 	}
 	if s.shared == nil {
-		r, err := repo.Open(folder, repo.Options{Workers: 1, Keys: w.keys()})
+		r, err := repo.Open(folder, w.withWorkers(repo.Options{Workers: 1, Keys: w.keys()}))
 		if err != nil {
 			return nil, err
 		}

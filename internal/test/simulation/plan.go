@@ -24,7 +24,9 @@ type Plan struct {
 	IsLinked bool
 	// IsPaid is set for a history of a network with fees.
 	IsPaid bool
-	Steps  []Step
+	// HasWorkers runs calls and aggregates on workers that die at random moments.
+	HasWorkers bool
+	Steps      []Step
 }
 
 // Step is one operation by one person. The operation draws its rows and options from Seed and from what the
@@ -49,7 +51,14 @@ func NewPlan(seed uint64) Plan {
 			operations = append(operations, f.operations...)
 		}
 	}
-	return drawPlan(seed, operations)
+
+	hasWorkers := drawsWorkers(seed)
+	if hasWorkers { // they need calls to run
+		operations = append(operations, bankFamily().operations...)
+	}
+	plan := drawPlan(seed, operations)
+	plan.HasWorkers = hasWorkers
+	return plan
 }
 
 // drawPlan returns a plan in which three to five people draw operations by their weights.

@@ -56,6 +56,7 @@ func (w *world) arguments(line string) []string {
 // execute runs a line of aergo's arguments in the actor's folder. It neither records nor checks anything.
 // Results and errors come as JSON, except for the key that a script reads as text.
 func (a *actor) execute(line string) outcome {
+	a.findWorkers()
 	if out, ok := a.executeOverPort(line); ok {
 		return out
 	}

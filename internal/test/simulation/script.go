@@ -78,6 +78,9 @@ func (s *script) render(w *world) string {
 	if w.plan.Edition != editions.Latest {
 		fmt.Fprintf(&text, "# The first command needs a release of aergo that begins with edition %d.\n", w.plan.Edition)
 	}
+	if w.plan.HasWorkers {
+		text.WriteString("# Calls and aggregates ran on workers, which only the simulation can repeat.\n")
+	}
 	for _, line := range s.lines {
 		text.WriteString(line + "\n")
 	}

@@ -36,8 +36,12 @@ func Shrink(ctx context.Context, failed Result, opts Options) (Result, error) {
 		}
 	}
 
-	// A script can begin only with the newest edition, and opens the repository anew for each command.
+	// A script can begin only with the newest edition, has no workers, and opens the repository anew for each
+	// command.
 	plan := failed.Plan
+	plan.HasWorkers = false
+	try(plan)
+	plan = failed.Plan
 	plan.Edition = editions.Latest
 	try(plan)
 	plan = failed.Plan

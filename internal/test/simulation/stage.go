@@ -62,6 +62,7 @@ func (s *Stage) newLinkedWorld(ctx context.Context, plan Plan, opts Options) (*w
 			w.holdings[at] = s.start.holdings[s.start.site(at.name)]
 		}
 	}
+	w.startWorkers()
 	return w, nil
 }
 

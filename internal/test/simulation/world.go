@@ -10,6 +10,7 @@ import (
 	"sync/atomic"
 
 	"aergo/internal/pieces"
+	"aergo/internal/test/workertest"
 	"aergo/repo"
 )
 
@@ -41,6 +42,10 @@ type Result struct {
 	Played   map[string]int // how often each operation was carried out
 	// Messages counts the messages of a linked history, by their contract, route and outcome.
 	Messages map[string]int
+	// Jobs counts the jobs of a history with workers, by kind and outcome.
+	Jobs map[string]int
+	// Head is the last block of the hub.
+	Head string
 }
 
 // site is a folder with a repository, and the person who works there.
@@ -75,6 +80,8 @@ type world struct {
 	hub    *site
 	team   []*site
 	daemon *daemon // nil until a person needs it
+
+	workers *workertest.Group // nil unless the plan has workers
 
 	ticketNumbers map[string]bool // that a sequence has handed out
 
@@ -132,6 +139,7 @@ func newWorld(ctx context.Context, plan Plan, opts Options) (*world, error) {
 		Options: opts, ctx: ctx, plan: plan, root: root, operations: operationsByName(families()),
 		model: model{versions: map[string]set{}}, variables: map[string]string{}, played: map[string]int{},
 	}
+	w.startWorkers()
 	w.setUp()
 	return w, nil
 }
@@ -154,6 +162,10 @@ func (w *world) finish() Result {
 	w.closeFolders()
 
 	result := Result{Plan: w.plan, Script: w.script.render(w), Commands: int(w.commands.Load()), Played: w.played}
+	result.Jobs = w.stopWorkers()
+	if w.hub.view != nil {
+		result.Head = w.hub.view.head()
+	}
 	if w.violation != nil {
 		result.Promise = w.violation.promise
 		result.Violation = w.violation.detail

@@ -1,0 +1,89 @@
+package simulation
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"strconv"
+
+	"aergo/cmd/aergo/cli"
+	"aergo/internal/test/workertest"
+	"aergo/repo"
+)
+
+// In a history with workers, every open repository hands all its calls and aggregates to two workers, as a
+// daemon can. The workers die at random moments. The model knows nothing of them, so the usual invariants
+// show that they change no result, and comparePaths validates each new head without them.
+
+// workerWrites bounds the life of a worker. A call takes a few writes, so most histories see several deaths.
+const workerWrites = 300
+
+// drawsWorkers reports whether the plan of a seed has workers, as a quarter of them do.
+func drawsWorkers(seed uint64) bool { return rand.New(rand.NewPCG(seed, 3)).IntN(4) == 0 }
+
+// startWorkers starts the workers, if the plan has any.
+func (w *world) startWorkers() {
+	if !w.plan.HasWorkers {
+		return
+	}
+	var err error
+	w.workers, err = workertest.Start(w.ctx, workertest.Options{
+		Folder: w.root, Version: "aergo " + cli.Version(), Seed: w.plan.Seed, MaxWrites: workerWrites,
+	})
+	w.check(err)
+}
+
+// stopWorkers ends the workers, and returns the counts of their jobs.
+func (w *world) stopWorkers() map[string]int {
+	if w.workers == nil {
+		return nil
+	}
+	w.workers.Close()
+	return w.workers.Jobs()
+}
+
+// findWorkers makes the successors of dead workers available, as a daemon does every few seconds.
+func (w *world) findWorkers() {
+	if w.workers != nil {
+		w.workers.Pool.Refresh(w.ctx)
+	}
+}
+
+// withWorkers returns the options of a repository that uses the workers, if there are any.
+func (w *world) withWorkers(opts repo.Options) repo.Options {
+	if w.workers != nil {
+		opts.Offloader = w.workers.Pool
+	}
+	return opts
+}
+
+// workerArguments returns the arguments that make a daemon use the workers, if there are any.
+func (w *world) workerArguments() (args []string) {
+	if w.workers == nil {
+		return nil
+	}
+	for _, address := range w.workers.Addresses {
+		args = append(args, "--workers", address)
+	}
+	return append(args, "--worker-secret", w.workers.SecretFile, "--worker-steps", "0", "--worker-rows", "0")
+}
+
+// checkAggregate has the workers add up the counter of the stock, and compares the sum with a view's rows.
+func (w *world) checkAggregate(r *repo.Repo, v *view) error {
+	t := v.table(stock)
+	if w.workers == nil || len(t.rows) == 0 {
+		return nil
+	}
+	var want int64
+	for _, row := range t.rows {
+		n, _ := strconv.ParseInt(row[sold], 10, 64) // an empty cell adds nothing
+		want += n
+	}
+
+	query := repo.QueryRequest{SQL: fmt.Sprintf("SELECT coalesce(sum(%s), 0) FROM %s", sold, t.name)}
+	return r.Query(w.ctx, query, func(row repo.QueryRow) error {
+		if row.Values != nil && plain(row.Values[0]) != strconv.FormatInt(want, 10) {
+			return fmt.Errorf("%s returns %s, but the rows add up to %d", query.SQL, plain(row.Values[0]), want)
+		}
+		return nil
+	})
+}
