@@ -4,6 +4,7 @@ package main
 
 import (
 	"context"
+	"crypto/tls"
 	"crypto/x509"
 	"errors"
 	"fmt"
@@ -33,10 +34,12 @@ Options:
 `
 
 type options struct {
-	folder, branch, listen      string
-	chaincode, authorities      map[string]string
-	endorsers                   []string
-	tlsCert, tlsKey, endorserCA string
+	folder, branch, listen  string
+	chaincode, authorities  map[string]string
+	endorsers               []string
+	tlsCert, tlsKey         string
+	endorserCA, chaincodeCA string
+	trace                   bool
 }
 
 func main() {
@@ -78,6 +81,8 @@ func parseOptions(args []string, help io.Writer) (options, error) {
 	f.StringVar(&o.tlsKey, "tls-key", "", "read that certificate's key from `FILE`")
 	f.StringArrayVar(&o.endorsers, "endorser", nil, "ask the aergo-fabric at `ADDRESS` for endorsements (repeatable)")
 	f.StringVar(&o.endorserCA, "endorser-ca", "", "reach endorsers over TLS, and trust the authorities in `FILE`")
+	f.StringVar(&o.chaincodeCA, "chaincode-ca", "", "reach chaincode over TLS, and trust the authorities in `FILE`")
+	f.BoolVar(&o.trace, "trace", false, "print each start, invocation and stop of chaincode to standard error")
 	f.StringVarP(&o.folder, "directory", "C", ".", "serve the repository in `DIR`")
 	f.StringVar(&o.branch, "branch", "", "serve `BRANCH` instead of the current branch")
 	if err := f.Parse(args); err != nil {
@@ -99,6 +104,9 @@ func (o options) serve(ctx context.Context) error {
 	config := peer.Config{Branch: ref.Name(o.branch), Chaincode: o.chaincode, Endorsers: o.endorsers}
 	if err := o.readCertificates(&config); err != nil {
 		return err
+	}
+	if o.trace {
+		config.Trace = func(line string) { fmt.Fprintln(os.Stderr, line) }
 	}
 
 	user := local.User{
@@ -135,19 +143,34 @@ func (o options) readCertificates(config *peer.Config) (err error) {
 			return err
 		}
 	}
+
+	var own []tls.Certificate
 	if o.tlsCert != "" {
-		if config.ServerTLS, err = credentials.NewServerTLSFromFile(o.tlsCert, o.tlsKey); err != nil {
-			return err
-		}
-	}
-	if o.endorserCA != "" {
-		roots, err := readAuthorities(o.endorserCA)
+		certificate, err := tls.LoadX509KeyPair(o.tlsCert, o.tlsKey)
 		if err != nil {
 			return err
 		}
-		config.EndorserTLS = credentials.NewClientTLSFromCert(roots, "")
+		own = append(own, certificate)
+		config.ServerTLS = credentials.NewServerTLSFromCert(&certificate)
 	}
-	return nil
+	if config.EndorserTLS, err = newClientTLS(o.endorserCA, nil); err != nil {
+		return err
+	}
+	config.ChaincodeTLS, err = newClientTLS(o.chaincodeCA, own)
+	return err
+}
+
+// newClientTLS returns credentials that trust the authorities in a file, and show a certificate to a server
+// that asks for one. It returns nil if no file is named.
+func newClientTLS(authorities string, own []tls.Certificate) (credentials.TransportCredentials, error) {
+	if authorities == "" {
+		return nil, nil
+	}
+	roots, err := readAuthorities(authorities)
+	if err != nil {
+		return nil, err
+	}
+	return credentials.NewTLS(&tls.Config{RootCAs: roots, Certificates: own}), nil
 }
 
 func readAuthorities(file string) (*x509.CertPool, error) {

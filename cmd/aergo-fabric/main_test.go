@@ -4,6 +4,8 @@ import (
 	"io"
 	"strings"
 	"testing"
+
+	"aergo/cmd/aergo-fabric/peer"
 )
 
 func TestBadOptions(t *testing.T) {
@@ -24,5 +26,10 @@ func TestBadOptions(t *testing.T) {
 func TestAuthorityNeedsCertificate(t *testing.T) {
 	if _, err := readAuthorities("main.go"); err == nil || !strings.Contains(err.Error(), "no certificate") {
 		t.Errorf("got %v", err)
+	}
+	for _, o := range []options{{chaincodeCA: "main.go"}, {endorserCA: "main.go"}} {
+		if err := o.readCertificates(&peer.Config{}); err == nil || !strings.Contains(err.Error(), "no certificate") {
+			t.Errorf("%+v: got %v", o, err)
+		}
 	}
 }

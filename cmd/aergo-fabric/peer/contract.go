@@ -136,6 +136,13 @@ func (c *contract) scan(ctx context.Context, start, stop string, limit int) ([]s
 	return rows, err
 }
 
+// heightOf returns the height of the block that has applied a transaction.
+func (c *contract) heightOf(ctx context.Context, id string) (height uint64, isApplied bool, err error) {
+	result, err := c.call(ctx, "heightOf", encodeText(id))
+	height, isApplied = value.AsUint(result)
+	return height, isApplied, err
+}
+
 // digest returns the hash of a transaction that endorsers sign.
 func (c *contract) digest(ctx context.Context, tx transaction) (object.Hash, error) {
 	result, err := c.call(ctx, "digest", encodeTexts(tx.Header), encodeRecords(tx.Records))

@@ -2,11 +2,15 @@ package peer
 
 import (
 	"context"
+	"errors"
 	"fmt"
 
 	"google.golang.org/grpc"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
 
 	"aergo/cmd/aergo-fabric/wire"
+	"aergo/ops/contracts"
 	"aergo/repo"
 )
 
@@ -30,6 +34,9 @@ func (p *Peer) streamEvents(_ any, stream grpc.ServerStream) error {
 	}
 
 	start := startHeight(r.Start, c.height)
+	if err := c.checkCheckpoint(ctx, r.AfterTx, start); err != nil {
+		return err
+	}
 	before, err := p.config.Repository.Resolve(ctx, fmt.Sprintf("%s~%d", c.block, c.height-min(max(start, 1)-1, c.height)))
 	if err != nil {
 		return err
@@ -40,7 +47,8 @@ func (p *Peer) streamEvents(_ any, stream grpc.ServerStream) error {
 
 	isKnown := r.AfterTx != "" // the client has the first block's events up to that transaction
 	return p.followEvents(ctx, c.name, before.ID.String(), func(e wire.Event, height uint64) error {
-		if height < start {
+		// Only a start in the future hides events: a pull can bring new ones at lower heights.
+		if start > c.height+1 && height < start {
 			return nil
 		}
 		if height == start && isKnown {
@@ -49,6 +57,19 @@ func (p *Peer) streamEvents(_ any, stream grpc.ServerStream) error {
 		}
 		return stream.SendMsg(wire.EventsResponse{Events: []wire.Event{e}, Height: height})
 	})
+}
+
+// checkCheckpoint refuses a client's last transaction unless it is still in its block. Otherwise the stream
+// would skip the events of the block that has taken its place.
+func (c *contract) checkCheckpoint(ctx context.Context, id string, height uint64) error {
+	if id == "" {
+		return nil
+	}
+	found, isApplied, err := c.heightOf(ctx, id)
+	if err == nil && (!isApplied || found != height) {
+		err = status.Errorf(codes.FailedPrecondition, "the checkpoint's transaction is not in block %d; listen again without it", height)
+	}
+	return err
 }
 
 func startHeight(position wire.Position, head uint64) uint64 {
@@ -70,7 +91,8 @@ func (p *Peer) followEvents(ctx context.Context, name, after string, send func(e
 		if err != nil {
 			return err
 		}
-		if at := head.ID.String(); at != after {
+		at := head.ID.String()
+		if at != after {
 			request := repo.EventsRequest{At: at, After: after, Contract: name, Event: "ChaincodeEvent"}
 			err := p.config.Repository.Events(ctx, request, func(e repo.TracedEvent) error {
 				if len(e.Values) != 3 {
@@ -80,6 +102,9 @@ func (p *Peer) followEvents(ctx context.Context, name, after string, send func(e
 					Chaincode: name, TxID: string(contentOf(e.Values[0])), Name: string(contentOf(e.Values[1])), Payload: contentOf(e.Values[2]),
 				}, e.Height)
 			})
+			if errors.Is(err, contracts.ErrPosition) {
+				return status.Errorf(codes.Aborted, "branch %s no longer has block %.8s, so events may have been taken back", p.config.Branch, after)
+			}
 			if err != nil {
 				return err
 			}

@@ -52,7 +52,7 @@ func (p *Peer) readProposal(signed wire.SignedMessage) (*proposal, error) {
 	case len(prop.input.Args) == 0:
 		return nil, status.Error(codes.InvalidArgument, "the proposal names no function")
 	case prop.input.IsInit:
-		return nil, status.Error(codes.Unimplemented, "Init is not supported; submit an ordinary transaction")
+		return nil, status.Error(codes.Unimplemented, "Init is not supported; initialize the chaincode with an ordinary transaction")
 	}
 	return prop, nil
 }

@@ -12,15 +12,19 @@ import (
 	"aergo/table/value"
 )
 
-// batchRows bounds the results in one reply to chaincode.
-const batchRows = 100
+// A reply to chaincode has at most batchRows results, and ends once their values have batchBytes. So it stays
+// below the 4 MiB that gRPC accepts by default.
+const (
+	batchRows  = 100
+	batchBytes = 1 << 20
+)
 
-// iterator has the results of a range or history that chaincode has not received yet. It reads one batch
-// ahead, since chaincode fails if it is promised more results and gets none.
+// iterator has the results of a range, query or history that chaincode has not received yet. It reads one
+// batch ahead, since chaincode fails if it is promised more results and gets none.
 type iterator struct {
 	fetch func(context.Context) ([]wire.QueryResult, error) // returns no results at the end
 	ahead []wire.QueryResult
-	page  *wire.Page // nil unless chaincode has asked for a page
+	page  *wire.Page // nil unless the number of results is known
 }
 
 // keyRange is the part of a range that has been read. Its hash is a precondition of the transaction.
@@ -43,8 +47,8 @@ func (s *simulation) openRange(ctx context.Context, r wire.RangeRequest) ([]byte
 		}
 		return rows, err
 	}
-	if r.Page.Size > 0 {
-		return s.openPage(ctx, int(r.Page.Size), next)
+	if r.Page != (wire.Page{}) {
+		return s.openPage(ctx, cmp.Or(max(int(r.Page.Size), 0), math.MaxInt), next)
 	}
 	return s.openIterator(ctx, &iterator{fetch: func(ctx context.Context) ([]wire.QueryResult, error) {
 		rows, err := next(ctx, batchRows)
@@ -54,28 +58,32 @@ func (s *simulation) openRange(ctx context.Context, r wire.RangeRequest) ([]byte
 
 // openPage reads a whole page at once, because the first reply has its size and the next page's first key.
 func (s *simulation) openPage(ctx context.Context, size int, next func(context.Context, int) ([]stateRow, error)) ([]byte, error) {
-	var batches [][]stateRow
-	it := &iterator{page: &wire.Page{}}
-	for left := size; ; {
+	var page []stateRow
+	for {
+		left := size - len(page)
 		rows, err := next(ctx, min(max(left, 1), batchRows))
-		if err != nil {
+		switch {
+		case err != nil:
 			return nil, err
+		case len(rows) == 0:
+			return s.openRows(ctx, page, "")
+		case left == 0:
+			return s.openRows(ctx, page, rows[0].key)
 		}
-		if len(rows) > 0 && left == 0 {
-			it.page.Bookmark = rows[0].key
-		}
-		if len(rows) == 0 || left == 0 {
-			break
-		}
-		batches = append(batches, rows)
-		it.page.Size += int32(len(rows))
-		left -= len(rows)
+		page = append(page, rows...)
 	}
+}
 
-	it.fetch = func(context.Context) (results []wire.QueryResult, _ error) {
-		if len(batches) > 0 {
-			results, batches = s.encodeRows(batches[0]), batches[1:]
+// openRows opens an iterator over a page that has been read.
+func (s *simulation) openRows(ctx context.Context, rows []stateRow, bookmark string) ([]byte, error) {
+	it := &iterator{page: &wire.Page{Size: int32(len(rows)), Bookmark: bookmark}}
+	it.fetch = func(context.Context) ([]wire.QueryResult, error) {
+		n := 0
+		for size := 0; n < min(len(rows), batchRows) && size < batchBytes; n++ {
+			size += len(rows[n].value)
 		}
+		results := s.encodeRows(rows[:n])
+		rows = rows[n:]
 		return results, nil
 	}
 	return s.openIterator(ctx, it)
@@ -119,20 +127,26 @@ func (s *simulation) openIterator(ctx context.Context, it *iterator) (_ []byte, 
 	if it.ahead, err = it.fetch(ctx); err != nil {
 		return nil, err
 	}
-	s.iterators = append(s.iterators, it)
-	return s.nextPage(ctx, wire.IteratorRequest{ID: strconv.Itoa(len(s.iterators) - 1)})
+	s.lastIterator++
+	id := strconv.Itoa(s.lastIterator)
+	s.iterators[id] = it
+	return s.nextBatch(ctx, wire.IteratorRequest{ID: id})
 }
 
-func (s *simulation) nextPage(ctx context.Context, r wire.IteratorRequest) ([]byte, error) {
-	n, err := strconv.Atoi(r.ID)
-	if err != nil || n < 0 || n >= len(s.iterators) {
+func (s *simulation) nextBatch(ctx context.Context, r wire.IteratorRequest) (_ []byte, err error) {
+	it := s.iterators[r.ID]
+	if it == nil {
 		return nil, fmt.Errorf("there is no iterator %.40q", r.ID)
 	}
-
-	it := s.iterators[n]
 	results := it.ahead
 	if it.ahead, err = it.fetch(ctx); err != nil {
 		return nil, err
 	}
 	return wire.Marshal(wire.QueryResponse{Results: results, HasMore: len(it.ahead) > 0, ID: r.ID, Page: it.page}), nil
+}
+
+// closeIterator frees an iterator's results. Shims may close an iterator twice.
+func (s *simulation) closeIterator(_ context.Context, r wire.IteratorRequest) ([]byte, error) {
+	delete(s.iterators, r.ID)
+	return wire.Marshal(wire.QueryResponse{ID: r.ID}), nil
 }

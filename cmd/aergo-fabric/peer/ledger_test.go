@@ -196,8 +196,15 @@ func (c *client) sign(message []byte) wire.SignedMessage {
 	return wire.SignedMessage{Message: message, Signature: signature}
 }
 
+// context ends a request that would otherwise hang until the test program's timeout.
+func (c *client) context() context.Context {
+	ctx, cancel := context.WithTimeout(c.t.Context(), 30*time.Second)
+	c.t.Cleanup(cancel)
+	return ctx
+}
+
 func (c *client) invoke(method string, request, response any) error {
-	return c.conn.Invoke(c.t.Context(), "/gateway.Gateway/"+method, request, response)
+	return c.conn.Invoke(c.context(), "/gateway.Gateway/"+method, request, response)
 }
 
 // propose returns a proposal to run the commands of the test chaincode.
@@ -285,7 +292,7 @@ func actionOf(tx wire.Payload) *wire.EndorsedAction { return &tx.Transaction.Act
 // openEvents returns a stream of events whose start is fixed, or that has failed.
 func (c *client) openEvents(request wire.EventsRequest) grpc.ClientStream {
 	request.Channel, request.Chaincode, request.Identity = "trade", "assets", c.creator()
-	stream, err := c.conn.NewStream(c.t.Context(), &grpc.StreamDesc{ServerStreams: true}, "/gateway.Gateway/ChaincodeEvents")
+	stream, err := c.conn.NewStream(c.context(), &grpc.StreamDesc{ServerStreams: true}, "/gateway.Gateway/ChaincodeEvents")
 	must.Do(c.t, err)
 	must.Do(c.t, stream.SendMsg(c.sign(wire.Marshal(request))))
 	_, err = stream.Header()

@@ -1,16 +1,13 @@
-//go:build node
+//go:build linux && node
 
 package peer_test
 
 import (
-	"bufio"
 	"crypto/tls"
 	"crypto/x509"
 	"encoding/pem"
-	"io"
 	"os"
 	"os/exec"
-	"path/filepath"
 	"testing"
 
 	"google.golang.org/grpc/credentials"
@@ -20,36 +17,23 @@ import (
 
 // These tests need the packages of testdata/node/package.json in NODE_PATH; see make interop SUITE=fabric.
 
-// startNodeChaincode starts the chaincode in JavaScript, and returns its address.
-func startNodeChaincode(t *testing.T, name string) string {
-	address := "unix:" + filepath.Join(t.TempDir(), "s")
-	node := exec.CommandContext(t.Context(), "node", "--no-deprecation", "testdata/node/chaincode.js", name, address)
-	node.Env = append(os.Environ(), "CORE_CHAINCODE_LOGGING_LEVEL=CRITICAL")
-	node.Stderr = os.Stderr
-	out, err := node.StdoutPipe()
-	must.Do(t, err)
-	must.Do(t, node.Start())
-	t.Cleanup(func() { node.Wait() })
-
-	for lines := bufio.NewScanner(out); lines.Scan(); {
-		if lines.Text() == "listening" {
-			go io.Copy(io.Discard, out)
-			return address
-		}
-	}
-	t.Fatal("the chaincode has ended")
-	return ""
-}
+var nodeProgram = program{"node", "--no-deprecation", "testdata/node/chaincode.js"}
 
 func TestNodeChaincode(t *testing.T) {
-	first := startNodeChaincode(t, "first")
-	runSuite(t, first, startNodeChaincode(t, "second"))
-	t.Run("beside Go", func(t *testing.T) { testTwoEndorsers(t, newLedger(t, first), startChaincode(t, "second")) })
+	runSuite(t, nodeProgram)
+}
+
+func TestNodeBesideGo(t *testing.T) {
+	testTwoEndorsers(t, newLedger(t, nodeProgram.start(t, "first", newSocket(t))), startChaincode(t, "second"))
+}
+
+func TestNodeWithoutNetwork(t *testing.T) {
+	testWithoutNetwork(t, nodeProgram)
 }
 
 // TestNodeApplication runs Fabric's client library against two peers with TLS.
 func TestNodeApplication(t *testing.T) {
-	l := newLedger(t, startNodeChaincode(t, "first"))
+	l := newLedger(t, nodeProgram.start(t, "first", newSocket(t)))
 	l.configure("2", "ada", "bob")
 	server, user := newIdentity(t, "peer", nil), newIdentity(t, "eve", &l.authority)
 	roots := x509.NewCertPool()

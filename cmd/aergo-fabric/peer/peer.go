@@ -20,6 +20,7 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/credentials"
 	"google.golang.org/grpc/credentials/insecure"
+	"google.golang.org/grpc/keepalive"
 	"google.golang.org/grpc/status"
 
 	"aergo/cmd/aergo-fabric/wire"
@@ -36,6 +37,8 @@ const (
 	maxSubmissions = 100_000
 	// maxMessageBytes bounds a message from chaincode or an endorser, as Fabric does by default.
 	maxMessageBytes = 100 << 20
+	// minPingInterval is how often a client may ping. Fabric allows a minute, and gRPC by default only five.
+	minPingInterval = 30 * time.Second
 )
 
 // Config describes a peer.
@@ -52,6 +55,11 @@ type Config struct {
 	// ServerTLS secures the peer's port, and EndorserTLS its connections to other peers. If they are nil,
 	// only addresses on this machine are allowed.
 	ServerTLS, EndorserTLS credentials.TransportCredentials
+	// ChaincodeTLS secures the connections to chaincode, unless it is nil.
+	ChaincodeTLS credentials.TransportCredentials
+	// Trace, unless it is nil, is told when a session with chaincode starts and stops, and of each
+	// transaction. It is called concurrently for different chaincodes.
+	Trace func(line string)
 	// Ready is called once the configuration has been checked.
 	Ready func()
 }
@@ -78,7 +86,8 @@ func Serve(ctx context.Context, listener net.Listener, config Config) error {
 		return err
 	}
 
-	server := grpc.NewServer(grpc.ForceServerCodec(wire.Codec{}), grpc.Creds(config.ServerTLS), grpc.WaitForHandlers(true))
+	server := grpc.NewServer(grpc.ForceServerCodec(wire.Codec{}), grpc.Creds(config.ServerTLS), grpc.WaitForHandlers(true),
+		grpc.KeepaliveEnforcementPolicy(keepalive.EnforcementPolicy{MinTime: minPingInterval, PermitWithoutStream: true}))
 	server.RegisterService(&grpc.ServiceDesc{
 		ServiceName: "gateway.Gateway",
 		Methods: []grpc.MethodDesc{
@@ -106,11 +115,7 @@ func (p *Peer) connect(ctx context.Context) error {
 			return hint.With(fmt.Errorf("chaincode %s is not on this machine: %s", name, address),
 				"use --chaincode "+name+"=127.0.0.1:PORT or --chaincode "+name+"=unix:PATH")
 		}
-		conn, err := dial(address, nil)
-		if err != nil {
-			return err
-		}
-		p.chaincode[name] = &chaincode{name: name, conn: conn}
+		p.chaincode[name] = &chaincode{name: name, address: address, security: p.config.ChaincodeTLS, trace: p.config.Trace}
 
 		if _, err := p.openContract(ctx, name); err != nil {
 			return hint.With(fmt.Errorf("contract %s on branch %s: %s", name, p.config.Branch, status.Convert(err).Message()),
@@ -133,7 +138,7 @@ func (p *Peer) connect(ctx context.Context) error {
 
 func (p *Peer) close() {
 	for _, c := range p.chaincode {
-		_ = c.conn.Close()
+		c.stop()
 	}
 	for _, conn := range p.endorsers {
 		_ = conn.Close()

@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"io"
 	"net"
-	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
@@ -16,7 +15,6 @@ import (
 	"testing"
 	"time"
 
-	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
 
 	"aergo/branch"
@@ -91,7 +89,7 @@ func TestBadRequestsOfChaincode(t *testing.T) {
 	c := newGoLedger(t).start()
 	for command, want := range map[string]string{
 		"send 16 0": "there is no iterator", "send 16 -1": "there is no iterator", "send 23 a": "private data", "send 99 a": "type 99",
-		"call coin get \xff": "UTF-8",
+		"call coin get \xff": "UTF-8", "getTooMany": "the limit is 500",
 	} {
 		_, err := c.tryEvaluate(c.propose(command))
 		wantError(t, err, codes.Unknown, want)
@@ -263,95 +261,6 @@ func TestOneOfConcurrentUpdatesWins(t *testing.T) {
 	if outcomes[1] != wire.ReadConflict || outcomes[7] != wire.ReadConflict {
 		t.Errorf("the outcomes are %v", outcomes)
 	}
-}
-
-// TestLifecycle traces a session: it starts once, takes transactions also after a failure, and is stopped.
-func TestLifecycle(t *testing.T) {
-	listener, err := net.Listen("unix", filepath.Join(t.TempDir(), "s"))
-	must.Do(t, err)
-	traced := make(chan wire.MessageType, 100)
-	serveStream(t, listener, func(stream grpc.ServerStream) error {
-		defer close(traced)
-		return shim{trace: func(kind wire.MessageType) { traced <- kind }}.connect(stream)
-	})
-	l := newLedger(t, "unix:"+listener.Addr().String())
-	ctx, stop := context.WithCancel(t.Context())
-	c := l.connect(startPeerUntil(ctx, t, l.config("ada")))
-
-	for _, command := range []string{"fail", "get a", "query"} {
-		c.tryEvaluate(c.propose(command))
-	}
-	stop()
-
-	var got []wire.MessageType
-	for kind := range traced {
-		got = append(got, kind)
-	}
-	want := []wire.MessageType{wire.Registered, wire.Ready, wire.Invoke, wire.Invoke, wire.Reply, wire.Invoke, wire.Error}
-	if !slices.Equal(got, want) {
-		t.Errorf("chaincode has received %v, want %v", got, want)
-	}
-}
-
-// scripted returns a session that registers, and lets a function handle the first transaction.
-func scripted(handle func(stream grpc.ServerStream, id string) error) func(grpc.ServerStream) error {
-	return func(stream grpc.ServerStream) error {
-		stream.SendMsg(wire.Message{Type: wire.Register})
-		for {
-			var m wire.Message
-			if err := stream.RecvMsg(&m); err != nil {
-				return err
-			}
-			if m.Type == wire.Invoke {
-				return handle(stream, m.TxID)
-			}
-		}
-	}
-}
-
-func TestSessionRestartsAfterFailure(t *testing.T) {
-	sessions := make(chan func(grpc.ServerStream) error, 3)
-	sessions <- func(stream grpc.ServerStream) error { return stream.SendMsg(wire.Message{Type: wire.Ready}) }
-	sessions <- scripted(func(stream grpc.ServerStream, id string) error {
-		stream.SendMsg(wire.Message{Type: wire.PutState, TxID: id, Payload: wire.Marshal(wire.PutRequest{Key: "a", Value: []byte("1")})})
-		stream.RecvMsg(&wire.Message{})
-		return errors.New("out of memory")
-	})
-	sessions <- shim{}.connect
-	listener := listen(t)
-	serveStream(t, listener, func(stream grpc.ServerStream) error { return (<-sessions)(stream) })
-	c := newLedger(t, listener.Addr().String()).start()
-
-	for _, want := range []string{"not REGISTER", "out of memory"} {
-		_, err := c.tryEndorse()
-		wantError(t, err, codes.Unavailable, want)
-	}
-	c.commit("put b 2")
-	c.want("range _ _", "b=2")
-}
-
-func TestRunningTransactionKeepsItsID(t *testing.T) {
-	running, release := make(chan struct{}), make(chan struct{})
-	listener := listen(t)
-	serveStream(t, listener, scripted(func(stream grpc.ServerStream, id string) error {
-		close(running)
-		<-release
-		stream.SendMsg(wire.Message{Type: wire.Error, TxID: id, Payload: []byte("panic")})
-		return stream.RecvMsg(&wire.Message{})
-	}))
-	c := newLedger(t, listener.Addr().String()).start()
-	p := c.propose()
-
-	first := make(chan error)
-	go func() {
-		_, err := c.tryEvaluate(p)
-		first <- err
-	}()
-	<-running
-	_, err := c.tryEvaluate(p)
-	wantError(t, err, codes.AlreadyExists, "already running")
-	close(release)
-	wantError(t, <-first, codes.Unknown, "chaincode has failed: panic")
 }
 
 // publicListener claims an address that other machines could reach.

@@ -1,56 +1,82 @@
 package peer_test
 
 import (
-	"encoding/hex"
+	"cmp"
 	"errors"
 	"fmt"
 	"net"
-	"strconv"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
-	"unicode/utf8"
 
 	"google.golang.org/grpc"
 
 	"aergo/cmd/aergo-fabric/wire"
 )
 
-// This file is the test chaincode in Go, with a minimal shim. testdata/node/chaincode.js is the same
-// chaincode on Fabric's own shim. Each argument after the function is a command, in whose words _ is nothing
-// and ~ is a space. The result has the output of each command on a line.
+// This file is a small shim for chaincode in Go, written from Fabric's protocol definitions. It is strict: it
+// ends the stream at a message that is out of order, or that names no waiting channel and transaction. It
+// uses the batches that the peer offers, which the shim for Node.js does not.
 
-// serveStream runs a chaincode service until the test ends.
-func serveStream(t *testing.T, listener net.Listener, connect func(grpc.ServerStream) error) {
-	server := grpc.NewServer(grpc.ForceServerCodec(wire.Codec{}))
+func newChaincodeServer(connect func(grpc.ServerStream) error, options ...grpc.ServerOption) *grpc.Server {
+	server := grpc.NewServer(append(options, grpc.ForceServerCodec(wire.Codec{}))...)
 	server.RegisterService(&grpc.ServiceDesc{ServiceName: "protos.Chaincode", Streams: []grpc.StreamDesc{{
 		StreamName: "Connect", ServerStreams: true, ClientStreams: true,
 		Handler: func(_ any, stream grpc.ServerStream) error { return connect(stream) },
 	}}}, nil)
-	go server.Serve(listener)
-	t.Cleanup(server.Stop)
+	return server
 }
 
-// startChaincode starts the chaincode in Go, and returns its address.
-func startChaincode(t *testing.T, name string) string {
+// serveStream runs a chaincode service in this process until the test ends, and returns its address.
+func serveStream(t *testing.T, connect func(grpc.ServerStream) error, options ...grpc.ServerOption) string {
 	listener := listen(t)
-	serveStream(t, listener, shim{name: name}.connect)
+	server := newChaincodeServer(connect, options...)
+	go server.Serve(listener)
+	t.Cleanup(server.Stop)
 	return listener.Addr().String()
 }
 
-type shim struct {
-	name  string
-	trace func(wire.MessageType) // is told of each message from the peer, unless it is nil
+// startChaincode starts the test chaincode in this process, and returns its address.
+func startChaincode(t *testing.T, name string) string { return serveStream(t, shim{name}.connect) }
+
+// serveChaincode is the main function of the test chaincode's process.
+func serveChaincode(name, address string) error {
+	listener, err := net.Listen("unix", strings.TrimPrefix(address, "unix:"))
+	if err != nil {
+		return err
+	}
+	fmt.Println("listening")
+	return newChaincodeServer(shim{name}.connect).Serve(listener)
 }
 
+// register introduces chaincode to the peer, and returns the peer's capabilities.
+func register(stream grpc.ServerStream, name string) (wire.Capabilities, error) {
+	stream.SendMsg(wire.Message{Type: wire.Register, Payload: wire.Marshal(wire.ChaincodeID{Name: name})})
+	var registered, ready wire.Message
+	if err := cmp.Or(stream.RecvMsg(&registered), stream.RecvMsg(&ready)); err != nil {
+		return wire.Capabilities{}, err
+	}
+	if registered.Type != wire.Registered || ready.Type != wire.Ready {
+		return wire.Capabilities{}, fmt.Errorf("the peer begins with the types %d and %d", registered.Type, ready.Type)
+	}
+	return parse[wire.Capabilities](ready.Payload), nil
+}
+
+type shim struct{ name string }
+
 func (s shim) connect(stream grpc.ServerStream) error {
+	capabilities, err := register(stream, s.name)
+	if err != nil {
+		return err
+	}
 	var sending sync.Mutex
 	send := func(m wire.Message) {
 		sending.Lock()
 		defer sending.Unlock()
 		stream.SendMsg(m)
 	}
-	send(wire.Message{Type: wire.Register})
+	send(wire.Message{Type: wire.KeepAlive}) // which has no reply
 
 	stubs := map[string]*stub{}
 	for {
@@ -58,15 +84,15 @@ func (s shim) connect(stream grpc.ServerStream) error {
 		if err := stream.RecvMsg(&m); err != nil {
 			return err
 		}
-		if s.trace != nil {
-			s.trace(m.Type)
-		}
-		switch m.Type {
-		case wire.Invoke:
-			stubs[m.TxID] = &stub{service: s.name, invocation: m, send: send, replies: make(chan wire.Message, 1)}
-			go stubs[m.TxID].run()
-		case wire.Reply, wire.Error:
-			stubs[m.TxID].replies <- m
+		id := m.Channel + "/" + m.TxID
+		switch {
+		case m.Type == wire.Invoke:
+			stubs[id] = &stub{service: s.name, peer: capabilities, invocation: m, send: send, replies: make(chan wire.Message, 1)}
+			go stubs[id].run()
+		case (m.Type == wire.Reply || m.Type == wire.Error) && stubs[id] != nil:
+			stubs[id].replies <- m
+		default:
+			return fmt.Errorf("unexpected message of type %d for %s", m.Type, id)
 		}
 	}
 }
@@ -74,10 +100,13 @@ func (s shim) connect(stream grpc.ServerStream) error {
 // stub is a transaction in chaincode.
 type stub struct {
 	service    string
+	peer       wire.Capabilities
 	invocation wire.Message
 	send       func(wire.Message)
 	replies    chan wire.Message
 	event      *wire.Event
+	isBatching bool
+	batch      []wire.Write
 }
 
 // parse decodes a message that the peer has made.
@@ -89,26 +118,23 @@ func parse[Message any](data []byte) (m Message) {
 }
 
 func (s *stub) run() {
-	response := wire.Response{Status: wire.StatusOK}
-	var lines []string
-	for _, command := range parse[wire.Input](s.invocation.Payload).Args[1:] {
-		words := strings.Split(string(command), " ")
-		for i, word := range words {
-			words[i] = strings.NewReplacer("_", "", "~", " ").Replace(word)
-		}
-		line, err := s.execute(words[0], words[1:])
-		if err != nil {
-			response = wire.Response{Status: wire.StatusError, Message: err.Error()}
-			break
-		}
-		lines = append(lines, line)
-		response.Payload = []byte(strings.Join(lines, "\n"))
+	result, err := s.invoke(parse[wire.Input](s.invocation.Payload).Args)
+	if err == nil {
+		err = s.flush()
 	}
-	s.send(wire.Message{Type: wire.Completed, TxID: s.invocation.TxID, Payload: wire.Marshal(response), Event: s.event})
+	response := wire.Response{Status: wire.StatusOK, Payload: []byte(result)}
+	if err != nil {
+		response = wire.Response{Status: wire.StatusError, Message: err.Error()}
+	}
+	s.send(s.message(wire.Completed, response, s.event))
+}
+
+func (s *stub) message(kind wire.MessageType, payload any, event *wire.Event) wire.Message {
+	return wire.Message{Type: kind, Channel: s.invocation.Channel, TxID: s.invocation.TxID, Payload: wire.Marshal(payload), Event: event}
 }
 
 func (s *stub) ask(kind wire.MessageType, request any) (string, error) {
-	s.send(wire.Message{Type: kind, TxID: s.invocation.TxID, Payload: wire.Marshal(request)})
+	s.send(s.message(kind, request, nil))
 	reply := <-s.replies
 	if reply.Type == wire.Error {
 		return "", errors.New(string(reply.Payload))
@@ -116,104 +142,58 @@ func (s *stub) ask(kind wire.MessageType, request any) (string, error) {
 	return string(reply.Payload), nil
 }
 
-func (s *stub) execute(command string, args []string) (string, error) {
-	switch command {
-	case "get":
-		return s.ask(wire.GetState, wire.KeyRequest{Key: args[0]})
-	case "put":
-		return s.ask(wire.PutState, wire.PutRequest{Key: args[0], Value: []byte(args[1])})
-	case "putHex":
-		data, _ := hex.DecodeString(args[1])
-		return s.execute("put", []string{args[0], string(data)})
-	case "delete":
-		return s.ask(wire.DeleteState, wire.KeyRequest{Key: args[0]})
-	case "index":
-		return s.execute("put", []string{compositeKey(args), "x"})
-	case "range":
-		rows, _, err := s.list(wire.GetRange, wire.RangeRequest{Start: max(args[0], "\x01"), Stop: args[1]}, formatRow)
-		return rows, err
-	case "lookup":
-		prefix := compositeKey(args)
-		rows, _, err := s.list(wire.GetRange, wire.RangeRequest{Start: prefix, Stop: prefix + string(utf8.MaxRune)}, formatRow)
-		return rows, err
-	case "page":
-		size, _ := strconv.Atoi(args[0])
-		request := wire.RangeRequest{Start: "\x01", Page: wire.Page{Size: int32(size), Bookmark: args[1]}}
-		rows, page, err := s.list(wire.GetRange, request, formatRow)
-		if err != nil {
-			return "", err
+func (s *stub) write(w wire.Write) (err error) {
+	switch {
+	case s.isBatching:
+		s.batch = append(s.batch, w)
+	case w.Type == wire.PutState:
+		_, err = s.ask(w.Type, wire.PutRequest{Key: w.Key, Value: w.Value, Collection: w.Collection})
+	default:
+		_, err = s.ask(w.Type, wire.KeyRequest{Key: w.Key, Collection: w.Collection})
+	}
+	return err
+}
+
+func (s *stub) flush() error {
+	for writes := range slices.Chunk(s.batch, int(s.peer.MaxWriteBatch)) {
+		if _, err := s.ask(wire.WriteBatch, wire.BatchRequest{Writes: writes}); err != nil {
+			return err
 		}
-		return fmt.Sprintf("%s (%d, next %s)", rows, page.Size, page.Bookmark), nil
-	case "history":
-		changes, _, err := s.list(wire.GetHistory, wire.KeyRequest{Key: args[0]}, formatChange)
-		return changes, err
-	case "event":
-		s.event = &wire.Event{Name: args[0], Payload: []byte(args[1])}
-		return "", nil
-	case "call":
-		return s.call(args[0], args[1:])
-	case "creator":
-		proposal := parse[wire.Proposal](s.invocation.Proposal.Message)
-		return parse[wire.Identity](proposal.Header.Signature.Creator).MSP, nil
-	case "service":
-		return s.service, nil
-	case "sign":
-		return s.execute("put", []string{args[0], s.service})
-	case "query":
-		return s.ask(wire.GetQueryResult, wire.Empty{})
-	case "getPrivate":
-		return s.ask(wire.GetState, wire.KeyRequest{Key: args[0], Collection: "secrets"})
-	case "putPrivate":
-		return s.ask(wire.PutState, wire.PutRequest{Key: args[0], Value: []byte("x"), Collection: "secrets"})
-	case "restrict":
-		return s.ask(wire.PutMetadata, wire.KeyRequest{Key: args[0]})
-	case "ignore":
-		s.execute(args[0], args[1:])
-		return "", nil
-	case "send": // only in Go, since Fabric's shim sends no bad messages
-		kind, _ := strconv.Atoi(args[0])
-		return s.ask(wire.MessageType(kind), wire.IteratorRequest{ID: args[1]})
 	}
-	return "", errors.New("no command " + command)
+	return nil
 }
 
-func (s *stub) call(contract string, args []string) (string, error) {
-	spec := wire.ChaincodeSpec{Chaincode: wire.ChaincodeID{Name: contract}}
-	for _, arg := range args {
-		spec.Input.Args = append(spec.Input.Args, []byte(arg))
+func (s *stub) getMultiple(all []string) (values []string, err error) {
+	if !s.peer.HasWriteBatch || !s.peer.HasGetMultiple {
+		return nil, errors.New("the peer offers no batches")
 	}
-	reply, err := s.ask(wire.InvokeChaincode, spec)
-	response := parse[wire.Response](parse[wire.Message]([]byte(reply)).Payload)
-	return fmt.Sprintf("%d %s%s", response.Status, response.Message, response.Payload), err
+	for keys := range slices.Chunk(all, int(s.peer.MaxGetMultiple)) {
+		reply, err := s.ask(wire.GetMultiple, wire.KeysRequest{Keys: keys})
+		if err != nil {
+			return nil, err
+		}
+		for _, data := range parse[wire.KeysResponse]([]byte(reply)).Values {
+			values = append(values, string(data))
+		}
+	}
+	return values, nil
 }
 
-// list reads an iterator to its end.
+// list reads an iterator to its end, and closes it. The page is that of the first reply.
 func (s *stub) list(kind wire.MessageType, request any, format func([]byte) string) (string, *wire.Page, error) {
+	reply, err := s.ask(kind, request)
+	first := parse[wire.QueryResponse]([]byte(reply))
+
 	var results []string
-	for {
-		reply, err := s.ask(kind, request)
-		r := parse[wire.QueryResponse]([]byte(reply))
+	for r := first; err == nil; r = parse[wire.QueryResponse]([]byte(reply)) {
 		for _, result := range r.Results {
 			results = append(results, format(result.Data))
 		}
 		if !r.HasMore {
-			return strings.Join(results, " "), r.Page, err
+			_, err = s.ask(wire.QueryClose, wire.IteratorRequest{ID: r.ID})
+			break
 		}
-		kind, request = wire.QueryNext, wire.IteratorRequest{ID: r.ID}
+		reply, err = s.ask(wire.QueryNext, wire.IteratorRequest{ID: r.ID})
 	}
-}
-
-func compositeKey(parts []string) string { return "\x00" + strings.Join(parts, "\x00") + "\x00" }
-
-func formatRow(data []byte) string {
-	row := parse[wire.KeyValue](data)
-	return strings.ReplaceAll(row.Key, "\x00", "/") + "=" + string(row.Value)
-}
-
-func formatChange(data []byte) string {
-	change := parse[wire.KeyChange](data)
-	if change.IsDelete {
-		return "deleted"
-	}
-	return string(change.Value)
+	return strings.Join(results, " "), first.Page, err
 }

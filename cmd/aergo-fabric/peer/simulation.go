@@ -23,7 +23,7 @@ const (
 // lastRune ends an open range. No key may begin with it.
 const lastRune = string(utf8.MaxRune)
 
-var errPrivateData = errors.New("private data is not supported")
+var errPrivateData = errors.New("private data is not supported: every clone of the repository has all of the state")
 
 // transaction has the arguments that endorsers sign. The template chaincode describes them.
 type transaction struct {
@@ -34,19 +34,22 @@ type transaction struct {
 // simulation answers chaincode's requests from one block, and records them. As in Fabric, chaincode does not
 // see its own writes.
 type simulation struct {
-	contract  *contract
-	reads     map[string]string // versions by key
-	ranges    []*keyRange
-	calls     [][]string
-	writes    map[string][]byte
-	iterators []*iterator
+	contract *contract
+	reads    map[string]string // versions by key
+	ranges   []*keyRange
+	calls    [][]string
+	writes   map[string][]byte
+
+	iterators    map[string]*iterator // by id
+	lastIterator int
+
 	// failure is the first request that was refused. Chaincode may ignore the error, or never wait for it,
 	// and must not succeed with only a part of its writes.
 	failure error
 }
 
 func newSimulation(c *contract) *simulation {
-	return &simulation{contract: c, reads: map[string]string{}, writes: map[string][]byte{}}
+	return &simulation{contract: c, reads: map[string]string{}, writes: map[string][]byte{}, iterators: map[string]*iterator{}}
 }
 
 // answer returns the payload of the reply to a request.
@@ -54,32 +57,45 @@ func (s *simulation) answer(ctx context.Context, m wire.Message) (payload []byte
 	switch m.Type {
 	case wire.GetState:
 		payload, err = handle(ctx, m, s.get)
+	case wire.GetMultiple:
+		payload, err = handle(ctx, m, s.getMultiple)
 	case wire.PutState:
 		payload, err = handle(ctx, m, s.put)
 	case wire.DeleteState:
 		payload, err = handle(ctx, m, s.delete)
+	case wire.WriteBatch:
+		payload, err = handle(ctx, m, s.writeBatch)
 	case wire.GetRange:
 		payload, err = handle(ctx, m, s.openRange)
+	case wire.GetQueryResult:
+		payload, err = handle(ctx, m, s.openQuery)
 	case wire.GetHistory:
 		payload, err = handle(ctx, m, s.openHistory)
 	case wire.QueryNext:
-		payload, err = handle(ctx, m, s.nextPage)
+		payload, err = handle(ctx, m, s.nextBatch)
+	case wire.QueryClose:
+		payload, err = handle(ctx, m, s.closeIterator)
 	case wire.InvokeChaincode:
 		payload, err = handle(ctx, m, s.callContract)
-	case wire.QueryClose, wire.GetMetadata, wire.GetPrivateHash: // no key has metadata or private data
-	case wire.GetQueryResult:
-		err = errors.New("CouchDB queries are not supported")
-	case wire.PutMetadata:
-		err = errors.New("endorsement policies of single keys are not supported")
-	case wire.PurgePrivate:
-		err = errPrivateData
+	case wire.GetMetadata, wire.GetPrivateHash: // no key has metadata or private data
 	default:
-		err = fmt.Errorf("messages of type %d are not supported", m.Type)
+		err = unsupported(m.Type)
 	}
 	if s.failure == nil {
 		s.failure = err
 	}
 	return payload, err
+}
+
+// unsupported returns the error for a kind of request that the peer does not serve.
+func unsupported(kind wire.MessageType) error {
+	switch kind {
+	case wire.PutMetadata:
+		return errors.New("endorsement policies of single keys are not supported")
+	case wire.PurgePrivate:
+		return errPrivateData
+	}
+	return fmt.Errorf("messages of type %d are not supported", kind)
 }
 
 func handle[Request any](ctx context.Context, m wire.Message, serve func(context.Context, Request) ([]byte, error)) ([]byte, error) {
@@ -106,6 +122,21 @@ func (s *simulation) get(ctx context.Context, r wire.KeyRequest) ([]byte, error)
 	return row.value, nil
 }
 
+func (s *simulation) getMultiple(ctx context.Context, r wire.KeysRequest) ([]byte, error) {
+	if len(r.Keys) > maxBatchKeys {
+		return nil, fmt.Errorf("a request has %d keys; the limit is %d", len(r.Keys), maxBatchKeys)
+	}
+	var response wire.KeysResponse
+	for _, key := range r.Keys {
+		data, err := s.get(ctx, wire.KeyRequest{Key: key, Collection: r.Collection})
+		if err != nil {
+			return nil, err
+		}
+		response.Values = append(response.Values, data)
+	}
+	return wire.Marshal(response), nil
+}
+
 func (s *simulation) put(_ context.Context, r wire.PutRequest) ([]byte, error) {
 	if r.Collection != "" {
 		return nil, errPrivateData
@@ -122,6 +153,23 @@ func (s *simulation) put(_ context.Context, r wire.PutRequest) ([]byte, error) {
 
 func (s *simulation) delete(ctx context.Context, r wire.KeyRequest) ([]byte, error) {
 	return s.put(ctx, wire.PutRequest{Key: r.Key, Collection: r.Collection})
+}
+
+func (s *simulation) writeBatch(ctx context.Context, r wire.BatchRequest) (_ []byte, err error) {
+	for _, w := range r.Writes {
+		switch w.Type {
+		case wire.PutState:
+			_, err = s.put(ctx, wire.PutRequest{Key: w.Key, Value: w.Value, Collection: w.Collection})
+		case wire.DeleteState:
+			_, err = s.delete(ctx, wire.KeyRequest{Key: w.Key, Collection: w.Collection})
+		default:
+			err = unsupported(w.Type)
+		}
+		if err != nil {
+			return nil, err
+		}
+	}
+	return nil, nil
 }
 
 func checkKey(key string) error {

@@ -11,10 +11,10 @@ import (
 	"google.golang.org/grpc/status"
 
 	"aergo/cmd/aergo-fabric/wire"
+	"aergo/internal/problem"
 	"aergo/repo"
 	"aergo/repo/object"
 	"aergo/table"
-	"aergo/table/value"
 )
 
 // validationCodes has the words with which the template's refusals begin.
@@ -63,7 +63,7 @@ func (p *Peer) submit(ctx context.Context, r wire.Request) (wire.Empty, error) {
 		return wire.Empty{}, nil
 	}
 	if !errors.Is(err, repo.ErrRefused) {
-		return wire.Empty{}, status.Error(codes.Unavailable, err.Error())
+		return wire.Empty{}, submitFailure(ctx, err)
 	}
 
 	switch code := codeOf(err.Error()); code {
@@ -74,6 +74,19 @@ func (p *Peer) submit(ctx context.Context, r wire.Request) (wire.Empty, error) {
 		p.submissions.Add(header.TxID, submission{refusal: code})
 	}
 	return wire.Empty{}, nil
+}
+
+// submitFailure returns the error for a submission that the branch has not accepted. Clients try again after
+// Unavailable, which would not help with a protected branch or a lack of rights or funds.
+func submitFailure(ctx context.Context, err error) error {
+	code := codes.Unavailable
+	switch problem.Of(ctx, err).Exit {
+	case problem.ExitNotPermitted:
+		code = codes.PermissionDenied
+	case problem.ExitNo:
+		code = codes.FailedPrecondition
+	}
+	return status.Error(code, err.Error())
 }
 
 // readTransaction returns the arguments of the contract's function commit.
@@ -113,7 +126,8 @@ func (p *Peer) commitStatus(ctx context.Context, signed wire.SignedMessage) (wir
 	}
 
 	for {
-		own, err := p.awaitSubmission(ctx, r.TxID)
+		s, isOwn := p.submissions.Get(r.TxID)
+		failure, err := p.awaitSubmission(ctx, s)
 		if err != nil {
 			return wire.CommitStatusResponse{}, err
 		}
@@ -122,8 +136,8 @@ func (p *Peer) commitStatus(ctx context.Context, signed wire.SignedMessage) (wir
 		switch {
 		case err != nil || isApplied:
 			return wire.CommitStatusResponse{Code: wire.Valid, Height: height}, err
-		case own.Code != wire.Valid:
-			return own, nil
+		case isOwn:
+			return failure, nil
 		}
 		if err := pause(ctx); err != nil {
 			return wire.CommitStatusResponse{}, err
@@ -131,24 +145,22 @@ func (p *Peer) commitStatus(ctx context.Context, signed wire.SignedMessage) (wir
 	}
 }
 
-// awaitSubmission waits for this peer's submission of a transaction. The code is Valid unless it has failed.
-func (p *Peer) awaitSubmission(ctx context.Context, id string) (wire.CommitStatusResponse, error) {
-	s, _ := p.submissions.Get(id)
+// awaitSubmission waits until a submission is decided. It returns the status that holds if the ledger then
+// lacks the transaction: the contract has refused it, or it was lost or taken back.
+func (p *Peer) awaitSubmission(ctx context.Context, s submission) (wire.CommitStatusResponse, error) {
 	if s.batch.IsZero() {
 		return wire.CommitStatusResponse{Code: s.refusal}, nil
 	}
 	out, err := p.config.Repository.Submission(ctx, p.config.Branch, s.batch, repo.UntilFinal)
-	if err != nil {
+	if err != nil && !errors.Is(err, repo.ErrNoSubmission) {
 		return wire.CommitStatusResponse{}, err
 	}
 
-	response := wire.CommitStatusResponse{Height: out.Height}
-	if !out.Held() {
-		response.Code = wire.InvalidOtherwise
-	} else if len(out.Excluded) > 0 {
-		response.Code = codeOf(string(out.Excluded[0].Found))
+	failure := wire.CommitStatusResponse{Code: wire.InvalidOtherwise, Height: out.Height}
+	if out.Held() && len(out.Excluded) > 0 {
+		failure.Code = codeOf(string(out.Excluded[0].Found))
 	}
-	return response, nil
+	return failure, nil
 }
 
 // findTransaction returns the height at which a chaincode of the channel has applied a transaction.
@@ -164,8 +176,8 @@ func (p *Peer) findTransaction(ctx context.Context, r wire.CommitStatusRequest) 
 		}
 
 		hasChannel = true
-		result, err := c.call(ctx, "heightOf", encodeText(r.TxID))
-		if height, ok := value.AsUint(result); ok || err != nil {
+		height, ok, err := c.heightOf(ctx, r.TxID)
+		if ok || err != nil {
 			return height, ok, err
 		}
 	}

@@ -2,6 +2,7 @@ package peer_test
 
 import (
 	"fmt"
+	"os"
 	"strings"
 	"testing"
 
@@ -15,21 +16,27 @@ import (
 )
 
 func TestChaincodeInGo(t *testing.T) {
-	runSuite(t, startChaincode(t, "first"), startChaincode(t, "second"))
+	runSuite(t, goProgram)
 }
 
-// runSuite tests two services of the test chaincode, in any language.
-func runSuite(t *testing.T, first, second string) {
+// runSuite tests the test chaincode, in any language.
+func runSuite(t *testing.T, chaincode program) {
+	first := chaincode.start(t, "first", newSocket(t))
 	for name, test := range map[string]func(*testing.T, *ledger, *client){
 		"state": testState, "ranges": testRanges, "large rows": testLargeRows, "history": testHistory, "events": testEvents,
+		"batches": testBatches, "queries": testQueries,
 		"refusals": testRefusals, "conflicts": testConflicts, "merge": testMerge, "AERGOSQL": testAERGOSQL, "WebAssembly": testWebAssembly,
 	} {
 		t.Run(name, func(t *testing.T) {
+			t.Parallel()
 			l := newLedger(t, first)
 			test(t, l, l.start())
 		})
 	}
-	t.Run("two endorsers", func(t *testing.T) { testTwoEndorsers(t, newLedger(t, first), second) })
+	t.Run("two endorsers", func(t *testing.T) {
+		testTwoEndorsers(t, newLedger(t, first), chaincode.start(t, "second", newSocket(t)))
+	})
+	t.Run("crash", func(t *testing.T) { testCrash(t, chaincode) })
 }
 
 func testState(t *testing.T, l *ledger, c *client) {
@@ -72,6 +79,71 @@ func testRanges(_ *testing.T, _ *ledger, c *client) {
 	c.want("lookup colour red", "/colour/red/a/=x /colour/red/b/=x")
 	c.want("page 150 _", strings.Join(rows[:150], " ")+" (150, next k150)")
 	c.want("page 50 k150", strings.Join(rows[150:], " ")+" (50, next )")
+	c.want("page 0 k198", "k198=198 k199=199 (2, next )")
+}
+
+// testBatches has more keys than fit into one of the batches that the peer offers.
+func testBatches(t *testing.T, _ *ledger, c *client) {
+	commands := []string{"batch", "put a 1", "delete a", "delete b", "put b 2"}
+	for i := range 500 {
+		commands = append(commands, fmt.Sprintf("put k%d %d", i%3, i))
+	}
+	c.commit(commands...)
+	c.want("range _ _", "b=2 k0=498 k1=499 k2=497")
+	c.want("getMany a b _ k0"+strings.Repeat(" _", 500), ",2,,498"+strings.Repeat(",", 500))
+
+	stale := c.endorse("getMany a b", "put c 3")
+	c.commit("put a 1")
+	c.submit(stale, wire.ReadConflict)
+
+	for command, want := range map[string]string{"put _ 1": "invalid key", "putPrivate a": "private data", "restrict a": "single keys"} {
+		_, err := c.tryEndorse("batch", "put c 3", command)
+		wantError(t, err, codes.Aborted, want)
+	}
+}
+
+func testQueries(_ *testing.T, _ *ledger, c *client) {
+	commands := []string{"index colour red a"}
+	var rows []string
+	for i := range 120 { // more than one reply
+		commands = append(commands, fmt.Sprintf(`put k%03d {"n":%d,"odd":%t}`, i, i, i%2 == 1))
+		rows = append(rows, fmt.Sprintf(`k%03d={"n":%d}`, i, i))
+	}
+	c.commit(commands...)
+
+	const last = `{"selector":{"odd":true,"n":{"$gt":114}},"fields":["n"]`
+	c.want(`query {"selector":{"n":{"$gte":0}},"fields":["n"]}`, strings.Join(rows, " "))
+	c.want(`query {"selector":{"n":7}}`, `k007={"n":7,"odd":true}`)
+	c.want(`queryPages `+last+`} 2`, rows[115]+" "+rows[117]+" | "+rows[119])
+	c.want(`queryPages `+last+`,"sort":[{"n":"desc"}]} 1`, rows[119]+" | "+rows[117]+" | "+rows[115]+" | ")
+	c.want(`queryPages {"selector":{"n":-1}} 2`, "")
+	c.want(`queryPrivate {"selector":{}}`, "")
+
+	// Only the rows that a query returns are preconditions.
+	for meanwhile, want := range map[string]wire.ValidationCode{
+		`put k007 {"n":7}`: wire.ReadConflict, `put k008 {"n":8}`: wire.Valid, `put new {"n":7}`: wire.Valid,
+	} {
+		tx := c.endorse(`query {"selector":{"n":7}}`, "put z 1")
+		c.commit(meanwhile)
+		c.submit(tx, want)
+	}
+}
+
+// testCrash lets the chaincode's process end in the middle of a transaction.
+func testCrash(t *testing.T, chaincode program) {
+	l := newLedger(t, chaincode.start(t, "first", newSocket(t)))
+	c := l.start()
+	endorsed := c.endorse("put a 1")
+	for range 2 { // during the call, and afterwards
+		_, err := c.tryEndorse("put lost 1", "exit")
+		wantError(t, err, codes.Unavailable, "chaincode assets at "+l.service+" is unavailable")
+	}
+	c.submit(endorsed, wire.Valid)
+
+	must.Do(t, os.Remove(strings.TrimPrefix(l.service, "unix:")))
+	chaincode.start(t, "again", l.service)
+	c.commit("sign b")
+	c.want("range _ _", "a=1 b=again")
 }
 
 // testLargeRows reads keys and values at their limits, of which few fit into a reply.
@@ -83,6 +155,7 @@ func testLargeRows(_ *testing.T, _ *ledger, c *client) {
 		rows = append(rows, key+"="+value)
 	}
 	c.want("range _ _", strings.Join(rows, " "))
+	c.want(`query {"selector":{}}`, strings.Join(rows, " "))
 
 	key := strings.Repeat("\x00", 400)
 	c.commit("get "+key, "putHex "+key+" "+strings.Repeat("ff", len(value)))
@@ -128,7 +201,7 @@ func testRefusals(t *testing.T, _ *ledger, c *client) {
 	large := strings.Repeat("v", 120<<10)
 	for command, want := range map[string]string{
 		"fail":                                   "chaincode response 500, no command fail",
-		"query":                                  "CouchDB queries are not supported",
+		"query {}":                               "invalid query",
 		"putPrivate a":                           "private data is not supported",
 		"ignore putPrivate a":                    "private data is not supported",
 		"restrict a":                             "policies of single keys are not supported",

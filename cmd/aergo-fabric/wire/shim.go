@@ -26,6 +26,8 @@ const (
 	PutMetadata     MessageType = 21
 	GetPrivateHash  MessageType = 22
 	PurgePrivate    MessageType = 23
+	WriteBatch      MessageType = 24
+	GetMultiple     MessageType = 25
 )
 
 // Message is what a peer and chaincode send each other. The type says what the payload is.
@@ -36,6 +38,14 @@ type Message struct {
 	Proposal *SignedMessage `pb:"5"`
 	Event    *Event         `pb:"6"`
 	Channel  string         `pb:"7"`
+}
+
+// Capabilities is the payload of Ready. Newer shims send WriteBatch and GetMultiple if the peer offers them.
+type Capabilities struct {
+	HasWriteBatch  bool   `pb:"1"`
+	MaxWriteBatch  uint32 `pb:"2"`
+	HasGetMultiple bool   `pb:"3"`
+	MaxGetMultiple uint32 `pb:"4"`
 }
 
 // KeyRequest asks to read or delete a key, or for its history.
@@ -49,6 +59,37 @@ type PutRequest struct {
 	Key        string `pb:"1"`
 	Value      []byte `pb:"2"`
 	Collection string `pb:"3"`
+}
+
+// KeysRequest asks to read several keys.
+type KeysRequest struct {
+	Keys       []string `pb:"1"`
+	Collection string   `pb:"2"`
+}
+
+// KeysResponse has a value for each key of a KeysRequest. The value of a missing key is empty.
+type KeysResponse struct {
+	Values [][]byte `pb:"1"`
+}
+
+// BatchRequest asks for several writes, in their order.
+type BatchRequest struct {
+	Writes []Write `pb:"1"`
+}
+
+// Write is a part of a BatchRequest. Its type is that of the message that it replaces.
+type Write struct {
+	Key        string      `pb:"1"`
+	Value      []byte      `pb:"2"`
+	Collection string      `pb:"3"`
+	Type       MessageType `pb:"5"`
+}
+
+// QueryRequest asks for the results of a query in CouchDB's language.
+type QueryRequest struct {
+	Query      string `pb:"1"`
+	Collection string `pb:"2"`
+	Page       Page   `pb:"3"`
 }
 
 // RangeRequest asks for the keys from Start on and before Stop. An empty Stop is no bound.
@@ -83,7 +124,7 @@ type QueryResult struct {
 	Data []byte `pb:"1"`
 }
 
-// KeyValue is a result of a range.
+// KeyValue is a result of a range or a query.
 type KeyValue struct {
 	Chaincode string `pb:"1"`
 	Key       string `pb:"2"`

@@ -1,4 +1,6 @@
-// The test chaincode of shim_test.go, on Fabric's shim: node chaincode.js NAME ADDRESS
+// The test chaincode of chaincode_test.go, on Fabric's shim: node chaincode.js NAME ADDRESS
+const net = require('node:net');
+const os = require('node:os');
 const shim = require('fabric-shim');
 
 const [service, address] = process.argv.slice(2);
@@ -18,6 +20,9 @@ async function list(iterator, format) {
 
 const commands = {
   get: async (stub, key) => raw(await stub.getState(key)),
+  // This shim has no batches.
+  getMany: async (stub, ...keys) => (await Promise.all(keys.map((key) => commands.get(stub, key)))).join(),
+  batch: () => '',
   put: async (stub, key, value) => raw(await stub.putState(key, Buffer.from(value))),
   putHex: (stub, key, digits) => commands.put(stub, key, Buffer.from(digits, 'hex')),
   delete: async (stub, key) => raw(await stub.deleteState(key)),
@@ -27,6 +32,18 @@ const commands = {
   async page(stub, size, bookmark) {
     const { iterator, metadata } = await stub.getStateByRangeWithPagination('', '', Number(size), bookmark);
     return `${await list(iterator, formatRow)} (${metadata.fetchedRecordsCount}, next ${metadata.bookmark})`;
+  },
+  query: async (stub, query) => list(await stub.getQueryResult(query), formatRow),
+  async queryPages(stub, query, size) {
+    const pages = [];
+    for (let bookmark = ''; ; ) {
+      const { iterator, metadata } = await stub.getQueryResultWithPagination(query, Number(size), bookmark);
+      pages.push(await list(iterator, formatRow));
+      if (metadata.fetchedRecordsCount < Number(size)) {
+        return pages.join(' | ');
+      }
+      bookmark = metadata.bookmark;
+    }
   },
   history: async (stub, key) => list(await stub.getHistoryForKey(key), (change) => (change.isDelete ? 'deleted' : raw(change.value))),
   event: (stub, name, payload) => stub.setEvent(name, Buffer.from(payload)),
@@ -38,7 +55,18 @@ const commands = {
   transient: (stub, name) => raw(stub.getTransient().get(name)),
   service: () => service,
   sign: (stub, key) => commands.put(stub, key, service),
-  query: (stub) => stub.getQueryResult('{}'),
+  interfaces: () => Object.keys(os.networkInterfaces()).join(' '),
+  dial: (stub, target) =>
+    new Promise((resolve) => {
+      const [host, port] = target.split(':');
+      const socket = net.connect(Number(port), host, () => socket.end(() => resolve('connected')));
+      socket.on('error', () => resolve('unreachable'));
+    }),
+  exit: () => process.exit(1),
+  async queryPrivate(stub, query) {
+    const result = await stub.getPrivateDataQueryResult('secrets', query);
+    return list(result.iterator ?? result, formatRow);
+  },
   getPrivate: async (stub, key) => raw(await stub.getPrivateData('secrets', key)),
   putPrivate: (stub, key) => stub.putPrivateData('secrets', key, Buffer.from('x')),
   restrict: (stub, key) => stub.setStateValidationParameter(key, Buffer.from('x')),

@@ -1,0 +1,48 @@
+package peer
+
+import (
+	"context"
+
+	"aergo/cmd/aergo-fabric/mango"
+	"aergo/cmd/aergo-fabric/wire"
+)
+
+// openQuery answers a rich query. As in Fabric, the rows that it returns are preconditions, but a row that
+// comes to match the query later is no conflict.
+func (s *simulation) openQuery(ctx context.Context, r wire.QueryRequest) ([]byte, error) {
+	query, err := mango.Parse(r.Query, max(int(r.Page.Size), 0), r.Page.Bookmark)
+	if err != nil {
+		return nil, err
+	}
+	if r.Collection != "" {
+		return wire.Marshal(wire.QueryResponse{}), nil
+	}
+	if err := s.contract.search(ctx, query); err != nil {
+		return nil, err
+	}
+
+	results, bookmark := query.Page()
+	rows := make([]stateRow, len(results))
+	for i, result := range results {
+		rows[i] = stateRow{key: result.Key, version: result.Version, value: result.Value}
+		s.reads[result.Key] = result.Version
+	}
+	return s.openRows(ctx, rows, bookmark)
+}
+
+// search offers rows to a query until it is complete, or there are no more.
+func (c *contract) search(ctx context.Context, query *mango.Query) error {
+	for start := query.Start(); !query.IsComplete(); {
+		rows, err := c.scan(ctx, start, lastRune, batchRows)
+		if err != nil || len(rows) == 0 {
+			return err
+		}
+		for _, row := range rows {
+			if err := query.Add(row.key, row.version, row.value); err != nil {
+				return err
+			}
+		}
+		start = successor(rows[len(rows)-1].key)
+	}
+	return nil
+}

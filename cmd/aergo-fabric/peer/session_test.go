@@ -1,0 +1,145 @@
+package peer_test
+
+import (
+	"context"
+	"crypto/tls"
+	"crypto/x509"
+	"errors"
+	"regexp"
+	"strings"
+	"testing"
+
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/credentials"
+
+	"aergo/cmd/aergo-fabric/wire"
+)
+
+// startTraced starts a peer, and returns its client, its trace, and a function that stops it.
+func startTraced(t *testing.T, service string) (*client, <-chan string, context.CancelFunc) {
+	l := newLedger(t, service)
+	lines := make(chan string, 100)
+	config := l.config("ada")
+	config.Trace = func(line string) { lines <- line }
+	ctx, stop := context.WithCancel(t.Context())
+	return l.connect(startPeerUntil(ctx, t, config)), lines, stop
+}
+
+// wantTrace checks the next lines of a trace, in which ID stands for a transaction's id.
+func wantTrace(t *testing.T, lines <-chan string, want ...string) {
+	t.Helper()
+	for _, line := range want {
+		got := regexp.MustCompile(`\b[0-9a-f]{8}\b`).ReplaceAllString(<-lines, "ID")
+		if got != "assets: "+line {
+			t.Fatalf("the trace has %q, want %q", got, line)
+		}
+	}
+}
+
+// scripted returns a session that registers, and lets a function handle the first transaction.
+func scripted(handle func(stream grpc.ServerStream, id string) error) func(grpc.ServerStream) error {
+	return func(stream grpc.ServerStream) error {
+		var m wire.Message
+		if _, err := register(stream, "scripted"); err != nil {
+			return err
+		}
+		if err := stream.RecvMsg(&m); err != nil {
+			return err
+		}
+		return handle(stream, m.TxID)
+	}
+}
+
+// TestLifecycle checks that each start has its stop: after a failed registration, after a failure in a
+// transaction, and when the peer ends. A transaction that chaincode refuses does not stop the session.
+func TestLifecycle(t *testing.T) {
+	closed := make(chan struct{})
+	sessions := make(chan func(grpc.ServerStream) error, 3)
+	sessions <- func(stream grpc.ServerStream) error { return stream.SendMsg(wire.Message{Type: wire.Ready}) }
+	sessions <- scripted(func(stream grpc.ServerStream, id string) error {
+		stream.SendMsg(wire.Message{Type: wire.PutState, TxID: id, Payload: wire.Marshal(wire.PutRequest{Key: "a", Value: []byte("1")})})
+		stream.RecvMsg(&wire.Message{})
+		return errors.New("out of memory")
+	})
+	sessions <- func(stream grpc.ServerStream) error {
+		defer close(closed)
+		return shim{}.connect(stream)
+	}
+	c, lines, stop := startTraced(t, serveStream(t, func(stream grpc.ServerStream) error { return (<-sessions)(stream) }))
+
+	_, err := c.tryEndorse()
+	wantError(t, err, codes.Unavailable, "not REGISTER")
+	wantTrace(t, lines, "start", `stop "its first message has type 4, and not REGISTER"`)
+
+	_, err = c.tryEndorse()
+	wantError(t, err, codes.Unavailable, "out of memory")
+	wantTrace(t, lines, "start", `invoke ID "run"`, `stop "out of memory"`)
+
+	_, err = c.tryEndorse("fail")
+	wantError(t, err, codes.Aborted, "no command fail")
+	c.want("range _ _", "")
+	stop()
+	wantTrace(t, lines, "start", `invoke ID "run"`, "complete ID 500", `invoke ID "run"`, "complete ID 200", `stop "the peer is stopping"`)
+	<-closed
+}
+
+func TestPeerStopsWhileChaincodeDoesNotRead(t *testing.T) {
+	c, lines, stop := startTraced(t, serveStream(t, func(stream grpc.ServerStream) error {
+		register(stream, "frozen")
+		<-stream.Context().Done()
+		return nil
+	}, grpc.StaticStreamWindowSize(64<<10)))
+
+	// The first proposal fills the stream's buffers, so that the second cannot be sent.
+	failures := make(chan error, 2)
+	for range cap(failures) {
+		go func() {
+			_, err := c.tryEvaluate(c.propose(strings.Repeat("x", 1<<20)))
+			failures <- err
+		}()
+	}
+	wantTrace(t, lines, "start", `invoke ID "run"`, `invoke ID "run"`)
+	stop()
+	wantTrace(t, lines, `stop "the peer is stopping"`)
+	if <-failures == nil || <-failures == nil {
+		t.Error("a proposal has succeeded")
+	}
+}
+
+func TestRunningTransactionKeepsItsID(t *testing.T) {
+	running, release := make(chan struct{}), make(chan struct{})
+	c, lines, _ := startTraced(t, serveStream(t, scripted(func(stream grpc.ServerStream, id string) error {
+		close(running)
+		<-release
+		stream.SendMsg(wire.Message{Type: wire.Error, TxID: id, Payload: []byte("panic")})
+		return stream.RecvMsg(&wire.Message{})
+	})))
+	p := c.propose()
+
+	first := make(chan error)
+	go func() {
+		_, err := c.tryEvaluate(p)
+		first <- err
+	}()
+	<-running
+	_, err := c.tryEvaluate(p)
+	wantError(t, err, codes.AlreadyExists, "already running")
+	close(release)
+	wantError(t, <-first, codes.Unknown, "chaincode has failed: panic")
+	wantTrace(t, lines, "start", `invoke ID "run"`, "complete ID error")
+}
+
+func TestChaincodeWithTLS(t *testing.T) {
+	server := newIdentity(t, "chaincode", nil)
+	certificate := tls.Certificate{Certificate: [][]byte{server.certificate.Raw}, PrivateKey: server.key}
+	l := newLedger(t, serveStream(t, shim{}.connect, grpc.Creds(credentials.NewServerTLSFromCert(&certificate))))
+	_, err := l.start().tryEndorse()
+	wantError(t, err, codes.Unavailable, "is unavailable")
+
+	roots := x509.NewCertPool()
+	roots.AddCert(server.certificate)
+	config := l.config("ada")
+	config.ChaincodeTLS = credentials.NewClientTLSFromCert(roots, "chaincode")
+	l.connect(startPeer(t, config)).commit("put a 1")
+}
