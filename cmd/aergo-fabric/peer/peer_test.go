@@ -96,6 +96,17 @@ func TestBadRequestsOfChaincode(t *testing.T) {
 	}
 }
 
+// TestLargeResultsComeInParts has more results than fit into the 4 MiB that the chaincode's gRPC accepts.
+func TestLargeResultsComeInParts(t *testing.T) {
+	c := newGoLedger(t).start()
+	value := strings.Repeat("v", 120<<10)
+	for i := range 12 {
+		c.commit(fmt.Sprintf("put a%d %s", i, value), fmt.Sprintf("put b%d %s", i, value), fmt.Sprintf("put c%d %s", i, value))
+	}
+	c.want(`ignore query {"selector":{}}`, "")
+	c.want("ignore page 100 _", "")
+}
+
 func TestChangedTransactionsAreInvalid(t *testing.T) {
 	l := newGoLedger(t)
 	l.configure("2", "ada", "bob", "carol")
