@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"math/big"
 	"math/rand/v2"
+	"slices"
 	"testing"
 
 	reference "github.com/decred/dcrd/dcrec/secp256k1/v4"
@@ -117,6 +118,47 @@ func TestRecoverAtTheEdges(t *testing.T) {
 				compare(t, c, timesR(u), g, timesR(v), isOdd)
 				compare(t, c, n, u, v, isOdd)
 			}
+		}
+	}
+}
+
+// A scalar of 129 bits can carry into the last digit, which random signatures hardly ever reach.
+func TestDigitsAddUp(t *testing.T) {
+	r := random.New(t)
+	for range 2000 {
+		e := randomElement(r)
+		k := number(element{e[0], e[1], r.Uint64N(2)})
+		if r.IntN(2) == 0 {
+			k.Neg(k)
+		}
+		for _, window := range []int{generatorWindow, nonceWindow} {
+			digits, sum := digitsOf(k, window), new(big.Int)
+			for _, digit := range slices.Backward(digits[:]) {
+				if digit != 0 && (digit%2 == 0 || max(digit, -digit) >= 1<<(window-1)) {
+					t.Fatalf("%x has the digit %d, which no table of window %d has", k, digit, window)
+				}
+				sum.Lsh(sum, 1).Add(sum, big.NewInt(int64(digit)))
+			}
+			if sum.Cmp(k) != 0 {
+				t.Fatalf("the digits of %x add up to %x", k, sum)
+			}
+		}
+	}
+}
+
+// Values from the group's order on are no r or s, although a point may have such an x. A hash may be larger.
+func TestRecoverAroundTheOrder(t *testing.T) {
+	c := NewCurve()
+	n, largest := reference.Params().N, new(big.Int).Lsh(big.NewInt(1), 256)
+	var values []*big.Int
+	for _, middle := range []*big.Int{big.NewInt(2), new(big.Int).Rsh(n, 1), n, prime(), largest.Sub(largest, big.NewInt(3))} {
+		for offset := range int64(5) {
+			values = append(values, new(big.Int).Add(middle, big.NewInt(offset-2)))
+		}
+	}
+	for i, r := range values {
+		for j, s := range values {
+			compare(t, c, values[(i+j)%len(values)], r, s, j%2 == 0)
 		}
 	}
 }
