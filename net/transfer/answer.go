@@ -19,8 +19,7 @@ type objectServer struct {
 	codec  *codec
 	source repo.Source
 
-	sent    func(objects uint64) // called periodically with the number of objects looked up; may be nil
-	objects uint64
+	sent func(objects int) // called with the number of objects in each part; may be nil
 
 	// parcels are being compressed, the oldest first; spare ones are not in use.
 	parcels, spare []*parcel
@@ -175,9 +174,8 @@ func (a *objectServer) enqueue(p *parcel) error {
 	default:
 		close(p.ready)
 	}
-	a.objects += uint64(len(p.part.Sizes) / 2)
 	if a.sent != nil {
-		a.sent(a.objects)
+		a.sent(len(p.part.Sizes) / 2)
 	}
 	a.parcels = append(a.parcels, p)
 	return a.flush(maxParcels - 1)

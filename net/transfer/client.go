@@ -34,7 +34,7 @@ type ClientOptions struct {
 	Lineage object.Hash
 	// Signer, if not zero, signs a Warrant for each push. It is the key by which the server knows the client.
 	Signer key.Private
-	// ExtraDial, if not nil, opens a further stream for a large fetch from a distant server. It must use a
+	// ExtraDial, if not nil, opens a further stream for a large transfer with a distant server. It must use a
 	// connection of its own, and be safe for concurrent use.
 	ExtraDial Dialer
 	// Timeouts bound the waiting for the other side.
@@ -89,7 +89,7 @@ type Client struct {
 	wire    Traffic // of streams that are over
 
 	roundTrip time.Duration // the shortest that a greeting or a listing has taken
-	extras    [maxStreams - 1]extraStream
+	extras    extraStreams
 }
 
 // Traffic is what has gone over streams, in bytes.
@@ -117,6 +117,7 @@ func Open(ctx context.Context, dial Dialer, repository string, opts ClientOption
 		return nil, err
 	}
 	c := &Client{dial: dial, repository: repository, opts: opts, codec: codec}
+	c.extras = extraStreams{open: c.openExtra, limit: maxStreams - 1}
 	if err := c.connect(ctx); err != nil {
 		return nil, err
 	}
@@ -202,7 +203,7 @@ func (c *Client) Traffic() Traffic {
 	defer c.mu.Unlock()
 	t := c.wire
 	t.add(c.w)
-	for _, x := range c.extras {
+	for _, x := range c.extras.all {
 		t.Sent, t.Received = t.Sent+x.past.Sent, t.Received+x.past.Received
 		t.add(x.w)
 	}
@@ -348,7 +349,7 @@ func (c *Client) merge(ctx context.Context, from repo.Source, req repo.RemoteMer
 		if err := w.send(m); err != nil {
 			return err
 		}
-		out, err = expect[*mergeReply](c.serveObjects(ctx, w, addressed))
+		out, err = expect[*mergeReply](c.serveObjects(ctx, w, addressed, from))
 		return err
 	})
 	if err != nil {
@@ -358,11 +359,25 @@ func (c *Client) merge(ctx context.Context, from repo.Source, req repo.RemoteMer
 }
 
 // serveObjects serves the objects of a source until the other side reports the outcome of a request, and
-// returns that message.
-func (c *Client) serveObjects(ctx context.Context, w *wire, from repo.Source) (message, error) {
-	a := &objectServer{w: w, codec: c.codec, source: from, sent: c.opts.Sent}
+// returns that message. public is the source without private files.
+func (c *Client) serveObjects(ctx context.Context, w *wire, from, public repo.Source) (message, error) {
+	u := &upload{c: c, public: public}
+	ctx, cancel := context.WithCancel(ctx)
+	defer func() {
+		cancel()
+		u.running.Wait()
+		c.wire.Sent += u.traffic.Sent
+		c.wire.Received += u.traffic.Received
+	}()
+
+	a := &objectServer{w: w, codec: c.codec, source: from, sent: u.countSent}
 	for {
 		came, err := a.serve(ctx, w.limits.answerBytes, w.timeouts.Turn)
+		if m, ok := came.(*invite); ok {
+			if err = u.accept(ctx, w, m); err == nil {
+				continue
+			}
+		}
 		if isEnd(err) {
 			err = fmt.Errorf("%w: %w", ErrCut, io.ErrUnexpectedEOF)
 		}
@@ -383,7 +398,7 @@ func (c *Client) Close() error {
 	if c.w != nil {
 		c.w.stream.Close()
 	}
-	for _, x := range c.extras {
+	for _, x := range c.extras.all {
 		if x.w != nil {
 			x.w.stream.Close()
 		}

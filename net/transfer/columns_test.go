@@ -9,9 +9,10 @@ import (
 	"aergo/repo"
 )
 
-// older is a stream on which the client says that it speaks no version with columns.
+// older is a stream on which the client says that it speaks only up to an earlier version.
 type older struct {
 	Stream
+	version byte
 	greeted bool
 }
 
@@ -20,7 +21,7 @@ func (s *older) Write(b []byte) (int, error) {
 	if !s.greeted && b[newestAt] == Version {
 		s.greeted = true
 		b = bytes.Clone(b)
-		b[newestAt] = versionColumns - 1
+		b[newestAt] = s.version
 	}
 	return s.Stream.Write(b)
 }
@@ -45,7 +46,7 @@ func TestColumnsTravelToWhoReadsThem(t *testing.T) {
 		}
 		w.between = between
 		now := clone("now")
-		w.between = func(s Stream) Stream { return &older{Stream: between(s)} }
+		w.between = func(s Stream) Stream { return &older{Stream: between(s), version: versionColumns - 1} }
 		if then := clone("then"); then < now*11/10 {
 			t.Errorf("%d bytes came in columns, %d without", now, then)
 		}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"time"
 
 	"aergo/internal/hint"
 	"aergo/repo"
@@ -48,11 +49,10 @@ type Creator interface {
 }
 
 // Create asks the other side of a stream to make a repository, as a clone of one that is here, or empty if
-// from is nil. sent is called periodically with the number of objects sent, and may be nil. The caller closes
-// the stream.
+// from is nil. Of the options, Sent, ExtraDial and Timeouts apply. The caller closes the stream.
 //
 // The error is a *RemoteError if the other side refuses. After ErrCut the repository may be there or not.
-func Create(ctx context.Context, s Stream, name string, from repo.Remote, sent func(objects uint64)) error {
+func Create(ctx context.Context, s Stream, name string, from repo.Remote, opts ClientOptions) error {
 	if err := CheckRepository(name); err != nil {
 		return err
 	}
@@ -60,15 +60,16 @@ func Create(ctx context.Context, s Stream, name string, from repo.Remote, sent f
 	if err != nil {
 		return err
 	}
-	w := newWire(s, Timeouts{}, limits{})
+	c := &Client{codec: codec, opts: opts.withDefaults()}
+	w := newWire(s, opts.Timeouts, opts.limits)
 	defer w.guard(ctx)()
 
-	w.version = versionCreate // nothing that the server asks for has changed since
+	w.version = versionCreate // the server does not say which version it speaks
 	if err := w.send(&create{Version: Version, Repository: name, Empty: from == nil}); err != nil {
 		return interrupted(ctx, err)
 	}
 
-	out, err := expect[*createReply]((&Client{codec: codec, opts: ClientOptions{Sent: sent}}).offer(ctx, w, from))
+	out, err := expect[*createReply](c.offer(ctx, w, from))
 	if err != nil {
 		return interrupted(ctx, err)
 	}
@@ -77,7 +78,9 @@ func Create(ctx context.Context, s Stream, name string, from repo.Remote, sent f
 
 // offer answers for a repository, which may be nil, until the other side says what has become of a create.
 func (c *Client) offer(ctx context.Context, w *wire, from repo.Remote) (message, error) {
-	came, err := c.serveObjects(ctx, w, noObjects{})
+	began := time.Now()
+	came, err := c.serveObjects(ctx, w, noObjects{}, noObjects{})
+	c.roundTrip = time.Since(began)
 	if _, lists := came.(*list); !lists || from == nil {
 		return came, err
 	}
@@ -90,7 +93,8 @@ func (c *Client) offer(ctx context.Context, w *wire, from repo.Remote) (message,
 		w.refuse(err)
 		return nil, err
 	}
-	return c.serveObjects(ctx, w, from.Objects())
+	source := from.Objects()
+	return c.serveObjects(ctx, w, source, source)
 }
 
 // noObjects is the source of a client that has listed no refs.
@@ -116,7 +120,7 @@ func (s *Server) create(ctx context.Context, w *wire, peer string, m *create) er
 
 	var answer createReply
 	err := keepWaiting(ctx, w, func(ctx context.Context) (err error) {
-		answer.Failed, err = s.withClientObjects(ctx, w, "", func(from *pushedSource) error {
+		answer.Failed, err = s.withClientObjects(ctx, w, peer, "", func(from *pushedSource) error {
 			if m.Empty {
 				return creator.Create(ctx, peer, m.Repository, nil)
 			}

@@ -38,7 +38,7 @@ type line struct {
 	minGain         float64 // of several connections over one; 0 where the processor may be the limit
 }
 
-// TestDistance fetches a file over the kernel's TCP, on lines that delay, reorder and lose packets, and logs
+// TestDistance moves files and rows over the kernel's TCP, on lines that delay, reorder and lose packets, and logs
 // the rates of one stream and of several. It needs root and iproute2, and runs in a network namespace of its
 // own.
 func TestDistance(t *testing.T) {
@@ -70,7 +70,42 @@ func TestDistance(t *testing.T) {
 		if several < l.minGain*one {
 			t.Errorf("several connections should be at least %.1f times as fast", l.minGain)
 		}
+		if l.minGain > 0 {
+			compareCloneAndPush(t, l)
+		}
 	}
+}
+
+// compareCloneAndPush logs how long a clone and a push of many rows take with one stream and with several. The
+// clone begins to download packs, as that of a large repository does.
+func compareCloneAndPush(t *testing.T, l line) {
+	const rows = 300_000
+	var clones, pushes [2]time.Duration
+	for i, usesSeveral := range []bool{false, true} {
+		w := newWorld(t)
+		w.OnDisk = true
+		fill(t, w.init("up", "ada"), 0, rows)
+		at := serveFar(t, w)
+		w.dial = func(string) Dialer {
+			id, err := peer.NewIdentity(nil)
+			must.Do(t, err)
+			if usesSeveral {
+				w.client.ExtraDial = func(ctx context.Context) (Stream, error) { return dialerOf(hostOf(t, id), at)(ctx) }
+			}
+			return dialerOf(hostOf(t, id), at)
+		}
+
+		began := time.Now()
+		mine, _ := w.CloneOf("mine", "ada", repo.CloneRequest{From: "test://up", CopyFromBytes: 1})
+		clones[i] = time.Since(began)
+		fill(t, mine, rows+1, rows)
+		began = time.Now()
+		_, err := mine.Push(t.Context(), repo.PushRequest{})
+		must.Do(t, err)
+		pushes[i] = time.Since(began)
+		t.Logf("the clone has received %d bytes, and the push has sent %d", w.clients[0].Traffic().Received, w.clients[1].Traffic().Sent)
+	}
+	t.Logf("%+v: with one stream and with several, a clone takes %v, and a push %v", l, clones, pushes)
 }
 
 // serveFile serves a repository with a file that does not compress, and returns the server's far address.
@@ -81,16 +116,24 @@ func serveFile(t *testing.T, sizeBytes int) (*world, object.FileRef, peer.Addres
 	rand.NewChaCha8([32]byte{}).Read(noise)
 	stored, err := w.init("up", "ada").StoreFile(t.Context(), bytes.NewReader(noise))
 	must.Do(t, err)
+	return w, stored, serveFar(t, w)
+}
 
+// serveFar serves a world's repositories, and returns the server's far address.
+func serveFar(t *testing.T, w *world) peer.Address {
 	server := newHost(t, nearIP+":0")
 	server.Handle(Protocol, func(ctx context.Context, from peer.ID, s peer.Stream) { _ = w.server.Serve(ctx, s, string(from)) })
 	_, port, _ := net.SplitHostPort(server.Addresses()[0].HostPort)
-	return w, stored, peer.Address{Peer: server.ID(), HostPort: net.JoinHostPort(farIP, port)}
+	return peer.Address{Peer: server.ID(), HostPort: net.JoinHostPort(farIP, port)}
 }
 
 func newHost(t *testing.T, listen ...string) *peer.Host {
 	id, err := peer.NewIdentity(nil)
 	must.Do(t, err)
+	return hostOf(t, id, listen...)
+}
+
+func hostOf(t *testing.T, id peer.Identity, listen ...string) *peer.Host {
 	h, err := peer.New(peer.Options{Identity: id, Listen: listen, Public: true, Known: peer.OpenKnownPeers(faultfs.New(), "known")})
 	must.Do(t, err)
 	t.Cleanup(func() { h.Close() })
@@ -98,8 +141,9 @@ func newHost(t *testing.T, listen ...string) *peer.Host {
 }
 
 // hostDialer returns a dialer whose streams share one connection.
-func hostDialer(t *testing.T, at peer.Address) Dialer {
-	h := newHost(t)
+func hostDialer(t *testing.T, at peer.Address) Dialer { return dialerOf(newHost(t), at) }
+
+func dialerOf(h *peer.Host, at peer.Address) Dialer {
 	return func(ctx context.Context) (Stream, error) {
 		s, _, err := h.Open(ctx, at, Protocol)
 		return s, err

@@ -60,7 +60,7 @@ func (c *Client) TakeFiles(ctx context.Context, from repo.Source, branch ref.Nam
 			if err := w.send(&bring{branch, some}); err != nil {
 				return err
 			}
-			out, err = expect[*bringReply](c.serveObjects(ctx, w, addressed))
+			out, err = expect[*bringReply](c.serveObjects(ctx, w, addressed, from))
 			return err
 		})
 		if err == nil {
@@ -85,7 +85,7 @@ func (s *Server) bring(ctx context.Context, w *wire, r Repository, peer, name st
 
 	var answer bringReply
 	err := keepWaiting(ctx, w, func(ctx context.Context) (err error) {
-		answer.Failed, err = s.withClientObjects(ctx, w, name, func(from *pushedSource) error {
+		answer.Failed, err = s.withClientObjects(ctx, w, peer, name, func(from *pushedSource) error {
 			return taker.TakeFiles(ctx, from, m.Branch, m.Files)
 		})
 		return err

@@ -20,7 +20,7 @@ type limits struct {
 	fastBytes   int           // that come over a fast connection in fastTime
 	fastTime    time.Duration
 	farTime     time.Duration // of a round trip, from which a client uses several streams
-	streamBytes int64         // of a fetch, for each further stream
+	streamBytes int64         // of a transfer, for each further stream
 }
 
 func (l limits) withDefaults() limits {

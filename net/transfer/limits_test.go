@@ -100,7 +100,7 @@ func TestVersions(t *testing.T) {
 	for _, test := range []struct {
 		min, max uint64
 		want     uint64 // 0 for none
-	}{{0, 0, 0}, {0, 1, 1}, {1, 1, 1}, {1, 9, Version}, {2, 2, 2}, {3, 9, Version}, {Version + 1, 9, 0}} {
+	}{{0, 0, 0}, {0, 1, 1}, {1, 1, 1}, {1, 99, Version}, {2, 2, 2}, {3, 99, Version}, {Version + 1, 99, 0}} {
 		s, err := w.dial("bob")(t.Context())
 		must.Do(t, err)
 		c := newWire(s, Timeouts{}, limits{})

@@ -13,7 +13,7 @@ import (
 
 // Version is the newest version of the protocol that this package speaks. It speaks all from
 // version 1 on, in which nobody attests.
-const Version = 9
+const Version = 10
 
 const versionAttest = 2
 
@@ -78,6 +78,10 @@ const (
 	numberLink       = 30
 	numberLinked     = 31
 	numberWarrant    = 32
+
+	numberInvite  = 33
+	numberInvited = 34
+	numberJoin    = 35
 )
 
 // message is one of the types below, in a pointer.
@@ -130,77 +134,52 @@ type want struct{ Hashes []object.Hash }
 // keepAlive says that a merge goes on.
 type keepAlive struct{}
 
-// kindOf returns an empty message of the number, nil if there is none.
+// kindOf returns an empty message of the number, or nil if there is none.
 func kindOf(number uint64) message {
-	switch number {
-	case numberLink:
-		return &linkNote{}
-	case numberLinked:
-		return &linkReply{}
-	case numberWarrant:
-		return &Warrant{}
-	case numberIdentify:
-		return &identify{}
-	case numberIdentity:
-		return &identity{}
-	case numberHello:
-		return &hello{}
-	case numberWelcome:
-		return &welcome{}
-	case numberRefusal:
-		return &refusal{}
-	case numberList:
-		return &list{}
-	case numberRefs:
-		return &refs{}
-	case numberHistory:
-		return &history{}
-	case numberBlocks:
-		return &blocks{}
-	case numberWant:
-		return &want{}
-	case numberObjects:
-		return &objects{}
-	case numberMerge:
-		return &merge{}
-	case numberWorking:
-		return &keepAlive{}
-	case numberMerged:
-		return &mergeReply{}
-	case numberSubmit:
-		return &submit{}
-	case numberFollow:
-		return &follow{}
-	case numberSubmitted:
-		return &submitReply{}
-	case numberAttest:
-		return &attest{}
-	case numberAttested:
-		return &attestReply{}
-	case numberDownload:
-		return &download{}
-	case numberFrames:
-		return &frames{}
-	case numberBring:
-		return &bring{}
-	case numberBrought:
-		return &bringReply{}
-	case numberCreate:
-		return &create{}
-	case numberCreated:
-		return &createReply{}
-	case numberWatch:
-		return &watch{}
-	case numberAncestor:
-		return &ancestor{}
-	case numberPrunedRefs:
-		return &prunedRefs{}
-	case numberManage:
-		return &manage{}
-	case numberManaged:
-		return &manageReply{}
+	if number >= uint64(len(kinds)) {
+		return nil
 	}
-	return nil
+	return kinds[number]()
+}
+
+// kinds has a constructor for each number.
+var kinds = [...]func() message{
+	numberHello:      func() message { return &hello{} },
+	numberWelcome:    func() message { return &welcome{} },
+	numberRefusal:    func() message { return &refusal{} },
+	numberList:       func() message { return &list{} },
+	numberRefs:       func() message { return &refs{} },
+	numberHistory:    func() message { return &history{} },
+	numberBlocks:     func() message { return &blocks{} },
+	numberWant:       func() message { return &want{} },
+	numberObjects:    func() message { return &objects{} },
+	numberMerge:      func() message { return &merge{} },
+	numberWorking:    func() message { return &keepAlive{} },
+	numberMerged:     func() message { return &mergeReply{} },
+	numberSubmit:     func() message { return &submit{} },
+	numberFollow:     func() message { return &follow{} },
+	numberSubmitted:  func() message { return &submitReply{} },
+	numberAttest:     func() message { return &attest{} },
+	numberAttested:   func() message { return &attestReply{} },
+	numberDownload:   func() message { return &download{} },
+	numberFrames:     func() message { return &frames{} },
+	numberBring:      func() message { return &bring{} },
+	numberBrought:    func() message { return &bringReply{} },
+	numberCreate:     func() message { return &create{} },
+	numberCreated:    func() message { return &createReply{} },
+	numberWatch:      func() message { return &watch{} },
+	numberAncestor:   func() message { return &ancestor{} },
+	numberPrunedRefs: func() message { return &prunedRefs{} },
+	numberManage:     func() message { return &manage{} },
+	numberManaged:    func() message { return &manageReply{} },
+	numberIdentify:   func() message { return &identify{} },
+	numberIdentity:   func() message { return &identity{} },
+	numberLink:       func() message { return &linkNote{} },
+	numberLinked:     func() message { return &linkReply{} },
+	numberWarrant:    func() message { return &Warrant{} },
+	numberInvite:     func() message { return &invite{} },
+	numberInvited:    func() message { return &inviteReply{} },
+	numberJoin:       func() message { return &join{} },
 }
 
 // decode reads a message, strictly: what it accepts encodes again to the same bytes.

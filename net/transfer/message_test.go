@@ -108,6 +108,9 @@ func samples() []message {
 		&manage{Action: deleteRepository},
 		&manageReply{Branch: ref.Branch{Name: "new", Head: object.Hash{1}}},
 		&manageReply{Failed: refusal{Code: CodeInUse, Text: "proposal 1 is open"}},
+		&invite{Token: joinToken{1}},
+		&inviteReply{Streams: 3},
+		&join{Token: joinToken{2}},
 	}
 }
 
@@ -148,7 +151,7 @@ func TestMessagesSurvive(t *testing.T) {
 
 // TestFormatIsFixed fails when the bytes of a message change: other versions are out there.
 func TestFormatIsFixed(t *testing.T) {
-	var earlier, creating, watching, version9 []byte
+	var earlier, creating, watching, version9, version10 []byte
 	for _, m := range samples() {
 		switch m.(type) {
 		case *create, *createReply:
@@ -157,11 +160,15 @@ func TestFormatIsFixed(t *testing.T) {
 			watching = m.append(watching)
 		case *prunedRefs, *manage, *manageReply, *identify, *identity, *linkNote, *linkReply, *Warrant:
 			version9 = m.append(version9)
+		case *invite, *inviteReply, *join:
+			version10 = m.append(version10)
 		default:
 			earlier = m.append(earlier)
 		}
 	}
-	for want, all := range map[string][]byte{"91b1377c": earlier, "b1810121": creating, "aa2c7e15": watching, "2f648c49": version9} {
+	for want, all := range map[string][]byte{
+		"91b1377c": earlier, "b1810121": creating, "aa2c7e15": watching, "2f648c49": version9, "d6eeee05": version10,
+	} {
 		if got := object.Sum(all).Short(); got != want {
 			t.Errorf("the samples have the hash %s, want %s", got, want)
 		}

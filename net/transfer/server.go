@@ -101,9 +101,10 @@ type Server struct {
 	codec   *codec
 	answers *mergeCache
 
-	mu      sync.Mutex
-	total   int
-	perPeer map[string]int
+	mu          sync.Mutex
+	total       int
+	perPeer     map[string]int
+	invitations map[invitationKey]*invitation
 }
 
 // NewServer returns a server.
@@ -116,7 +117,10 @@ func NewServer(opts ServerOptions) (*Server, error) {
 		return nil, err
 	}
 	opts = opts.withDefaults()
-	return &Server{opts: opts, codec: codec, answers: newMergeCache(opts.limits.merges), perPeer: map[string]int{}}, nil
+	return &Server{
+		opts: opts, codec: codec, answers: newMergeCache(opts.limits.merges),
+		perPeer: map[string]int{}, invitations: map[invitationKey]*invitation{},
+	}, nil
 }
 
 // helloWait is how long a client may take to say what it wants.
@@ -157,8 +161,12 @@ func (s *Server) converse(ctx context.Context, w *wire, peer string, report *Rep
 	if err != nil {
 		return err
 	}
-	if m, ok := opening.(*create); ok {
+	switch m := opening.(type) {
+	case *create:
 		return s.create(ctx, w, peer, m)
+	case *join:
+		s.join(w, peer, m)
+		return nil
 	}
 
 	ctx, end := context.WithCancel(ctx)
@@ -168,6 +176,11 @@ func (s *Server) converse(ctx context.Context, w *wire, peer string, report *Rep
 	if err != nil {
 		return err
 	}
+	return s.serveRequests(ctx, w, r, peer, name)
+}
+
+// serveRequests answers a client that has been welcomed, until the conversation ends.
+func (s *Server) serveRequests(ctx context.Context, w *wire, r Repository, peer, name string) error {
 	a := &objectServer{w: w, codec: s.codec, source: r.Objects()}
 	var last permit
 	for {
@@ -343,7 +356,7 @@ func (s *Server) mergeOnce(ctx context.Context, w *wire, r Repository, key merge
 	}
 
 	answer := &mergeReply{}
-	answer.Failed, err = s.withClientObjects(ctx, w, key.repository, func(from *pushedSource) (err error) {
+	answer.Failed, err = s.withClientObjects(ctx, w, key.peer, key.repository, func(from *pushedSource) (err error) {
 		answer.RemoteMergeResult, err = r.Merge(ctx, from, req)
 		return err
 	})
@@ -359,7 +372,7 @@ func (s *Server) mergeOnce(ctx context.Context, w *wire, r Repository, key merge
 // withClientObjects calls fn with the objects of the client, and returns its error as a refusal, which is
 // zero if it has succeeded. err ends the conversation.
 func (s *Server) withClientObjects(
-	ctx context.Context, w *wire, repository string, fn func(from *pushedSource) error,
+	ctx context.Context, w *wire, peer, repository string, fn func(from *pushedSource) error,
 ) (_ refusal, err error) {
 	folder, err := s.opts.Spool(repository)
 	if err != nil {
@@ -374,6 +387,11 @@ func (s *Server) withClientObjects(
 	}
 
 	from := newPushedSource(sp, objectRequester{w: w, codec: s.codec})
+	if w.version >= versionJoin {
+		v := s.newInvitation(w, peer)
+		defer v.end()
+		from.fetchBulk = v.fetchBulk
+	}
 	err = fn(from)
 	_ = sp.close(from.cut) // a file that stays does no harm, and changes nothing about the outcome
 	if err == nil {

@@ -13,7 +13,7 @@ import (
 	"aergo/repo/store"
 )
 
-// source is the objects of the other side of a stream, by way of a spool. It is a repo.Gatherer.
+// source is the objects of the other side of a stream, by way of a spool.
 type source struct {
 	spool *spool
 	came  func(sizeBytes int)                                              // called for each object gathered
@@ -21,9 +21,6 @@ type source struct {
 
 	singles atomic.Uint64 // objects that were not gathered, and were asked for one by one
 }
-
-// Gather implements repo.Gatherer.
-func (s *source) Gather(ctx context.Context, w repo.Walk) error { return s.gather(ctx, w, nil) }
 
 func (s *source) gather(ctx context.Context, w repo.Walk, fetchBulk bulkFetcher) error {
 	g, err := newGatherer(ctx, s.spool, w, s.came)
@@ -139,6 +136,7 @@ func (c *Client) ask(ctx context.Context, fn func(*objectRequester) error) error
 // pushedSource is the objects of a client that pushes, for the server.
 type pushedSource struct {
 	source
+	fetchBulk bulkFetcher // nil if the client knows no further streams
 
 	mu     sync.Mutex
 	asker  objectRequester
@@ -150,6 +148,11 @@ func newPushedSource(sp *spool, a objectRequester) *pushedSource {
 	s := &pushedSource{asker: a}
 	s.source = source{spool: sp, came: func(int) {}, turn: s.ask}
 	return s
+}
+
+// Gather implements repo.Gatherer.
+func (s *pushedSource) Gather(ctx context.Context, w repo.Walk) error {
+	return s.gather(ctx, w, s.fetchBulk)
 }
 
 // ask runs fn with the stream, unless that has failed.

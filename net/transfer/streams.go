@@ -11,7 +11,7 @@ import (
 // Over a long distance, one TCP connection carries only its window in each round trip, and a lost packet
 // halves that window. So a client that is far from its server fetches the bulk of a large transfer, which is
 // chunks and the pieces of files, over several connections. Each is an ordinary conversation, so the server
-// need not know of this.
+// need not know of this. join.go does the same for pushes.
 //
 // The extra streams only fill the spool, in any order. The walk then visits the same objects, and asks over
 // the main stream for those that are missing. So an extra stream may be refused or fail at any time.
@@ -29,8 +29,8 @@ type bulkObject struct {
 	sizeBytes int // about
 }
 
-// bulkFetcher passes as many of the objects as it can to store. An error is that of the main stream.
-type bulkFetcher func(ctx context.Context, main *objectRequester, all []bulkObject, store func(object.Hash, reply) error) error
+// bulkFetcher fetches as many objects of the queue as it can. An error is that of the main stream.
+type bulkFetcher func(ctx context.Context, main *objectRequester, q *bulkQueue) error
 
 // pushBulk is like push for an object of about the given size, which may be set aside. The first objects are
 // not, so that a small transfer takes no more round trips than with one stream.
@@ -51,8 +51,14 @@ func (g *gatherer) pushBulk(ctx context.Context, as role, h object.Hash, sizeByt
 // gatherBulk fetches the objects that were set aside, and returns them to the walk.
 func (g *gatherer) gatherBulk(ctx context.Context) error {
 	if g.shrink == 0 { // else the line is too poor for large requests
-		missing := slices.DeleteFunc(slices.Clone(g.bulk), func(o bulkObject) bool { return g.spool.has(o.hash) })
-		if err := g.fetchBulk(ctx, g.ask, missing, g.store); err != nil {
+		q := &bulkQueue{minWindow: g.ask.w.limits.streamBytes / 2, store: g.store}
+		for _, o := range g.bulk {
+			if !g.spool.has(o.hash) {
+				q.objects = append(q.objects, o)
+				q.leftBytes += int64(o.sizeBytes)
+			}
+		}
+		if err := g.fetchBulk(ctx, g.ask, q); err != nil {
 			return err
 		}
 	}
@@ -63,38 +69,62 @@ func (g *gatherer) gatherBulk(ctx context.Context) error {
 	return nil
 }
 
-// bulkFetcher returns fetchBulk if the server is far away, and otherwise nil.
+// isFar reports whether the client should use several streams. The caller holds the lock.
+func (c *Client) isFar() bool { return c.opts.ExtraDial != nil && c.roundTrip >= c.opts.limits.farTime }
+
+// bulkFetcher returns a bulkFetcher if the server is far away, and otherwise nil.
 func (c *Client) bulkFetcher() bulkFetcher {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.opts.ExtraDial == nil || c.roundTrip < c.opts.limits.farTime {
+	if !c.isFar() {
 		return nil
 	}
-	return c.fetchBulk
+	return c.extras.fetchBulk
 }
 
-// fetchBulk is a bulkFetcher. The caller holds the lock.
-func (c *Client) fetchBulk(ctx context.Context, main *objectRequester, all []bulkObject, store func(object.Hash, reply) error) error {
-	q := &bulkQueue{objects: all, minWindow: c.opts.limits.streamBytes / 2, store: store}
-	for _, o := range all {
-		q.leftBytes += int64(o.sizeBytes)
-	}
-	extras := int(min(maxStreams-1, q.leftBytes/c.opts.limits.streamBytes))
+// openExtra begins a further conversation with the server.
+func (c *Client) openExtra(ctx context.Context) (*wire, error) {
+	w, _, err := c.converse(ctx, c.opts.ExtraDial)
+	return w, err
+}
+
+// extraStreams are the further streams over which one side asks for objects. They stay open for the next
+// bulk.
+type extraStreams struct {
+	open  func(ctx context.Context) (*wire, error) // safe for concurrent use
+	limit int                                      // of the streams that are used
+	all   [maxStreams - 1]extraStream
+}
+
+type extraStream struct {
+	w    *wire   // nil if there is none
+	past Traffic // of earlier wires
+}
+
+// fetchBulk is a bulkFetcher.
+func (e *extraStreams) fetchBulk(ctx context.Context, main *objectRequester, q *bulkQueue) error {
+	extras := int(min(int64(e.limit), q.leftBytes/main.w.limits.streamBytes))
 	q.streams = 1 + extras
 
 	ctx, abort := context.WithCancel(ctx)
 	defer abort()
-	dialing, stopDialing := context.WithCancel(ctx)
+	opening, stopOpening := context.WithCancel(ctx)
 	var running sync.WaitGroup
 	for i := range extras {
 		running.Go(func() {
 			defer q.leave()
-			c.runExtra(ctx, dialing, &c.extras[i], q)
+			x := &e.all[i]
+			if x.w == nil {
+				x.w, _ = e.open(opening) // the other streams do its work if it fails
+			}
+			if x.w != nil {
+				x.drain(ctx, q, main.codec)
+			}
 		})
 	}
 
 	err := q.drain(main)
-	stopDialing() // nothing is left for a stream that is not ready yet
+	stopOpening() // nothing is left for a stream that is not ready yet
 	if err != nil {
 		abort()
 	}
@@ -102,24 +132,10 @@ func (c *Client) fetchBulk(ctx context.Context, main *objectRequester, all []bul
 	return err
 }
 
-// extraStream is a further conversation with the server. It stays open for the next bulk.
-type extraStream struct {
-	w    *wire   // nil if there is none
-	past Traffic // of earlier wires
-}
-
-// runExtra has an extra stream take objects from the queue. It dials if necessary.
-func (c *Client) runExtra(ctx, dialing context.Context, x *extraStream, q *bulkQueue) {
-	if x.w == nil {
-		w, _, err := c.converse(dialing, c.opts.ExtraDial)
-		if err != nil {
-			return
-		}
-		x.w = w
-	}
-
+// drain takes objects from the queue, and gives the stream up if that fails.
+func (x *extraStream) drain(ctx context.Context, q *bulkQueue, codec *codec) {
 	stop := x.w.guard(ctx)
-	err := q.drain(&objectRequester{w: x.w, codec: c.codec})
+	err := q.drain(&objectRequester{w: x.w, codec: codec})
 	if !stop() || err != nil {
 		x.w.abort()
 		x.past.add(x.w)
@@ -132,7 +148,7 @@ type bulkQueue struct {
 	mu        sync.Mutex
 	objects   []bulkObject // that no stream has asked for
 	leftBytes int64        // of them
-	streams   int          // that work or dial
+	streams   int          // that work, or are being opened
 	minWindow int64        // bytes
 	store     func(object.Hash, reply) error
 }

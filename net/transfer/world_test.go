@@ -120,7 +120,8 @@ func (w *world) pipe(peer string) Dialer {
 }
 
 func (w *world) open(ctx context.Context, peer, name string) (*Client, error) {
-	c, err := Open(ctx, w.dial(peer), name, w.client)
+	dial := w.dial(peer) // which may set options
+	c, err := Open(ctx, dial, name, w.client)
 	if err != nil {
 		return nil, err
 	}

@@ -36,7 +36,10 @@ func CreateAt(ctx context.Context, address string, by User, from *repo.Repo) (er
 	if from != nil {
 		offered = repo.AsRemote(from)
 	}
-	return transfer.Create(ctx, stream, name, offered, func(objects uint64) { c.reportProgress("sending", objects) })
+	return transfer.Create(ctx, stream, name, offered, transfer.ClientOptions{
+		ExtraDial: c.extraDialer(address),
+		Sent:      func(objects uint64) { c.reportProgress("sending", objects) },
+	})
 }
 
 // DeleteAt asks a daemon to delete the repository at an address, which the user must administer.

@@ -36,7 +36,7 @@ func TestAPersonCreatesUntilTheyLeave(t *testing.T) {
 	head := repotest.Put(t, mine, "a", "n", 1)
 	stream, err := dial(t.Context())
 	must.Do(t, err)
-	must.Do(t, transfer.Create(t.Context(), stream, "team/prices", repo.AsRemote(mine), nil))
+	must.Do(t, transfer.Create(t.Context(), stream, "team/prices", repo.AsRemote(mine), transfer.ClientOptions{}))
 	stream.Close()
 
 	there, err := transfer.Open(t.Context(), dial, "team/prices", transfer.ClientOptions{Spool: faultfs.New(), Attempts: -1})
