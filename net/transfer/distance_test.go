@@ -38,9 +38,9 @@ type line struct {
 	minGain         float64 // of several connections over one; 0 where the processor may be the limit
 }
 
-// TestDistance moves files and rows over the kernel's TCP, on lines that delay, reorder and lose packets, and logs
-// the rates of one stream and of several. It needs root and iproute2, and runs in a network namespace of its
-// own.
+// TestDistance moves files and rows over the kernel's TCP, on lines that delay, reorder and lose packets, and
+// logs the rates of one stream and of several. It needs root and iproute2, and runs in a network namespace of
+// its own.
 func TestDistance(t *testing.T) {
 	if os.Getenv(apartVariable) == "" {
 		cmd := exec.CommandContext(t.Context(), os.Args[0], "-test.run=^TestDistance$", "-test.v")
@@ -76,8 +76,8 @@ func TestDistance(t *testing.T) {
 	}
 }
 
-// compareCloneAndPush logs how long a clone and a push of many rows take with one stream and with several. The
-// clone begins to download packs, as that of a large repository does.
+// compareCloneAndPush logs how long a clone and a push of many rows take with one stream and with several.
+// The clone begins to download packs, as that of a large repository does.
 func compareCloneAndPush(t *testing.T, l line) {
 	const rows = 300_000
 	var clones, pushes [2]time.Duration
