@@ -322,3 +322,21 @@ func TestTransferFromRowThatCallHasDeletedKeepsWaiting(t *testing.T) {
 	}
 	repotest.Verify(t, b.r)
 }
+
+// Both sides empty account a. After the first merge, the target attributes its 0 to the source's call,
+// although its own call has spent the money.
+func TestTransferOfMoneyThatCallHasSpentKeepsWaiting(t *testing.T) {
+	b := newBank(t)
+	b.play("ann pay a c 100")
+	repotest.Checkout(t, b.r, "ben")
+	const put = `{"op":"put","table":"accounts","key":%q,"fields":{"balance":%d}}`
+	must.Do(t, b.commit(fmt.Sprintf(`{"tx":[`+put+","+put+"]}", "a", 0, "b", 200)))
+	b.play("ben freeze c c 1")
+
+	for round := range 3 {
+		if got := b.play("ann merge ben"); got != [3]int{0, 100, 200} {
+			t.Fatalf("after merge %d, the accounts have %v", round+1, got)
+		}
+	}
+	repotest.Verify(t, b.r)
+}

@@ -55,6 +55,17 @@ func (r *rowMerge) standsForCalls(tx Tx) bool {
 	return !slices.ContainsFunc(r.opsOnlyIn(r.Ours, r.Before(tx)).forField(Existence), func(a *CellOp) bool { return a.Tx == tx })
 }
 
+// mayBeFromUnseenCall reports whether a value that is attributed to by may come from a call that only the
+// target has. tx is an incoming transaction that writes the cell. If tx has waited through an earlier merge,
+// the target's last call may be one that came from the source, and the value is attributed to that call.
+func (r *rowMerge) mayBeFromUnseenCall(by, tx Tx) bool {
+	unseen := r.lastCall(r.Ours, r.Theirs)
+	if !r.Options(r.key).KeepsWritesAfterCalls || unseen == (Tx{}) {
+		return false
+	}
+	return by == unseen || by == r.lastCall(r.Ours, r.Before(tx))
+}
+
 // To undo a transaction that the target has, replay starts from a block without it. That block must have
 // exactly the target's calls: a call that it lacks would be lost, and a call of the source would count twice.
 // The functions below handle the cells for which findStart has found no such block.

@@ -19,6 +19,7 @@ import (
 //	ann: -r               deletes the row; +r says that it stays
 //	ann: !r.v=15          is exact
 //	ann: r.v<"x"          puts an element into a set, > takes it out
+//	ann: call -r          a contract's call with this effect
 //	ann < bob             ann merges bob
 //	ann does              does the oldest transaction that waits, or: ann gives up
 //	ann ? r.v 15|24       ann shows 15, and 24 is open beside it
@@ -128,11 +129,45 @@ func TestCases(t *testing.T) {
 				n, _, _ := value.AsSmall(row.Cell("n").Shown())
 				return n < 0
 			}
-			s := story{t, w, w.Start().Head.(*block), map[string]*block{}}
-			for line := range strings.FieldsFuncSeq(c.story, func(r rune) bool { return r == ';' || r == '\n' }) {
-				s.play(strings.Fields(line))
-			}
+			playStory(t, w, c.story)
 		})
+	}
+}
+
+// A merge attributes a value that calls have produced to the last of them. After a first merge that may be a
+// call of the source, which has seen the source's changes but has not touched the value. No rule may conclude
+// from this that the value's author has seen those changes.
+func TestValueAttributedToLastCall(t *testing.T) {
+	for name, story := range map[string]string{
+		"a transfer from a deleted row keeps waiting": `
+			ann: call -r; bob: r.n+-5 s.n+5; bob: call u.v=1; ann < bob; ann ? waits 1
+			ann < bob; ann ? waits 1; ann ? s.n 20; ann < bob; ann ? waits 1; ann ? s.n 20`,
+		"an atomic write of another value keeps waiting": `
+			ann: call r.v=1; bob: r.v=2 s.v=2; bob: call u.v=1; ann < bob; ann ? waits 1
+			ann < bob; ann ? waits 1; ann ? r.v 1; ann ? s.v 10`,
+		"an atomic write of the same value keeps waiting": `
+			ann: call r.v=0; bob: r.v=0 s.v=2; bob: call u.v=1; ann < bob; ann ? waits 1
+			ann < bob; ann ? waits 1; ann ? s.v 10`,
+		"an atomic deletion of a changed row keeps waiting": `
+			ann: call r.v=1; bob: -r s.v=2; bob: call u.v=1; ann < bob; ann ? waits 1
+			ann < bob; ann ? waits 1; ann ? r there; ann ? s.v 10`,
+		"an exact write keeps waiting": `
+			ann: call r.v=1; bob: !r.v=2; bob: call u.v=1; ann < bob; ann ? waits 1; ann < bob; ann ? waits 1; ann ? r.v 1`,
+		"a write that saw only the last call conflicts": `
+			ann: call r.v=1; bob: call u.v=1; ann < bob; bob: r.v=2; ann < bob; ann ? r.v 1|2`,
+		"an edit that saw only the last call conflicts with a deletion": `
+			ann: call -r; bob: call u.v=1; ann < bob; bob: r.v=2; ann < bob; ann ? r gone|there`,
+		"an addition that only the last call saw counts once": `
+			ann: call r.n=1; bob: r.n=2 s.v=2; bob: r.n+5; bob: call u.v=1; ann < bob; ann ? r.n 6; ann < bob; ann ? r.n 6`,
+	} {
+		t.Run(name, func(t *testing.T) { playStory(t, newWorld(false, true), story) })
+	}
+}
+
+func playStory(t *testing.T, w *world, lines string) {
+	s := story{t, w, w.Start().Head.(*block), map[string]*block{}}
+	for line := range strings.FieldsFuncSeq(lines, func(r rune) bool { return r == ';' || r == '\n' }) {
+		s.play(strings.Fields(line))
 	}
 }
 
@@ -154,6 +189,8 @@ func (s *story) head(name string) *block {
 func (s *story) play(words []string) {
 	name, commits := strings.CutSuffix(words[0], ":")
 	switch on := s.head(name); {
+	case commits && words[1] == "call":
+		s.heads[name] = s.world.call(on, s.operations(words[2:])...)
 	case commits:
 		s.heads[name] = s.world.commit(on, s.operations(words[1:])...)
 	case words[1] == "<":

@@ -238,7 +238,7 @@ func (r *RowResult) blockingField(a *CellOp) (field string, blocked bool) {
 		if others := r.opsOf(x.By); len(others) > 0 {
 			return !m.Has(m.Theirs, x.By) && others[0].Whole != a.Whole
 		}
-		return a.Field != Existence && m.Options(m.key).KeepsWritesAfterCalls && x.By == m.lastCall(m.Ours, m.Theirs)
+		return a.Field != Existence && m.mayBeFromUnseenCall(x.By, a.Tx)
 	})
 }
 

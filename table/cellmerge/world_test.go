@@ -22,6 +22,8 @@ type world struct {
 	// calls says that people call a contract with each transaction. That changes none of these rows, but the
 	// merge cannot know that.
 	calls bool
+	// callSet has the transactions that world.call has made, as bits.
+	callSet uint64
 	// isEdition3 switches on the rules that edition 3 has added.
 	isEdition3 bool
 	// refuses, which may be nil, is a rule of the table.
@@ -51,6 +53,7 @@ func newWorld(calls, isEdition3 bool) *world {
 func (w *world) Options(string) cellmerge.RowOptions {
 	return cellmerge.RowOptions{
 		MayHaveRivals: w.isEdition3, TracksMoves: w.isEdition3, KeepsJoins: w.isEdition3, ReplaysUnseenWrites: w.isEdition3,
+		KeepsWritesAfterCalls: w.isEdition3 && w.callSet != 0,
 	}
 }
 
@@ -99,6 +102,9 @@ func (w *world) Only(in, notIn cellmerge.Block, row string) (acts []*cellmerge.C
 }
 
 func (w *world) Call(in, notIn cellmerge.Block, _ string) cellmerge.Tx {
+	if calls := w.block(in).has &^ w.block(notIn).has & w.callSet; calls != 0 {
+		return txOf(bits.Len64(calls) - 1)
+	}
 	if calls := w.block(in).has &^ w.block(notIn).has; w.calls && calls != 0 {
 		return cellmerge.Tx{Batch: object.Hash{1}, Index: uint64(bits.Len64(calls) - 1)}
 	}
@@ -231,6 +237,15 @@ func (w *world) commit(parent *block, ops ...op) *block {
 		}
 		b.edit(o.row, e)
 	}
+	return b
+}
+
+// call is commit for the call of a contract, whose effects a merge cannot see as ops. Merges here do not run
+// a call again, so a call that is merged must not change the rows r and s.
+func (w *world) call(parent *block, effects ...op) *block {
+	w.callSet |= 1 << len(w.txs)
+	b := w.commit(parent, effects...)
+	clear(w.txs[len(w.txs)-1].acts)
 	return b
 }
 
