@@ -150,6 +150,11 @@ func (a *specBuilder) add(i Identity) ([]table.Spec, error) {
 	if err := CheckIdentity(i.Name); err != nil {
 		return nil, err
 	}
+	for _, role := range i.Roles {
+		if err := CheckIdentity(role); err != nil {
+			return nil, hint.With(fmt.Errorf("role %w", err), "name the role with letters, digits and . _ - @; repeat --role to give several")
+		}
+	}
 	known := a.identities[i.Name]
 	if i.Key == (Key{}) && known != nil {
 		i.Key = known.Key

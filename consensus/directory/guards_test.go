@@ -60,6 +60,7 @@ func TestChangeRefusals(t *testing.T) {
 	}{
 		{"add without a key", Change{Add: &Identity{Name: "ivy"}}, ErrBadChange, "needs a key"},
 		{"add with a reserved name", Change{Add: &Identity{Name: Anyone, Key: fresh}}, key.ErrBadName, Anyone},
+		{"add with a bad role", Change{Add: &Identity{Name: "ivy", Key: fresh, Roles: []string{"a b"}}}, key.ErrBadName, `role "a b"`},
 		{"taken address", Change{Add: &Identity{Name: "ivy", Kind: Server, Key: fresh, Addresses: addresses}}, ErrBadChange, "belongs to hal"},
 		{"the owner expires", Change{Add: &Identity{Name: "ada", Until: 1}}, ErrBadChange, "validity cannot be limited"},
 		{"the owner begins later", Change{Add: &Identity{Name: "ada", Since: 1}}, ErrBadChange, "validity cannot be limited"},
