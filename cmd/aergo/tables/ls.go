@@ -4,11 +4,13 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"strings"
 
 	"github.com/spf13/cobra"
 
 	"aergo/cmd/aergo/cli"
 	"aergo/cmd/aergo/ui"
+	"aergo/contract/link"
 	"aergo/format"
 	"aergo/repo"
 	"aergo/repo/shape"
@@ -29,15 +31,34 @@ func (a Commands) Ls() *cobra.Command {
 		Args:              cli.ExpectArgs(0, 1),
 		ValidArgsFunction: a.Complete(cli.TableNames),
 		RunE: a.InRepository(func(ctx context.Context, r repo.API, args []string) error {
-			if len(args) == 0 {
-				return a.listTables(ctx, r, at)
+			list := func(at string) error {
+				if len(args) == 0 {
+					return a.listTables(ctx, r, at)
+				}
+				return a.listRows(ctx, r, args[0], at, limit)
 			}
-			return a.listRows(ctx, r, args[0], at, limit)
+			err := list(at)
+			if !hasVoidQuote(err) {
+				return err
+			}
+			a.UI.Warn("uncommitted changes rely on a quote that is no longer valid, so only committed rows are listed; " +
+				"run aergo stash && aergo stash pop to keep the changes that still apply")
+			return list("HEAD")
 		}),
 	}
 	a.RevisionFlag(c, &at, cli.AtUsage)
 	c.Flags().Uint64VarP(&limit, "limit", "n", 0, "list the first `N` rows")
 	return c
+}
+
+// hasVoidQuote reports whether err says that the uncommitted changes no longer apply because their link
+// refuses one of their quotes. The other ledger has caused that, and not an edit in this repository.
+func hasVoidQuote(err error) bool {
+	if !errors.Is(err, repo.ErrStale) {
+		return false
+	}
+	_, refusal, _ := strings.Cut(err.Error(), link.Contract+".")
+	return link.IsVoidQuote(link.Contract + "." + refusal)
 }
 
 func (a Commands) listTables(ctx context.Context, r repo.API, at string) error {
