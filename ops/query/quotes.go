@@ -28,6 +28,7 @@ type quoteFlaws struct {
 	frozen  string      // the refusal of all reads; empty unless a link is frozen
 	dropped []flawedKey // quoted from a dropped block; ascending
 	gone    []flawedKey // deleted in the other ledger, and kept because rows refer to them; ascending
+	hint    string      // for UnprovenRead.Hint
 
 	// guard judges a read as that of a function. It is nil if the whole table is proven, or if the edition
 	// has no proofs of searches.
@@ -124,7 +125,7 @@ func (t *TableReader) checkQuotes(ctx context.Context, from, to []byte, ask func
 		reason, err = ask(t.flaws.guard)
 	}
 	if reason != "" {
-		log.add(UnprovenRead{Table: t.id, Reason: reason})
+		log.add(UnprovenRead{Table: t.id, Reason: reason, Hint: t.flaws.hint})
 	}
 	return err
 }
@@ -171,6 +172,9 @@ func (t *TableReader) readQuoteFlaws(ctx context.Context) (*quoteFlaws, error) {
 		return flaws, nil
 	}
 
+	if enc, ok := table.Lookup(linked, "kind"); ok {
+		flaws.hint = adviseSearchByKey(string(value.AppendPlain(nil, enc)), name, there)
+	}
 	if err := t.openGuard(ctx, flaws); err != nil {
 		return nil, err
 	}

@@ -8,6 +8,8 @@ import (
 	"sync"
 
 	"aergo/contract/link"
+	"aergo/contract/link/bitcoin"
+	"aergo/contract/link/ethereum"
 	"aergo/internal/hint"
 )
 
@@ -16,14 +18,31 @@ import (
 type UnprovenRead struct {
 	Table  string `json:"table"`
 	Reason string `json:"reason"`
+	// Hint replaces the usual advice for a table that can be quoted only key by key.
+	Hint string `json:"hint,omitempty"`
 }
 
 // Advice returns how to make such a read proven.
 func (u UnprovenRead) Advice() string {
 	if need, ok := link.NeedOf(": " + u.Reason); ok {
-		return "run " + need.Command()
+		return cmp.Or(u.Hint, "run "+need.Command())
 	}
 	return cmp.Or(link.Hint(" "+u.Reason), "aergo link shows the state of the link")
+}
+
+// adviseSearchByKey returns how to prove a read of a table of Bitcoin or Ethereum, which cannot be quoted as
+// a whole. It returns "" for other tables.
+func adviseSearchByKey(kind, linkName, tableName string) string {
+	const advice = "search by %s, and run aergo %s %s %s %s"
+	switch {
+	case kind == bitcoin.Name && tableName == bitcoin.Outputs:
+		return fmt.Sprintf(advice, "txid", "quote", linkName, tableName, "TXID")
+	case kind == bitcoin.Name && tableName == bitcoin.Unspent:
+		return fmt.Sprintf(advice, "script", "link witness", linkName, tableName, "SCRIPT")
+	case kind == ethereum.Name && tableName == ethereum.Logs:
+		return fmt.Sprintf(advice, "tx", "link witness", linkName, tableName, "TX")
+	}
+	return ""
 }
 
 // Warning returns the warning about an answer that depends on the read.
