@@ -20,6 +20,9 @@ type (
 	// TxID names a transaction by its batch and its place in the batch.
 	TxID = exchange.TxID
 
+	// IncomingRun is a run of consecutive transactions that a merge brings with the same verdict.
+	IncomingRun = exchange.IncomingRun
+
 	// Need is a transaction that another one builds on: it wrote a row or a field that the other saw.
 	Need = exchange.Need
 

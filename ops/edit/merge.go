@@ -34,6 +34,8 @@ type MergeRequest struct {
 	Message string
 	DryRun  bool // return the result without changing the branch
 	Strict  bool // fail with ErrConflict if a transaction that the merge brings stays unresolved
+	// List asks for the incoming transactions, in MergeResult.Incoming.
+	List bool `json:",omitempty"`
 	// IsPushed is set by package remote if another repository has pushed the source.
 	IsPushed bool `json:"-"`
 	// KeepsEmpty makes a merge block even if the source only adds commits without transactions.
@@ -225,6 +227,9 @@ func (m *mergeJob) run(ctx context.Context, sameBranch bool) (err error) {
 	out.Inherited = plan.Inherited
 	out.Dropped = plan.Dropped
 	out.Block, out.Height = plan.Source.ID, plan.Source.Height
+	if m.List {
+		return listForwarded(ctx, m.ledger, plan, out)
+	}
 	return nil
 }
 
@@ -290,6 +295,11 @@ func (m *mergeJob) makeBlocks(ctx context.Context) error {
 		}
 	}
 	AddResult(out, res)
+	if m.List {
+		if err := listMerged(ctx, made, res.Entries, out); err != nil {
+			return err
+		}
+	}
 	out.Doubled, err = findDuplicateKeys(ctx, l.Runtime, m.repo.Workers.Workers(), l.State(m.plan.Target), made.State(res.Block))
 	if err != nil {
 		return err

@@ -88,6 +88,10 @@ type MergeResult struct {
 	// Doubled are rows that the merge has brought, though the target has them under keys that are written
 	// differently: the first few.
 	Doubled []RowKey
+	// Incoming lists the transactions that the merge brings, in the order in which it decides them, if the
+	// request asks for that. The list is bounded, and Unlisted counts the transactions after its end.
+	Incoming []IncomingRun `json:",omitempty"`
+	Unlisted uint64        `json:",omitempty"`
 
 	// The rest is set from edition 2 on.
 
@@ -100,6 +104,15 @@ type MergeResult struct {
 	// TakenBack are the transactions that the target had, and that somebody has given up. Staying are such
 	// ones that cannot be taken back.
 	TakenBack, Staying []Claim
+}
+
+// IncomingRun is a run of consecutive transactions of one batch that a merge brings with the same verdict.
+type IncomingRun struct {
+	First   TxID
+	Count   uint64
+	Verdict object.Verdict
+	Author  object.Identity
+	Message string // of the batch
 }
 
 // RowKey names a row.

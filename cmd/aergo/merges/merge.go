@@ -41,6 +41,18 @@ type MergedJSON struct {
 	// Doubled are rows that came though the target has them, under keys that are written differently.
 	Doubled []shape.RowKey `json:"doubled,omitempty"`
 	CellReportJSON
+
+	Incoming []IncomingJSON `json:"incoming,omitempty"`
+	Unlisted uint64         `json:"unlisted,omitempty"` // transactions after the end of Incoming
+}
+
+// IncomingJSON is a run of consecutive transactions that a merge brings with the same verdict.
+type IncomingJSON struct {
+	First   string `json:"tx"`
+	Count   uint64 `json:"count"`
+	Verdict string `json:"verdict"`
+	Author  string `json:"author"`
+	Message string `json:"message"`
 }
 
 func mergedShape(m repo.MergeResult) MergedJSON {
@@ -48,7 +60,10 @@ func mergedShape(m repo.MergeResult) MergedJSON {
 		Block: m.Block, Applied: m.Applied, Excluded: shape.OfExclusions(m.Excluded), Already: m.Already, Inherited: m.Inherited,
 		Resolved: m.Resolved, FastForward: m.FastForward, Target: string(m.Target), Height: m.Height, Noop: m.Noop,
 		Dropped: m.Dropped, Forced: m.Forced, UpToDate: m.UpToDate, DryRun: m.DryRun, Overruled: shape.OfExclusions(m.Overruled),
-		Open: m.Open, CellReportJSON: cellReportShape(m),
+		Open: m.Open, CellReportJSON: cellReportShape(m), Unlisted: m.Unlisted,
+	}
+	for _, run := range m.Incoming {
+		out.Incoming = append(out.Incoming, IncomingJSON{shape.TxID(run.First), run.Count, run.Verdict.String(), run.Author.Name, run.Message})
 	}
 	if len(m.Needs) > 0 {
 		out.Needs = needShapes(m.Needs)
@@ -99,8 +114,11 @@ different fields of a row both apply, and equal edits agree.
 
 If both sides wrote different values to a cell, the merge still succeeds. The
 branch keeps its own value and records a conflict. aergo conflicts lists the
-conflicts, and aergo resolve resolves them.`,
-		Example:           "  aergo merge feature\n  aergo merge feature --dry-run\n  aergo merge master --into feature --strict",
+conflicts, and aergo resolve resolves them.
+
+--list shows the incoming changes in the order in which the merge decides them,
+with the outcome of each. Add --dry-run to see that before you merge.`,
+		Example:           "  aergo merge feature\n  aergo merge feature --dry-run --list\n  aergo merge master --into feature --strict",
 		Args:              cli.ExpectArgs(1, 1),
 		ValidArgsFunction: a.Complete(cli.RevisionNames),
 		RunE: a.InRepository(func(ctx context.Context, r repo.API, args []string) error {
@@ -111,6 +129,7 @@ conflicts, and aergo resolve resolves them.`,
 	flags.add(c)
 	c.Flags().StringVar(&into, "into", "", "merge into `BRANCH` instead of the current branch")
 	c.Flags().BoolVarP(&req.DryRun, "dry-run", "n", false, "show what would happen, and change nothing")
+	c.Flags().BoolVar(&req.List, "list", false, "list the incoming changes in order, with their outcomes")
 	_ = c.RegisterFlagCompletionFunc("into", a.Complete(cli.BranchNames))
 	return c
 }
@@ -129,12 +148,34 @@ func (a Commands) merge(ctx context.Context, r repo.API, req repo.MergeRequest, 
 		return cli.SuggestName(ctx, r, req.Source, cli.RevisionNames, err)
 	}
 	about := mergeReport{what: req.Source, action: mergeWords(), refused: err != nil, into: into}
+	if !a.UI.JSON {
+		a.printIncoming(m)
+	}
 	if a.UI.IsTerminal && !a.UI.JSON && len(m.Excluded) > 0 && len(m.Cells) == 0 {
 		return cmp.Or(a.printMergedWithConflicts(ctx, r, m, about), withStrictMergeHint(m, into, err))
 	}
 	shape.NameFields(ctx, r, m.Excluded)
 	// A merge that is refused for its conflicts has a report all the same.
 	return cmp.Or(a.printMerged(m, about), withStrictMergeHint(m, into, err))
+}
+
+// printIncoming prints the list that --list asks for.
+func (a Commands) printIncoming(m repo.MergeResult) {
+	if len(m.Incoming) == 0 {
+		return
+	}
+
+	t := a.UI.Table(ui.Column{Title: "CHANGE", Whole: true}, ui.Column{Title: "COUNT", Right: true},
+		ui.Column{Title: "OUTCOME"}, ui.Column{Title: "AUTHOR"}, ui.Column{Title: "MESSAGE"})
+	for _, run := range m.Incoming {
+		subject, _, _ := strings.Cut(run.Message, "\n")
+		t.Row(run.First.String(), cli.Number(run.Count), run.Verdict.String(), run.Author.Name, subject)
+	}
+	t.Close()
+	if m.Unlisted > 0 {
+		a.UI.Printf("and %s more\n", cli.Changes(m.Unlisted))
+	}
+	a.UI.Printf("\n")
 }
 
 // mergeReport describes the operation whose result is being printed.
