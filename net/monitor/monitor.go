@@ -33,6 +33,7 @@ type Monitor struct {
 	latest  Sample
 	failure string // of the last node, until the next one has run for settleTime
 	journal verdictLog
+	marks   markTally // has a lock of its own
 }
 
 // Sample is a network at one time. Its Info has no branches.
@@ -135,6 +136,7 @@ func withNode(n, node repo.NetworkInfo) repo.NetworkInfo {
 	n.Quorum, n.Delegates, n.Peers = node.Quorum, node.Delegates, node.Peers
 	n.Behind, n.BehindFor, n.Producers = node.Behind, node.BehindFor, node.Producers
 	n.Election = node.Election
+	n.ForeignSigners, n.Writers = node.ForeignSigners, node.Writers
 	return n
 }
 
@@ -148,6 +150,7 @@ func (m *Monitor) takeSample(ctx context.Context, w *watcher) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	s := w.sample(ctx, status, err == nil)
+	s.Info.ForeignSigners, s.Info.Writers = m.marks.count(ctx, w.node.Repo, time.Now())
 
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -168,10 +171,19 @@ func (m *Monitor) takeSample(ctx context.Context, w *watcher) {
 	halt := ""
 	if w.isReporting {
 		m.journal.logChanges(v)
-		if !v.Green() {
-			halt = "the network cannot make commits final (" + string(v.State) + ")"
-		}
+		halt = haltReason(v)
 	}
 
 	w.gate.Regulate(w.lag.window(&w.status), halt)
+}
+
+// haltReason tells clients why the node takes no submissions. It is empty if the node takes them.
+func haltReason(v health.Verdict) string {
+	switch {
+	case v.Green():
+		return ""
+	case v.State == health.Forked:
+		return "this node may be on a fork, and has paused submissions"
+	}
+	return "the network cannot make commits final (" + string(v.State) + ")"
 }

@@ -53,6 +53,11 @@ type NetworkInfo struct {
 	Producers []string      // to whom the governing contract gives the next block of the default branch; nil for all
 
 	Election *NetworkElection `json:",omitempty"` // nil unless the network counts terms for a governor
+
+	// ForeignSigners are the writers whose latest submission was signed on a commit that this node lacks.
+	ForeignSigners []string `json:",omitempty"`
+	// Writers counts the identities that may write on all branches. It is set only with ForeignSigners.
+	Writers int `json:",omitempty"`
 }
 
 // NetworkElection describes the current term of a network that counts terms for a governor.

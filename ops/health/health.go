@@ -29,11 +29,12 @@ const (
 	Behind   State = "behind"    // the node lacks blocks that are final at others
 	NoQuorum State = "no-quorum" // too few delegates are there
 	Stalled  State = "stalled"   // enough are there, and blocks do not become final
+	Forked   State = "forked"    // most writers sign on commits that the node lacks
 )
 
 // States returns all states.
 func States() []State {
-	return []State{AtRest, AtWork, Handover, NoDaemon, Stopped, Joining, Behind, NoQuorum, Stalled}
+	return []State{AtRest, AtWork, Handover, NoDaemon, Stopped, Joining, Behind, NoQuorum, Stalled, Forked}
 }
 
 // Verdict is the health of a network. Its texts are sentences without a full stop, and safe for a terminal.
@@ -72,7 +73,7 @@ func (v Verdict) Details() string {
 func Of(n admin.NetworkInfo) Verdict {
 	v := stateOf(n)
 	if n.Running {
-		v.Warnings = slices.Concat(delegateWarnings(n), peerWarnings(n), workWarnings(n, v), producerWarnings(n))
+		v.Warnings = slices.Concat(delegateWarnings(n), peerWarnings(n), workWarnings(n, v), producerWarnings(n), markWarnings(n))
 	}
 	for _, notice := range n.Notices {
 		v.Warnings = append(v.Warnings, Warning{Code: Governance, Text: words.Clean(notice)})
@@ -96,6 +97,12 @@ const (
 	behindBlocks = 500
 	behindTime   = 10 * time.Second
 )
+
+// isForked reports whether most writers sign on commits that the node lacks. No single writer and no minority
+// can stop a node this way.
+func isForked(n admin.NetworkInfo) bool {
+	return len(n.ForeignSigners) >= 2 && 2*len(n.ForeignSigners) > n.Writers
+}
 
 func stateOf(n admin.NetworkInfo) Verdict {
 	switch {
@@ -128,6 +135,12 @@ func stateOf(n admin.NetworkInfo) Verdict {
 		return Verdict{
 			State: Stalled, Summary: fmt.Sprintf("Stalled: changes are waiting, but no block has become final for %s", n.Queue.Stalled.Truncate(time.Second)),
 			Hint: "compare the delegates' clocks with date -u, and check their logs",
+		}
+	case isForked(n):
+		return Verdict{
+			State: Forked, Summary: fmt.Sprintf("Possible fork: %d of %d writers sign changes on commits that this node does not have",
+				len(n.ForeignSigners), n.Writers),
+			Hint: "compare aergo log here, at the other nodes and in the writers' clones; a node may have been restored from an old backup",
 		}
 	case n.Handover:
 		return Verdict{State: Handover, Summary: "Other delegates are taking over"}
@@ -197,6 +210,22 @@ func peerWarnings(n admin.NetworkInfo) []Warning {
 		}
 	}
 	return all
+}
+
+// maxNamedSigners bounds the names in the warning of markWarnings.
+const maxNamedSigners = 5
+
+// markWarnings names the writers who sign on commits that the node lacks.
+func markWarnings(n admin.NetworkInfo) []Warning {
+	if len(n.ForeignSigners) == 0 {
+		return nil
+	}
+
+	names := strings.Join(n.ForeignSigners[:min(len(n.ForeignSigners), maxNamedSigners)], ", ")
+	if more := len(n.ForeignSigners) - maxNamedSigners; more > 0 {
+		names += " and " + words.Count(int64(more), "other", "")
+	}
+	return []Warning{{Code: "foreign-commits", Text: words.Clean(names) + " signed changes on commits that this node does not have"}}
 }
 
 // producerWarnings warns if the governing contract gives the next block only to delegates that cannot make

@@ -38,6 +38,9 @@ Change 2 (seats=5) is adopted for height 1,200 of the default branch`
 func TestVerdicts(t *testing.T) {
 	type info = admin.NetworkInfo
 	type queue = admin.NetworkQueue
+	signers := func(writers int, names ...string) func(*info) {
+		return func(n *info) { n.ForeignSigners, n.Writers = names, writers }
+	}
 
 	for _, c := range []struct {
 		change func(n *info)
@@ -71,6 +74,11 @@ func TestVerdicts(t *testing.T) {
 		{func(n *info) { n.Queue = queue{Unsettled: true, Stalled: stallTime} }, Stalled, false, "no block has become final for 20s"},
 		{func(n *info) { n.Queue, n.Settings.SlotMillis = queue{Changes: 1, Stalled: time.Minute}, 1000 }, AtWork, true, "change waiting"},
 		{func(n *info) { n.Queue = queue{Transactions: 1, Stalled: time.Minute} }, AtWork, true, "waiting for a block for 1m0s"},
+		{signers(1, "ann"), AtRest, true, "waiting; ann signed changes on commits that this node does not have"},
+		{signers(4, "ann", "bob"), AtRest, true, "ann, bob signed changes on commits that this node does not have"},
+		{signers(3, "ann", "bob"), Forked, false, "does not have; ann, bob signed changes on commits that this node does not have"},
+		{signers(7, strings.Split("abcdefg", "")...), Forked, false, "d, e and 2 others signed changes on commits that this node does not have"},
+		{func(n *info) { signers(2, "ann", "bob")(n); n.Behind = behindBlocks }, Behind, false, "that this node does not have"},
 		{func(n *info) { *n = info{} }, NoDaemon, false, "the last saved state"},
 		{func(n *info) { *n = info{Joining: true} }, Joining, false, "waiting for other nodes to send the state of the network"},
 		{func(n *info) { *n = info{Joining: true, Failure: "the disk is full"} }, Stopped, false, "the disk is full"},

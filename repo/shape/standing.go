@@ -55,6 +55,9 @@ type NetworkStatus struct {
 	Changes []Amendment `json:"changes"` // that are open, or adopted and not in force yet
 
 	Election *NetworkElection `json:"election"` // null unless the network counts terms for a governor
+
+	// ForeignSigners are the writers whose latest submission was signed on a commit that this node lacks.
+	ForeignSigners []string `json:"foreign_signers,omitempty"`
 }
 
 // NetworkElection describes the current term of a network that counts terms for a governor.
@@ -148,6 +151,7 @@ func OfNetworkStatus(n repo.NetworkInfo) NetworkStatus {
 	for _, a := range n.Changes {
 		out.Changes = append(out.Changes, OfAmendment(a, time.UnixMilli(0))) // none has expired
 	}
+	out.ForeignSigners = n.ForeignSigners
 	out.Election = (*NetworkElection)(n.Election)
 	if n.Running {
 		_, _, out.Quorum = n.Presence()

@@ -13,10 +13,31 @@ import (
 
 // info says where the network of a repository stands: all of it if the daemon is a node, or tries to be.
 func (n *networkSet) info(ctx context.Context, name string, r *repo.Repo) (repo.NetworkInfo, error) {
-	if m := n.currentMonitors()[name]; m != nil {
+	if m := n.monitorOf(name); m != nil {
 		return m.Info(ctx, r)
 	}
 	return r.Network(ctx)
+}
+
+// observeSubmission shows a peer's submission to the monitor of the repository's network, if there is one.
+func (s servedRepo) observeSubmission(ctx context.Context, r *repo.Repo, what repo.Submission, wasRefused bool) {
+	m := s.d.networks.monitorOf(s.name)
+	if m == nil || peerOf(ctx) == "" {
+		return
+	}
+	if sender, err := keyOf(ctx, peerOf(ctx)); err == nil {
+		m.ObserveSubmission(ctx, r, sender, what, wasRefused)
+	}
+}
+
+// monitorOf returns the monitor of a repository's network, or nil if the daemon is not one of its nodes.
+func (n *networkSet) monitorOf(name string) *monitor.Monitor {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	if joined := n.open[name]; joined != nil {
+		return joined.monitor
+	}
+	return nil
 }
 
 // currentMonitors returns the monitors of all networks, by the names of their repositories.

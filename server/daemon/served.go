@@ -292,7 +292,9 @@ func (s servedRepo) Submit(ctx context.Context, what repo.Submission) (out repo.
 		if s.isObserver(ctx, r) {
 			return s.forwardSubmission(ctx, r, func(to *transfer.Client) (repo.SubmitResult, error) { return to.Submit(ctx, what) })
 		}
-		return r.Submit(ctx, what)
+		out, err := r.Submit(ctx, what)
+		s.observeSubmission(ctx, r, what, err != nil)
+		return out, err
 	})
 	err = explainNodeError(err)
 	if err != nil && !errors.Is(err, mempool.ErrBusy) { // the monitor logs that once
