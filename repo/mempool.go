@@ -25,6 +25,8 @@ type (
 	Submitter = mempool.Submitter
 	// SubmitRequest asks for the submission of operations.
 	SubmitRequest = mempool.SubmitRequest
+	// Threshold separates ordinary changes from large ones by the amount that they move in a column.
+	Threshold = mempool.Threshold
 	// SubmittedLines is the status of a submission that was made of lines with operations.
 	SubmittedLines = mempool.SubmittedLines
 )

@@ -21,6 +21,7 @@ type Line struct {
 	// nothing.
 	First, Count uint64
 	Refusal      string `json:",omitempty"` // why it cannot be applied
+	IsLarge      bool   `json:",omitempty"` // it exceeds a threshold of SubmitRequest.FinalAbove
 }
 
 // ReadEach reads independent lines, and returns them without their ends. The error wraps ErrTooLarge if they
@@ -78,7 +79,7 @@ func (w *lineWriter) writePass(ctx context.Context, texts [][]byte, lines []Line
 
 		switch {
 		case err == nil:
-			lines[i] = Line{First: first, Count: w.pending.Count() - first}
+			lines[i] = Line{First: first, Count: w.pending.Count() - first, IsLarge: w.takeIsLarge()}
 			continue
 		case ctx.Err() != nil, w.sizeBytes > MaxSubmissionBytes, errors.Is(err, store.ErrCorrupt), errors.Is(err, store.ErrNotFound):
 			return false, err // it is not this line's fault

@@ -31,6 +31,10 @@ type SubmitRequest struct {
 	Author string    `json:",omitempty"`
 	Date   time.Time // time that the author states; zero for now
 	Wait   Until     // how long to wait after the receipt
+	// FinalAbove marks a batch that exceeds one of these thresholds as large, and waits until it is final
+	// whatever Wait says. With Each it marks single lines instead, and package gather waits for them. Amounts
+	// are measured on the state on which the lines are signed, so Signed is not measured again.
+	FinalAbove []Threshold `json:",omitempty"`
 	// Offer has the terms of payment, for a network with fees.
 	Offer object.Offer `json:",omitzero"`
 	// Transactions come before those of the lines.
@@ -52,6 +56,8 @@ type SubmittedLines struct {
 	Submitted
 	Transactions uint64
 	Unchanged    uint64 // lines left out, since they would change nothing
+	// IsLarge is set if the batch exceeds a threshold of FinalAbove, unless the request has Each.
+	IsLarge bool `json:",omitempty"`
 	// Grown are the columns that get another type, since a value does not fit the one they have.
 	Grown []edit.WidenedColumn
 	// Exceptions are the values that do not fit their columns, and go into them as texts.
@@ -113,6 +119,7 @@ func SignLines(
 		w, out.Lines, err = writeEach(ctx, in, begin)
 	} else if w, err = begin(); err == nil {
 		err = w.writeAll(in)
+		out.IsLarge = w.takeIsLarge()
 	}
 	if err == nil {
 		err = w.pending.CloseChunk(w.scratch, true)
@@ -170,6 +177,7 @@ type lineWriter struct {
 	normalizer *edit.Normalizer
 	counter    *edit.CounterWriter
 	calls      edit.CallWriter
+	meters     []*amountMeter
 	sizeBytes  int
 	unchanged  uint64
 }
@@ -198,6 +206,14 @@ func newLineWriter(ctx context.Context, r *plumbing.Repository, l *branch.Ledger
 		calls: edit.CallWriter{Ctx: ctx, Repo: r, Ledger: l, Overlay: overlay, Pending: p, As: req.As},
 	}
 	w.dropCaches(ctx)
+
+	for _, threshold := range req.FinalAbove {
+		meter, err := newAmountMeter(threshold, branch.NewOverlay(ctx, l.Runtime, tree).WithRows(on.Changes), w.schemas)
+		if err != nil {
+			return nil, err
+		}
+		w.meters = append(w.meters, meter)
+	}
 
 	for _, specs := range req.Transactions {
 		if err := w.write(specs); err != nil {
@@ -230,7 +246,7 @@ func (w *lineWriter) write(specs []table.Spec) error {
 		if _, err := w.calls.Write(c); err != nil {
 			return err
 		}
-		return w.closeChunk(w.pending.Open.SizeBytes() - before)
+		return w.finishTransaction(w.pending.Open.SizeBytes() - before)
 	}
 	before, specs, err := w.normalizer.Normalize(specs)
 	if err != nil {
@@ -272,7 +288,25 @@ func (w *lineWriter) add(specs []table.Spec) (changed bool, err error) {
 		return false, nil
 	}
 	p.Open.Add(&tx)
-	return true, w.closeChunk(len(payload))
+	return true, w.finishTransaction(len(payload))
+}
+
+// finishTransaction accounts for the transaction that was just added.
+func (w *lineWriter) finishTransaction(sizeBytes int) error {
+	for _, meter := range w.meters {
+		if err := meter.measure(w.overlay); err != nil {
+			return err
+		}
+	}
+	return w.closeChunk(sizeBytes)
+}
+
+// takeIsLarge reports whether the transactions since its last call exceed a threshold.
+func (w *lineWriter) takeIsLarge() (isLarge bool) {
+	for _, meter := range w.meters {
+		isLarge = meter.takeIsLarge() || isLarge
+	}
+	return isLarge
 }
 
 // closeChunk closes the chunk of what is written if it is long enough.

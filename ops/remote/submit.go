@@ -80,6 +80,9 @@ func SubmitLines(ctx context.Context, r *plumbing.Repository, in io.Reader, req 
 	if err := mempool.CheckReceipt(l, s, out.Submitted); err != nil {
 		return out, err
 	}
+	if out.IsLarge {
+		req.Wait = mempool.UntilFinal
+	}
 	if req.Wait != mempool.UntilNow && !out.Reached(req.Wait, true) {
 		err = out.Wait(ctx, to, req.Wait)
 	}

@@ -47,14 +47,17 @@ type Outcome struct {
 	Excluded []exchange.Exclusion
 	Changed  bool // they are not what the receipt has promised
 
+	// IsLarge is set if the line exceeds a threshold of the request's FinalAbove.
+	IsLarge bool
+
 	// Batch has the receipt, and all that the line shares with others. Nobody may change it. It is nil if
 	// Count is 0.
 	Batch *mempool.SubmittedLines
 }
 
-// Wait returns an outcome for each line as soon as their batch has come far enough. A refused line is not an
-// error: errors, such as a busy network, concern all lines. If the wait for a block fails, the outcomes of
-// the receipt come with the error.
+// Wait returns an outcome for each line as soon as their batch has come far enough, which for a large line
+// means that it is final. A refused line is not an error: errors, such as a busy network, concern all lines.
+// If the wait for a block fails, the outcomes of the receipt come with the error.
 func (t *Ticket) Wait(ctx context.Context, until mempool.Until) ([]Outcome, error) {
 	select {
 	case <-t.done:
@@ -72,6 +75,9 @@ func (t *Ticket) Wait(ctx context.Context, until mempool.Until) ([]Outcome, erro
 	lines := t.batch.accepted.Lines[t.first : t.first+t.lines]
 	if !slices.ContainsFunc(lines, func(l mempool.Line) bool { return l.Count > 0 }) {
 		until = mempool.UntilNow
+	}
+	if slices.ContainsFunc(lines, func(l mempool.Line) bool { return l.IsLarge }) {
+		until = mempool.UntilFinal
 	}
 	status, err := t.batch.follow(ctx, until)
 
@@ -128,7 +134,7 @@ func outcomeOf(line mempool.Line, s *mempool.SubmittedLines) Outcome {
 		return Outcome{State: Unchanged}
 	}
 
-	out := Outcome{State: s.State, Refusal: s.Refusal, First: line.First, Count: line.Count, Batch: s}
+	out := Outcome{State: s.State, Refusal: s.Refusal, First: line.First, Count: line.Count, IsLarge: line.IsLarge, Batch: s}
 	if s.Settled() && !s.Held() {
 		out.Changed = true
 		return out

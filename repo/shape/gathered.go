@@ -19,13 +19,14 @@ type Line struct {
 	Height       uint64       `json:"height"`
 	Changed      bool         `json:"changed"`
 	Refusal      string       `json:"refusal"`
+	IsLarge      bool         `json:"large,omitempty"` // it exceeds a threshold
 }
 
 // OfLine is the shape of what became of the line with a number.
 func OfLine(number int, o gather.Outcome) Line {
 	out := Line{
 		Line: number, State: string(o.State), First: o.First, Transactions: o.Count, Applied: o.Applied, Excluded: OfExclusions(o.Excluded),
-		Changed: o.Changed, Refusal: o.Refusal,
+		Changed: o.Changed, Refusal: o.Refusal, IsLarge: o.IsLarge,
 	}
 	if b := o.Batch; b != nil {
 		out.Batch, out.Block, out.Height = &b.Batch, Optional(b.Block), b.Height

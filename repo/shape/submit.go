@@ -32,12 +32,15 @@ type SubmittedLines struct {
 	// Exceptions are the values that do not fit their columns, and go into them as texts.
 	Exceptions []Exceptions `json:"exceptions,omitempty"`
 	Counters   []Counter    `json:"counters,omitempty"`
+	// IsLarge is set if the batch exceeds a threshold, and so was waited for until it was final.
+	IsLarge bool `json:"large,omitempty"`
 }
 
 // OfSubmittedLines is the shape of what became of operations.
 func OfSubmittedLines(s repo.SubmittedLines) SubmittedLines {
 	return SubmittedLines{
 		OfSubmitResult(s.Submitted), s.Transactions, s.Unchanged, mapOrNil(s.Grown, ofGrown), OfExceptions(s.Exceptions), OfCounters(s.Counters),
+		s.IsLarge,
 	}
 }
 

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -25,8 +26,9 @@ type SubmittedJSON = shape.SubmittedLines
 type submitFlags struct {
 	repo.SubmitRequest
 	branch string
-	until  string // what to wait for
-	status string // the batch to ask after
+	until  string   // what to wait for
+	above  []string // thresholds, as TABLE.COLUMN=AMOUNT
+	status string   // the batch to ask after
 	strict bool
 	each   bool
 	price  bool
@@ -46,12 +48,14 @@ func (f *submitFlags) add(c *cobra.Command) {
 	flags.StringVar(&f.branch, "branch", "", "submit to `BRANCH` (default: the current branch's name)")
 	flags.StringVarP(&f.Message, "message", "m", "", "describe the batch with `MESSAGE`")
 	flags.StringVar(&f.until, "wait", untilReceipt, "wait for the `receipt`, the block, or until the block is final")
+	flags.StringArrayVar(&f.above, "final-above", nil, "wait until a change is final if it moves more than `TABLE.COLUMN=AMOUNT`")
 	flags.DurationVar(&f.Patience, "retry", 30*time.Second, "retry for `TIME` while the network is busy; 0 disables retries")
 	flags.BoolVar(&f.strict, "strict", false, "exit with 1 if any transaction is excluded")
 	flags.StringVar(&f.status, "status", "", "show the outcome of `BATCH`")
 	flags.BoolVar(&f.each, "each", false, "submit each line as it arrives, and answer it separately")
 	cli.AddOfferFlags(c, &f.Offer, &f.price)
 	c.MarkFlagsMutuallyExclusive("each", "status")
+	c.MarkFlagsMutuallyExclusive("final-above", "status")
 	c.MarkFlagsMutuallyExclusive("price", "each")
 	c.MarkFlagsMutuallyExclusive("price", "status")
 }
@@ -68,6 +72,13 @@ func (f *submitFlags) complete() (err error) {
 		return cli.Usagef("use --wait=receipt, --wait=block or --wait=final",
 			"submit: --wait takes receipt, block or final, not %q", f.until)
 	}
+	for _, text := range f.above {
+		threshold, err := parseThreshold(text)
+		if err != nil {
+			return err
+		}
+		f.FinalAbove = append(f.FinalAbove, threshold)
+	}
 	if f.Patience < 0 {
 		return cli.Usagef("use a duration such as --retry 1m, or --retry 0 not to retry", "--retry must not be negative")
 	}
@@ -81,6 +92,17 @@ func (f *submitFlags) complete() (err error) {
 	return err
 }
 
+// parseThreshold reads TABLE.COLUMN=AMOUNT. The table's name may contain dots.
+func parseThreshold(text string) (repo.Threshold, error) {
+	column, amount, hasAmount := strings.Cut(text, "=")
+	dot := strings.LastIndexByte(column, '.')
+	if !hasAmount || dot <= 0 {
+		return repo.Threshold{}, cli.Usagef("name a column and an amount, as in --final-above accounts.balance=1000",
+			"submit: --final-above takes TABLE.COLUMN=AMOUNT, not %q", text)
+	}
+	return repo.Threshold{Table: column[:dot], Column: column[dot+1:], Amount: amount}, nil
+}
+
 const aboutSubmit = `Sign transactions, one on each line as for aergo apply, and send them as one
 batch to a branch of a remote. Without --to, send them to a branch of this
 repository. They are based on the branch as last fetched. Nothing else in this
@@ -90,7 +112,9 @@ The branch's owner runs them after all earlier submissions, and replies within
 milliseconds with a signed receipt that states each outcome. A block follows
 later. If the branch moved in between and the block differs from the receipt,
 --wait=block and --status report that and exit with 1. In a network, a block can
-be lost until it is final; --wait=final waits for that.
+be lost until it is final; --wait=final waits for that. --final-above waits for
+it only if the changes add more than an amount to a column, or take more from
+it, directly or through contracts. The option may be repeated.
 
 A network accepts work only as fast as it becomes final. While it is busy,
 submit waits and retries. Once the --retry time is over, it exits with 7.
@@ -110,6 +134,7 @@ func (a Commands) Submit() *cobra.Command {
 		Long:  aboutSubmit,
 		Example: `  aergo submit changes.jsonl --to origin -m "Counted"
   generate | aergo submit - --to origin --branch stock --wait=block
+  aergo submit payments.jsonl --wait=block --final-above accounts.balance=1000
   tail -f readings.jsonl | aergo submit - --each --json
   aergo submit --status 3f2a9c1e... --to origin`,
 		Args: func(c *cobra.Command, args []string) error {
