@@ -20,6 +20,7 @@ type Overlay struct {
 	runtime Runtime
 	tree    state.Tree
 	rows    map[string]dirtyrows.Row
+	sorted  *dirtyrows.Rows // the changes in rows, and perhaps others of them; nil until the first scan
 	out     execution.Outcome
 	after   []dirtyrows.Row  // rows after each effect of the last transaction
 	under   *dirtyrows.Rows  // layer between tree and rows; may be nil
@@ -130,7 +131,18 @@ func (d *Overlay) Row(k []byte) ([]byte, bool, error) {
 // Rows implements execution.View.
 func (d *Overlay) Rows(prefix []byte, fn func(k, row []byte) (bool, error)) error {
 	d.trace.Invalidate()
-	return dirtyrows.Scan(d.ctx, d.under.Below(prefix, d.rows), d.tree, prefix, fn)
+	if d.sorted == nil {
+		d.sorted = &dirtyrows.Rows{}
+		for k, r := range d.rows {
+			d.sorted.Set(k, r)
+		}
+	}
+
+	own := d.sorted.Each(prefix, nil)
+	if d.under != nil {
+		own = d.under.Each(prefix, d.sorted.Below(prefix, nil))
+	}
+	return dirtyrows.ScanLazy(d.ctx, own, d.tree, prefix, fn)
 }
 
 // Try runs a transaction, keeps its effects, and reports whether any row changed. If the transaction does not
@@ -169,7 +181,7 @@ func (d *Overlay) Decide(tx *object.Transaction, dict any) (object.Verdict, *obj
 // Edit changes rows without a transaction.
 func (d *Overlay) Edit(edits []state.Edit) {
 	for _, e := range edits {
-		d.rows[string(e.Key)] = dirtyrows.Row{Data: e.Value, Exists: !e.Delete}
+		d.store(string(e.Key), dirtyrows.Row{Data: e.Value, Exists: !e.Delete})
 	}
 }
 
@@ -217,8 +229,16 @@ func (d *Overlay) commitEffects(out *execution.Outcome) {
 	}
 }
 
-func (d *Overlay) set(k string, r dirtyrows.Row) {
+// store changes a row of the overlay alone.
+func (d *Overlay) store(k string, r dirtyrows.Row) {
 	d.rows[k] = r
+	if d.sorted != nil {
+		d.sorted.Set(k, r)
+	}
+}
+
+func (d *Overlay) set(k string, r dirtyrows.Row) {
+	d.store(k, r)
 	if d.changed != nil {
 		d.changed.Set(k, r)
 	}
