@@ -12,6 +12,7 @@ import (
 	"aergo/ops/contracts"
 	"aergo/ops/finality"
 	"aergo/ops/founding"
+	"aergo/ops/index"
 	"aergo/ops/mempool"
 	"aergo/ops/plumbing"
 	"aergo/ops/proposal"
@@ -125,7 +126,7 @@ func (o Options) plumbingOptions() plumbing.Options {
 		Keys: o.Keys, Identity: o.Identity, Clock: o.Clock, Random: o.Random,
 		Workers: o.Workers, Offloader: o.Offloader, Lock: o.Lock, MempoolLock: o.Intake, Waiting: o.Waiting,
 		Note: o.Note, Progress: o.Progress, DerivedPath: o.DerivedPath, Dial: o.Dial, Edition: o.Edition, Who: o.Who, Args: o.Args,
-		Limits: o.Limits, Packs: o.Packs, Changed: o.Changed, CheckQuota: o.Room,
+		Limits: o.Limits, Packs: o.Packs, Changed: o.Changed, CheckQuota: o.Room, Indexes: index.ForContracts,
 		Objects: blobstore.OpenObjects, Command: o.Command, Daemon: o.Daemon, Encrypt: o.Encrypt, Recipients: o.Recipients,
 	}
 	if o.OpenPath != nil {

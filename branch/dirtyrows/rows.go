@@ -62,12 +62,18 @@ func Scan(ctx context.Context, own []Entry, tree state.Tree, prefix []byte, fn f
 // ScanLazy is like Scan, but reads only the changed rows that the scan reaches. fn may return a
 // *execution.Seek, once, to restart the scan elsewhere.
 func ScanLazy(ctx context.Context, own Changes, tree state.Tree, prefix []byte, fn func(k, row []byte) (bool, error)) error {
-	c := tree.Cursor(ctx)
-	err := walk{c, prefix, false}.scanFrom(prefix, own(execution.Seek{Key: prefix}), fn)
-	if seek, ok := errors.AsType[*execution.Seek](err); ok {
-		return walk{c, prefix, seek.Back}.scanFrom(seek.Key, own(*seek), fn)
+	w := walk{Cursor: tree.Cursor(ctx), prefix: prefix}
+	err := w.scanFrom(prefix, own(execution.Seek{Key: prefix}), fn)
+	seek, ok := errors.AsType[*execution.Seek](err)
+	if !ok {
+		return err
 	}
-	return err
+
+	w.isBack = seek.Back
+	if seek.Narrow != nil {
+		w.keys, w.isNarrowed = seek.Narrow(ctx, tree)
+	}
+	return w.scanFrom(seek.Key, own(*seek), fn)
 }
 
 // walk is a cursor over the rows of a tree whose keys begin with a prefix.
@@ -75,14 +81,52 @@ type walk struct {
 	*state.Cursor
 	prefix []byte
 	isBack bool
+
+	isNarrowed bool // only the rows of keys are wanted
+	keys       [][]byte
+}
+
+// start moves to the first row from a key onwards or, if w.isBack, before it. It reports whether there is
+// one, and returns the function that moves to the following row.
+func (w walk) start(at []byte) (ok bool, step func() bool) {
+	switch {
+	case w.isNarrowed:
+		step = w.stepAmongKeys(at)
+		return step(), step
+	case w.isBack:
+		w.Seek(at)
+		return w.Prev(), w.Prev
+	}
+	return w.Seek(at), w.Next
+}
+
+// stepAmongKeys returns a function that moves to the next of w.keys that the tree has.
+func (w walk) stepAmongKeys(at []byte) func() bool {
+	next, _ := slices.BinarySearchFunc(w.keys, at, bytes.Compare)
+	by := 1
+	if w.isBack {
+		next, by = next-1, -1
+	}
+
+	return func() bool {
+		for next >= 0 && next < len(w.keys) {
+			k := w.keys[next]
+			next += by
+			if w.Seek(k) && bytes.Equal(w.Key(), k) {
+				return true
+			}
+		}
+		return false
+	}
 }
 
 // scanFrom calls fn for the rows from start onwards or, if w.isBack, for those before start. own has the
 // changed rows in the same order.
 func (w walk) scanFrom(start []byte, own iter.Seq[Entry], fn func(k, row []byte) (bool, error)) error {
-	more, step, before := w.Seek(start), w.Next, -1
+	more, step := w.start(start)
+	before := -1
 	if w.isBack {
-		more, step, before = w.Prev(), w.Prev, 1
+		before = 1
 	}
 	more = more && bytes.HasPrefix(w.Key(), w.prefix)
 	advance := func() { more = step() && bytes.HasPrefix(w.Key(), w.prefix) }

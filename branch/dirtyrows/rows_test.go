@@ -2,10 +2,14 @@ package dirtyrows
 
 import (
 	"bytes"
+	"context"
 	"slices"
+	"strings"
 	"testing"
 
+	"aergo/internal/test/must"
 	"aergo/internal/test/random"
+	"aergo/repo/state"
 	"aergo/table/execution"
 )
 
@@ -70,5 +74,47 @@ func TestASeekPassesNoRows(t *testing.T) {
 	}
 	if asked > 40 {
 		t.Errorf("two seeks look at %d keys", asked)
+	}
+}
+
+// A narrowed scan skips the rows of the tree that were not named, and none of the changed ones.
+func TestNarrowedScan(t *testing.T) {
+	nodes := state.NewOverlay(nil)
+	root, err := state.WriteEmpty(nodes)
+	must.Do(t, err)
+	stored := &Rows{}
+	for _, k := range strings.Fields("a9 b1 b2 b3 b4 b5 b6 b8 c1") {
+		stored.Set(k, Row{Data: []byte("."), Exists: true})
+	}
+	tree, err := state.New(nodes, root).Update(t.Context(), nodes, stored.Edits(), 1)
+	must.Do(t, err)
+	changed := Row{Data: []byte("!"), Exists: true}
+	own := []Entry{{[]byte("b3"), changed}, {[]byte("b4"), Row{}}, {[]byte("b6"), changed}, {[]byte("b9"), changed}}
+
+	for _, c := range []struct {
+		from       string
+		back, ok   bool
+		keys, want string
+	}{
+		{"b2", false, true, "b1 b2 b4 b6 b7 b8 c1", "b2. b3! b6! b8. b9!"},
+		{"b8", true, true, "a9 b1 b4 b55 b8", "b6! b3! b1."},
+		{"b4", false, true, "", "b6! b9!"},
+		{"b4", false, false, "", "b5. b6! b8. b9!"},
+	} {
+		seek := &execution.Seek{Key: []byte(c.from), Back: c.back, Narrow: func(context.Context, state.Tree) ([][]byte, bool) {
+			return bytes.Fields([]byte(c.keys)), c.ok
+		}}
+		var got []string
+		must.Do(t, Scan(t.Context(), own, tree, []byte("b"), func(k, row []byte) (bool, error) {
+			if to := seek; to != nil {
+				seek = nil
+				return false, to
+			}
+			got = append(got, string(k)+string(row))
+			return true, nil
+		}))
+		if strings.Join(got, " ") != c.want {
+			t.Errorf("%+v gives %v", c, got)
+		}
 	}
 }

@@ -33,9 +33,10 @@ type Mark int
 type Tables interface {
 	// Table returns the columns and the key of a table; nil if there is none.
 	Table(name string) (*Table, error)
-	// Row returns the row of a key, nil if there is none.
+	// Row returns the row of a key, nil if there is none. It must not keep key.
 	Row(t *Table, key []Value) (Row, error)
-	// Rows calls fn for the rows that a search finds, until it returns false. It must not keep s.Where.
+	// Rows calls fn for the rows that a search finds, until it returns false. It must not keep s.Key or
+	// s.Where. fn must not change the table if the search has conditions or an order.
 	Rows(t *Table, s Search, fn func(Row) (more bool, err error)) error
 	// Insert adds a row, which must not be there yet. Columns without a value get their default.
 	Insert(t *Table, columns []string, values []Value) error

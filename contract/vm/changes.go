@@ -22,9 +22,24 @@ type stagedRow struct {
 
 // changeSet is the rows that a call has changed, and the way back.
 type changeSet struct {
-	rows  btree.Map[string, *stagedRow] // by state key
-	order []*stagedRow                  // by their first change
+	order []*stagedRow // by their first change
 	log   []undoEntry
+
+	tree   btree.Map[string, *stagedRow] // by state key: see sorted
+	inTree int                           // how many of order it has
+}
+
+// fewRows is the number of changed rows up to which a list is faster to search than a tree.
+const fewRows = 8
+
+// sorted returns the changed rows by state key. Most calls change few rows and search no range, so rows are
+// added to the tree only here.
+func (c *changeSet) sorted() *btree.Map[string, *stagedRow] {
+	for _, r := range c.order[c.inTree:] {
+		c.tree.Set(string(r.key), r)
+	}
+	c.inTree = len(c.order)
+	return &c.tree
 }
 
 // undoEntry is what a row was before one change.
@@ -37,9 +52,11 @@ type undoEntry struct {
 
 // set gives a row other fields, or with nil ends it.
 func (c *changeSet) set(r *stagedRow, now []byte) {
+	if c.log == nil {
+		c.order, c.log = make([]*stagedRow, 0, fewRows/2), make([]undoEntry, 0, fewRows/2)
+	}
 	had := c.has(r.key)
 	if !had {
-		c.rows.Set(string(r.key), r)
 		c.order = append(c.order, r)
 	}
 	c.log = append(c.log, undoEntry{row: r, was: r.now, existed: r.exists, isFirst: !had})
@@ -51,8 +68,11 @@ func (c *changeSet) revert(kept int) {
 	for _, u := range slices.Backward(c.log[kept:]) {
 		u.row.now, u.row.exists = u.was, u.existed
 		if u.isFirst {
-			c.rows.Delete(string(u.row.key))
 			c.order = c.order[:len(c.order)-1]
+		}
+		if c.inTree > len(c.order) {
+			c.tree.Delete(string(u.row.key))
+			c.inTree--
 		}
 	}
 	c.log = c.log[:kept]
@@ -60,7 +80,7 @@ func (c *changeSet) revert(kept int) {
 
 // get returns the changed row of a state key, or nil.
 func (c *changeSet) get(k []byte) *stagedRow {
-	if len(c.order) <= 8 { // most calls change few rows, and the tree needs a copy of the key
+	if len(c.order) <= fewRows {
 		for _, r := range c.order {
 			if bytes.Equal(r.key, k) {
 				return r
@@ -68,7 +88,7 @@ func (c *changeSet) get(k []byte) *stagedRow {
 		}
 		return nil
 	}
-	r, _ := c.rows.Get(string(k))
+	r, _ := c.sorted().Get(string(k))
 	return r
 }
 
@@ -82,7 +102,7 @@ func (c *changeSet) hasChanged(k []byte, first int) bool {
 
 // withPrefix returns the changed rows whose keys begin with a prefix, ascending.
 func (c *changeSet) withPrefix(prefix []byte) (rows []*stagedRow) {
-	c.rows.Ascend(string(prefix), func(k string, r *stagedRow) bool {
+	c.sorted().Ascend(string(prefix), func(k string, r *stagedRow) bool {
 		if !strings.HasPrefix(k, string(prefix)) {
 			return false
 		}
@@ -92,15 +112,18 @@ func (c *changeSet) withPrefix(prefix []byte) (rows []*stagedRow) {
 	return rows
 }
 
-// within returns the changed rows in a range, ascending.
+// within returns the changed rows in a range, in its direction.
 func (c *changeSet) within(s keyRange) (rows []*stagedRow) {
-	c.rows.Ascend(string(s.from), func(_ string, r *stagedRow) bool {
+	c.sorted().Ascend(string(s.from), func(_ string, r *stagedRow) bool {
 		if !s.has(r.key) {
 			return false
 		}
 		rows = append(rows, r)
 		return true
 	})
+	if s.isDescending {
+		slices.Reverse(rows)
+	}
 	return rows
 }
 

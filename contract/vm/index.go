@@ -20,9 +20,20 @@ type index struct {
 	equal    int  // how many of them are set equal
 	hasRange bool // the one behind those is not of the order
 
-	asked    int // how often a search has wanted it
+	scans    int // that searches of this form have cost so far
+	wasted   int // rows that they have read in vain since the last of these
 	isFilled bool
 	entries  []indexEntry
+}
+
+// addWaste records rows that a search has read in vain despite an index of the table. They count as a scan
+// once they are as many as a scan would read, which bounds the time of a call that repeats the search.
+func (x *index) addWaste(rows, scanRows int) {
+	x.wasted += rows
+	if x.wasted >= scanRows {
+		x.scans++
+		x.wasted = 0
+	}
 }
 
 // indexEntry is a row of an index.

@@ -37,8 +37,8 @@ func (w *callState) isInKeyOrder(t *openTable, below []byte, column int) (bool, 
 		isSorted = isSorted && (len(k) < len(below) || k[:len(below)] != string(below) || t.SortsByValue(column, []byte(k[len(below):])))
 		return false
 	}
-	w.changes.rows.Ascend(string(below), func(k string, _ *stagedRow) bool { return check(k) })
-	w.changes.rows.Descend(string(end), func(k string, _ *stagedRow) bool { return check(k) })
+	w.changes.sorted().Ascend(string(below), func(k string, _ *stagedRow) bool { return check(k) })
+	w.changes.sorted().Descend(string(end), func(k string, _ *stagedRow) bool { return check(k) })
 
 	isFirst := true
 	err := w.view.Rows(below, func(k, _ []byte) (bool, error) {
@@ -51,47 +51,32 @@ func (w *callState) isInKeyOrder(t *openTable, below []byte, column int) (bool, 
 	return isSorted, err
 }
 
-// searchKeys calls fn for the rows that a search finds in a range of keys. It returns how many more rows it
-// has read than it has passed on.
-func (w *callState) searchKeys(t *openTable, prefix []byte, s lang.Search, fn rowFunc) (wasted int, err error) {
-	from, to := t.Bounds(prefix, s)
+// searchKeys passes on the rows that the search finds in a range of keys.
+func (q *searcher) searchKeys() error {
+	from, to := q.t.Bounds(q.prefix, q.Search)
 	if bytes.Compare(from, to) >= 0 {
-		return 0, nil
+		return nil
+	}
+	span := keyRange{
+		from: key.RowFromEncoded(q.t.Name, from), to: key.RowFromEncoded(q.t.Name, to),
+		isDescending: len(q.Order) > 0 && q.Order[0].Descending,
+	}
+	if len(q.Order) <= 1 && !span.isDescending {
+		return q.eachMatch(span, q.pass)
 	}
 
 	// Rows with one value in the first column of the order are a run, which is sorted by the other columns.
-	order := &index{columns: s.Order}
+	order := &index{columns: q.Order}
 	var run []indexEntry
-	flush := func() (more bool, err error) {
-		slices.SortFunc(run, order.compare)
-		more = true
-		for i := 0; i < len(run) && more && err == nil; i++ {
-			wasted--
-			more, err = fn(w.row(t, run[i].tuple, run[i].data))
-		}
-		run = run[:0]
-		return more, err
-	}
-	isDescending := len(s.Order) > 0 && s.Order[0].Descending
-	hasRuns := len(s.Order) > 1 || isDescending
-
-	span := keyRange{from: key.RowFromEncoded(t.Name, from), to: key.RowFromEncoded(t.Name, to), isDescending: isDescending}
-	err = w.eachInRange(t, key.RowFromEncoded(t.Name, prefix), span, func(r *relation.Row) (bool, error) {
-		if meets, err := meetsAll(r, s.Where); err != nil || !meets {
-			wasted++
-			return err == nil, err
-		}
-		if !hasRuns {
-			return fn(r)
-		}
-
-		wasted++
+	err := q.eachMatch(span, func(r *relation.Row) (bool, error) {
 		e, err := order.entryOf(r.Tuple, r)
 		if err != nil {
 			return false, err
 		}
 		if len(run) > 0 && lang.Compare(run[0].by[0], e.by[0]) != 0 {
-			if more, err := flush(); err != nil || !more {
+			more, err := q.passSorted(order, run)
+			run = run[:0]
+			if err != nil || !more {
 				return false, err
 			}
 		}
@@ -99,18 +84,14 @@ func (w *callState) searchKeys(t *openTable, prefix []byte, s lang.Search, fn ro
 		return true, nil
 	})
 	if err == nil {
-		_, err = flush()
+		_, err = q.passSorted(order, run)
 	}
-	return wasted, err
+	return err
 }
 
 // eachInRange calls fn for the rows in a range of keys, the call's own on top of those of the view. prefix is
 // declared as read, and has to cover the range.
 func (w *callState) eachInRange(t *openTable, prefix []byte, s keyRange, fn func(*relation.Row) (bool, error)) error {
-	stored := func(visit func(k, row []byte) (bool, error)) error { return s.eachBelow(w.view, prefix, visit) }
-	own := w.changes.within(s)
-	if s.isDescending {
-		slices.Reverse(own)
-	}
-	return w.mergeRows(t, own, s.isBefore, stored, fn)
+	stored := func(visit visitFunc) error { return s.eachBelow(w.view, prefix, visit) }
+	return t.mergeRows(w.changes.within(s), s.isBefore, stored, w.decodeRows(t, fn))
 }

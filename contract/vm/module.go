@@ -2,10 +2,12 @@ package vm
 
 import (
 	"bytes"
+	"context"
 	"errors"
 
 	"aergo/contract/lang"
 	"aergo/contract/wasm"
+	"aergo/repo/state"
 	"aergo/repo/state/key"
 	"aergo/table/execution"
 )
@@ -70,14 +72,16 @@ func (w *callState) Emitted(since lang.Mark) []execution.Event {
 // First implements wasm.Ledger.
 func (w *callState) First(of *lang.Table, from, to string, last bool) (_ lang.Row, passed int, err error) {
 	t := w.tables[of]
-	s := keyRange{key.Append(key.TablePrefix(t.Name), key.Text(from)), key.Append(key.TablePrefix(t.Name), key.Text(to)), last}
+	s := keyRange{
+		from: key.Append(key.TablePrefix(t.Name), key.Text(from)), to: key.Append(key.TablePrefix(t.Name), key.Text(to)), isDescending: last,
+	}
 	if from >= to {
 		return nil, 0, nil
 	}
 
 	var k, data []byte
 	err = s.eachBelow(w.view, s.commonPrefix(), func(stored, row []byte) (bool, error) {
-		own, isChanged := w.changes.rows.Get(string(stored))
+		own, isChanged := w.changes.sorted().Get(string(stored))
 		if isChanged && !own.exists {
 			passed++
 			return true, nil
@@ -90,9 +94,9 @@ func (w *callState) First(of *lang.Table, from, to string, last bool) (_ lang.Ro
 	}
 
 	// A row of the call's own counts unless it lies behind that one.
-	walk, start := w.changes.rows.Ascend, s.from
+	walk, start := w.changes.sorted().Ascend, s.from
 	if last {
-		walk, start = w.changes.rows.Descend, s.to
+		walk, start = w.changes.sorted().Descend, s.to
 	}
 	walk(string(start), func(_ string, own *stagedRow) bool {
 		switch {
@@ -120,6 +124,8 @@ func (w *callState) First(of *lang.Table, from, to string, last bool) (_ lang.Ro
 type keyRange struct {
 	from, to     []byte
 	isDescending bool
+	// narrow, if not nil, is passed to the view as execution.Seek.Narrow.
+	narrow func(context.Context, state.Tree) ([][]byte, bool)
 }
 
 func (s keyRange) has(k []byte) bool {
@@ -131,6 +137,16 @@ func (s keyRange) isBefore(a, b []byte) bool {
 		a, b = b, a
 	}
 	return bytes.Compare(a, b) < 0
+}
+
+// remainder returns the part of the range that a walk has before it when it comes to k, including k.
+func (s keyRange) remainder(k []byte) keyRange {
+	if s.isDescending {
+		s.to = append(bytes.Clone(k), 0)
+	} else {
+		s.from = bytes.Clone(k)
+	}
+	return s
 }
 
 // commonPrefix returns the prefix that both ends have. A call that reads no more than that waits for no other
@@ -145,12 +161,12 @@ func (s keyRange) commonPrefix() []byte {
 
 // eachBelow calls fn for the rows of a view in the range, until it returns false. prefix is declared as read.
 func (s keyRange) eachBelow(view execution.View, prefix []byte, fn func(k, row []byte) (bool, error)) error {
-	seek := &execution.Seek{Key: s.from}
+	seek := &execution.Seek{Key: s.from, Narrow: s.narrow}
 	if s.isDescending {
-		seek = &execution.Seek{Key: s.to, Back: true}
+		seek.Key, seek.Back = s.to, true
 	}
 
-	hasSought := false
+	hasSought := !s.isDescending && s.narrow == nil && bytes.Equal(s.from, prefix)
 	return view.Rows(prefix, func(k, row []byte) (bool, error) {
 		if !hasSought {
 			hasSought = true

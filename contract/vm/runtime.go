@@ -27,8 +27,9 @@ type Runtime struct {
 	contractRows []byte // prefix of the state keys of contracts
 	// made has the built-in contracts, as *Contract by name. None is ever dropped or replaced: Ethereum's
 	// knows which of its runs wait, and a call back that found another one would have another outcome.
-	made   sync.Map
-	runner CallRunner // may be nil
+	made    sync.Map
+	runner  CallRunner // may be nil
+	indexes Indexes    // may be nil
 }
 
 // CallRunner decides calls for a runtime, perhaps in another process. Its outcome must be that of
@@ -63,6 +64,7 @@ func newRuntime(tables *table.Runtime) *Runtime {
 func (rt *Runtime) WithDeferredReferences() *Runtime {
 	out := newRuntime(rt.Runtime)
 	out.enforcer.DefersReferences = true
+	out.indexes = rt.indexes
 	return out
 }
 

@@ -10,56 +10,130 @@ import (
 	"aergo/repo/state/key"
 )
 
-// What a search finds, and in which order, is fixed by lang.Search. How it is found is not: rows are read by
-// the table's key where that helps (keysearch.go), and a call that sorts by other columns, or asks in one way
-// again and again, makes an index for itself.
+// lang.Search fixes which rows a search finds, and in which order. It does not fix how they are found. Rows
+// are read by the table's key (keysearch.go) and by its indexes (tableindex.go) where those help. A call that
+// sorts by other columns, or repeats a costly search, builds an index in memory (index.go).
 
-// scansBeforeIndex is how often a call reads all rows for searches of one form before it makes an index for
+// scansBeforeIndex is how often a call reads all rows for searches of one form before it builds an index for
 // them. A search by keys that reads wastedRows in vain counts as such a scan.
 const (
 	scansBeforeIndex = 2
 	wastedRows       = 64
 )
 
+// searcher runs one search on the rows of the view, with the call's own on top.
+type searcher struct {
+	lang.Search
+	w      *callState
+	t      *openTable
+	prefix []byte // the encoding of Key
+	below  []byte // the prefix of the rows' state keys
+	fn     rowFunc
+
+	read, matched, passed int // rows that it has tested, that met the conditions, and that fn has got
+
+	lookup      IndexLookup // nil if no index of the table helps
+	isPlanned   bool        // lookup is set
+	entries     int         // that lookup has returned
+	indexedRows int         // that a scan would have read instead; 0 if no index was used
+}
+
 // Rows implements lang.Ledger.
 func (w *callState) Rows(of *lang.Table, s lang.Search, fn func(lang.Row) (bool, error)) error {
 	t := w.tables[of]
-	tuple, ok, err := t.Tuple(s.Key)
+	prefix, ok, err := t.Tuple(s.Key)
 	if err != nil || !ok {
 		return err
 	}
-	if fn, err = w.checkSearch(t, tuple, s, fn); err != nil {
+	if fn, err = w.checkSearch(t, prefix, s, fn); err != nil {
 		return err
 	}
-	below := key.RowFromEncoded(t.Name, tuple)
+	below := key.RowFromEncoded(t.Name, prefix)
 
 	if len(s.Where)+len(s.Order) == 0 {
 		return w.scan(t, below, func(r *relation.Row) (bool, error) { return fn(r) })
 	}
+	q := &searcher{Search: s, w: w, t: t, prefix: prefix, below: below, fn: fn}
+	return q.run(w.indexes.get(below, s))
+}
 
-	x, isByKeys := w.indexes.get(below, s), false
-	if column := keyColumnOf(t, s); column >= 0 && x.asked < scansBeforeIndex {
-		if isByKeys, err = w.isInKeyOrder(t, below, column); err != nil {
+// run chooses how to search. x is the call's index for searches of this form, which may not be filled yet.
+func (q *searcher) run(x *index) (err error) {
+	if x.scans >= scansBeforeIndex {
+		return q.w.searchIndex(q.t, q.below, x, q.Search, q.fn)
+	}
+	isByKeys := false
+	if column := keyColumnOf(q.t, q.Search); column >= 0 {
+		if isByKeys, err = q.w.isInKeyOrder(q.t, q.below, column); err != nil {
 			return err
 		}
 	}
-	if isByKeys {
-		wasted, err := w.searchKeys(t, tuple, s, fn)
-		if wasted >= wastedRows {
-			x.asked++
-		}
-		return err
+
+	all := keyRange{from: q.below, to: append(slices.Clip(q.below), 0xff)}
+	switch {
+	case isByKeys:
+		err = q.searchKeys()
+	case len(q.Order) == 0:
+		err = q.eachMatch(all, q.pass)
+	case q.hasLookup():
+		err = q.sortMatches(all)
+	default:
+		x.scans++
+		return q.w.searchIndex(q.t, q.below, x, q.Search, q.fn)
 	}
 
-	if x.asked++; x.asked > scansBeforeIndex || len(s.Order) > 0 {
-		return w.searchIndex(t, below, x, s, fn)
+	switch wasted := q.read + q.entries - q.passed; {
+	case q.indexedRows > 0:
+		x.addWaste(wasted, q.indexedRows)
+	case !isByKeys || wasted >= wastedRows:
+		x.scans++
 	}
-	return w.scan(t, below, func(r *relation.Row) (bool, error) {
-		if meets, err := meetsAll(r, s.Where); err != nil || !meets {
+	return err
+}
+
+// pass gives a row to the search's caller.
+func (q *searcher) pass(r *relation.Row) (more bool, err error) {
+	q.passed++
+	return q.fn(r)
+}
+
+// eachMatch calls fn for the rows in a range of keys that meet the conditions.
+func (q *searcher) eachMatch(span keyRange, fn func(*relation.Row) (bool, error)) error {
+	stored := func(visit visitFunc) error { return q.eachStored(span, visit) }
+	return q.t.mergeRows(q.w.changes.within(span), span.isBefore, stored, func(tuple, data []byte) (bool, error) {
+		q.read++
+		if meets, err := meetsAll(q.w.row(q.t, tuple, data), q.Where); err != nil || !meets {
 			return err == nil, err
 		}
-		return fn(r)
+		q.matched++
+		return fn(q.w.row(q.t, bytes.Clone(tuple), data))
 	})
+}
+
+// sortMatches finds all rows of the search in a range, and passes them on in its order.
+func (q *searcher) sortMatches(span keyRange) error {
+	order := &index{columns: q.Order}
+	var found []indexEntry
+	err := q.eachMatch(span, func(r *relation.Row) (bool, error) {
+		e, err := order.entryOf(r.Tuple, r)
+		found = append(found, e)
+		return err == nil, err
+	})
+	if err == nil {
+		_, err = q.passSorted(order, found)
+	}
+	return err
+}
+
+// passSorted sorts rows, and passes them on.
+func (q *searcher) passSorted(order *index, rows []indexEntry) (more bool, err error) {
+	slices.SortFunc(rows, order.compare)
+	for _, e := range rows {
+		if more, err := q.pass(q.w.row(q.t, e.tuple, e.data)); err != nil || !more {
+			return false, err
+		}
+	}
+	return true, nil
 }
 
 // indexableValue returns the content of a column, and NULL for one that programs cannot look at: no index
@@ -144,16 +218,21 @@ func (w *callState) ownEntries(t *openTable, below []byte, x *index, s lang.Sear
 // scan calls fn for the rows below a prefix, the call's own on top of those of the view, in the order of
 // keys.
 func (w *callState) scan(t *openTable, below []byte, fn func(*relation.Row) (bool, error)) error {
-	stored := func(visit func(k, row []byte) (bool, error)) error { return w.view.Rows(below, visit) }
-	return w.mergeRows(t, w.changes.withPrefix(below), keyRange{}.isBefore, stored, fn)
+	stored := func(visit visitFunc) error { return w.view.Rows(below, visit) }
+	return t.mergeRows(w.changes.withPrefix(below), keyRange{}.isBefore, stored, w.decodeRows(t, fn))
+}
+
+// visitFunc takes a row by its key, which is valid only until it returns.
+type visitFunc = func(k, data []byte) (more bool, err error)
+
+// decodeRows returns a function that passes each row of a table, given by its encoded key, to fn.
+func (w *callState) decodeRows(t *openTable, fn func(*relation.Row) (bool, error)) visitFunc {
+	return func(tuple, data []byte) (bool, error) { return fn(w.row(t, bytes.Clone(tuple), data)) }
 }
 
 // mergeRows calls fn for the rows that stored visits, with the call's own on top. Both are sorted by
-// isBefore.
-func (w *callState) mergeRows(
-	t *openTable, own []*stagedRow, isBefore func(a, b []byte) bool,
-	stored func(visit func(k, row []byte) (bool, error)) error, fn func(*relation.Row) (bool, error),
-) error {
+// isBefore. stored gives state keys, and fn gets encoded keys.
+func (t *openTable) mergeRows(own []*stagedRow, isBefore func(a, b []byte) bool, stored func(visitFunc) error, fn visitFunc) error {
 	// ownUntil gives the call's own rows that come before a key; nil is behind all.
 	ownUntil := func(k []byte) (bool, error) {
 		for len(own) > 0 && (k == nil || isBefore(own[0].key, k)) {
@@ -162,14 +241,14 @@ func (w *callState) mergeRows(
 			if !r.exists {
 				continue
 			}
-			if more, err := fn(w.row(t, r.tuple, r.now)); err != nil || !more {
+			if more, err := fn(r.tuple, r.now); err != nil || !more {
 				return false, err
 			}
 		}
 		return true, nil
 	}
 
-	more := true
+	more, tableBytes := true, len(key.TablePrefix(t.Name))
 	err := stored(func(k, row []byte) (_ bool, err error) {
 		if more, err = ownUntil(k); err != nil || !more {
 			return false, err
@@ -177,11 +256,7 @@ func (w *callState) mergeRows(
 		if len(own) > 0 && bytes.Equal(own[0].key, k) {
 			return true, nil // it comes with the next ones
 		}
-		_, _, tuple, err := key.Split(k)
-		if err != nil {
-			return false, err
-		}
-		more, err = fn(w.row(t, bytes.Clone(tuple), row))
+		more, err = fn(k[tableBytes:], row)
 		return more, err
 	})
 	if err == nil && more {

@@ -170,7 +170,7 @@ func (s *scan) cachedRows(part state.Part) (*Batch, bool) {
 	if s.table.shown {
 		return nil, false
 	}
-	k := cacheKey{part: part.Hash, table: s.table.rows.Name}
+	k := cacheKey{part: part.Hash, table: s.table.rows.ID()}
 	b := newBatch(len(s.fields))
 
 	var ok bool
@@ -197,7 +197,7 @@ func (s *scan) readPart(part state.Part, scratch *Batch) (*Batch, error) {
 	keep := func(field Field, read *Vector) Vector {
 		v := read.Clone()
 		if !s.table.shown {
-			s.cache.put(cacheKey{part: part.Hash, table: s.table.rows.Name, field: field}, v, s.erasures)
+			s.cache.put(cacheKey{part: part.Hash, table: s.table.rows.ID(), field: field}, v, s.erasures)
 		}
 		return v
 	}

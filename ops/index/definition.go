@@ -88,9 +88,10 @@ func OfKey(name string, s *table.Schema) Definition {
 // found.
 const version = 1
 
-// id names the entries under the sum of some erasures. Indexes of the same columns share them.
-func (d *Definition) id(erased object.Hash) object.Hash {
-	b := fmt.Appendf(nil, "%d %s %q", version, erased, d.Table)
+// id names the entries under the sum of some erasures. Indexes of the same columns share them. It takes the
+// table's ID, since one name can belong to different tables in different states.
+func (d *Definition) id(tableID string, erased object.Hash) object.Hash {
+	b := fmt.Appendf(nil, "%d %s %q", version, erased, tableID)
 	for _, f := range d.fields {
 		b = fmt.Appendf(b, " %q %t %d %s", f.Name, f.InKey, f.Part, f.Type)
 	}

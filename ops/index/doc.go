@@ -20,5 +20,7 @@
 // neither ranges nor prefixes of several columns; those of references only count rows; and a filtered clone
 // lacks them.
 //
+// The searches of contracts use the same files (contracts.go).
+//
 // The package does not decide conditions. It finds all rows that may satisfy one, and some that do not.
 package index

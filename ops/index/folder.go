@@ -11,8 +11,8 @@ import (
 
 	"github.com/go-git/go-billy/v5"
 
-	"aergo/branch/erasure"
 	"aergo/ops/plumbing"
+	"aergo/ops/query"
 	"aergo/repo/crypt"
 	"aergo/repo/durable"
 	"aergo/repo/object"
@@ -33,9 +33,9 @@ type folder struct {
 	path   string
 }
 
-func folderOf(r *plumbing.Repository, d *Definition, under *erasure.Set) folder {
-	erased := under.Sum()
-	id := d.id(erased)
+func folderOf(t *query.TableReader, d *Definition) folder {
+	r, erased := t.Repository(), t.Erasures.Sum()
+	id := d.id(t.ID(), erased)
 	path := filepath.Join(r.Opts.DerivedPath, indexesFolder, prefixOf(erased)+id.String()[:32])
 	return folder{repo: r, erased: erased, cipher: r.Cipher(), id: id, path: path}
 }

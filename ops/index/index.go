@@ -73,7 +73,7 @@ type Lookup struct {
 
 // In returns the lookup for an index that Of or OfWords has returned for the table. It reads nothing yet.
 func (f *Finder) In(t *query.TableReader, d *Definition) *Lookup {
-	return &Lookup{finder: f, table: t, def: d, folder: folderOf(t.Repository(), d, t.Erasures)}
+	return &Lookup{finder: f, table: t, def: d, folder: folderOf(t, d)}
 }
 
 // Prepare builds or updates the index now, so that the first search need not.
@@ -90,8 +90,7 @@ func (l *Lookup) index(ctx context.Context) (*index, error) {
 		if x.behind < x.opened+moreRows && x.advance(ctx, l.table, fewRows) {
 			return x, nil
 		}
-		x.close()
-		delete(f.open, l.folder.id)
+		l.close()
 	}
 
 	x, err := openIndex(ctx, l.folder, l.def, l.table)
@@ -103,6 +102,12 @@ func (l *Lookup) index(ctx context.Context) (*index, error) {
 	}
 	f.open[l.folder.id], x.opened = x, x.behind
 	return x, nil
+}
+
+// close closes the open index.
+func (l *Lookup) close() {
+	l.finder.open[l.folder.id].close()
+	delete(l.finder.open, l.folder.id)
 }
 
 // Find returns the encoded keys of the rows that may match a search, ascending, and false if there are more
@@ -117,8 +122,7 @@ func (l *Lookup) Find(ctx context.Context, s Search, most int) (tuples [][]byte,
 			return tuples, ok, nil
 		}
 
-		x.close()
-		delete(l.finder.open, l.folder.id)
+		l.close()
 		l.folder.removeAllExcept(nil)
 	}
 	return nil, false, unavailableError(errDamaged)

@@ -66,10 +66,14 @@ func liveFolders(ctx context.Context, r *plumbing.Repository) (map[object.Hash]f
 	folders := map[object.Hash]folder{}
 	for _, at := range revisions {
 		tables, _ := query.Tables(ctx, r, at)
-		for _, t := range tables {
-			schema, _ := query.Schema(ctx, r, t.Name, at)
-			for _, d := range Of(t.Name, schema) {
-				f := folderOf(r, &d, r.Erasures())
+		reader := query.NewReader(r)
+		for _, listed := range tables {
+			t, err := reader.Table(ctx, listed.Name, at)
+			if err != nil {
+				continue
+			}
+			for _, d := range Of(t.Name, t.Schema) {
+				f := folderOf(t, &d)
 				folders[f.id] = f
 			}
 		}
@@ -84,6 +88,7 @@ const usualDerivedFolder = "derived"
 // in memory. A query that runs meanwhile may create new ones.
 func DropAll(r *plumbing.Repository) error {
 	columnar.DropCache(r)
+	_ = contractIndexesOf(r).Close() // which never fails
 
 	if IsSupported(r) {
 		// Folders stay, since such a query may be about to fill one.

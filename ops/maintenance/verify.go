@@ -77,7 +77,7 @@ func Verify(ctx context.Context, r *plumbing.Repository, req VerifyRequest) (Ver
 	if err != nil {
 		return v.out, err
 	}
-	counting, step := withVerifyProgress(ctx, r, l, ids)
+	counting, step := withVerifyProgress(ctx, r, r.WithoutIndexes(l), ids)
 	v.validator = walk.NewFullValidator(counting)
 	if err := v.setLimits(ctx); err != nil {
 		return v.out, err

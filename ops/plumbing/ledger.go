@@ -147,18 +147,43 @@ const networkCacheBytes = 64 << 20
 // runtimes holds one runtime per edition, shared by all its blocks.
 type runtimes [editions.Latest + 1]branch.Runtime
 
-func newRuntimes(r *Repository) *runtimes {
+// newRuntimes returns runtimes whose contracts search by indexes, unless that is nil.
+func newRuntimes(r *Repository, indexes vm.Indexes) *runtimes {
 	all := &runtimes{editions.Edition0: table.RuntimeOf(editions.Edition0)} // it has no contracts
 	for edition := 1; edition < len(all); edition++ {
 		runtime := vm.Of(uint64(edition))
 		runtime.SetCallRunner(r.Offloader())
+		runtime.SetIndexes(indexes)
 		all[edition] = runtime
 	}
 	return all
 }
 
+func (all *runtimes) of(edition uint64) branch.Runtime { return all[min(edition, editions.Latest)] }
+
 func (r *Repository) runtimeOf(edition uint64) branch.Runtime {
-	return Shared(r, newRuntimes)[min(edition, editions.Latest)]
+	return Shared(r, func(opener *Repository) *runtimes { return newRuntimes(opener, opener.indexes()) }).of(edition)
+}
+
+// indexes returns the indexes for contracts, or nil. An overlay has the states of its base, and so shares
+// its indexes.
+func (r *Repository) indexes() vm.Indexes {
+	switch {
+	case r.Lower != nil:
+		return r.Lower.indexes()
+	case r.opener.Opts.Indexes == nil:
+		return nil
+	}
+	return r.opener.Opts.Indexes(r.opener)
+}
+
+// WithoutIndexes returns a copy of l whose contracts read no index files, so that its verdicts depend on the
+// objects alone.
+func (r *Repository) WithoutIndexes(l *branch.Ledger) *branch.Ledger {
+	out := *l
+	out.Runtimes = newRuntimes(r, nil).of
+	out.Runtime = out.Runtimes(l.Edition)
+	return &out
 }
 
 // compileLogic compiles a branch's merge logic.

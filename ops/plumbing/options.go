@@ -11,6 +11,7 @@ import (
 	"github.com/go-git/go-billy/v5"
 
 	"aergo/consensus/lightclient"
+	"aergo/contract/vm"
 	"aergo/ops/exchange"
 	"aergo/repo/key"
 	"aergo/repo/lock"
@@ -53,6 +54,8 @@ type Options struct {
 	// DerivedPath is an optional operating system folder for data that can be rebuilt, such as indexes. It is
 	// opened on first use.
 	DerivedPath string
+	// Indexes, if not nil, returns the indexes by which contracts search tables. Repository.As ignores it.
+	Indexes func(r *Repository) vm.Indexes
 	// OpenPath opens another repository on this machine, given its folder or its working folder. The caller
 	// closes the result. If OpenPath is nil, paths cannot be opened.
 	OpenPath func(ctx context.Context, path string) (*Repository, error)

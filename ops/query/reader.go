@@ -116,6 +116,19 @@ type TableReader struct {
 	flaws  *quoteFlaws // nil until CheckQuotes has read them
 }
 
+// NewTableReader returns the stored rows of the table with an ID in any state of r, under the given erasures.
+// It checks neither the right to read them, nor quotes.
+func NewTableReader(r *plumbing.Repository, tree state.Tree, id string, erasures *erasure.Set) *TableReader {
+	prefix := rowkey.TablePrefix(id)
+	return &TableReader{
+		Name: id, Erasures: erasures,
+		in: r, tree: tree, id: id, prefix: prefix, end: rowkey.PrefixEnd(prefix), flaws: &quoteFlaws{},
+	}
+}
+
+// ID returns the name that the table has in state keys, which renaming does not change.
+func (t *TableReader) ID() string { return t.id }
+
 // Repository returns the repository that the table is in.
 func (t *TableReader) Repository() *plumbing.Repository { return t.in }
 

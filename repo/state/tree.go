@@ -42,6 +42,9 @@ func WriteEmpty(w NodeWriter) (object.Hash, error) {
 // Root returns the root hash, which identifies the content of the tree.
 func (t Tree) Root() object.Hash { return t.root }
 
+// Reader returns the reader of the tree's nodes.
+func (t Tree) Reader() NodeReader { return t.reader }
+
 func readNode(ctx context.Context, r NodeReader, h object.Hash) (*node, error) {
 	if c, ok := r.(*Cache); ok {
 		return c.node(ctx, h)

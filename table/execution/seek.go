@@ -1,11 +1,21 @@
 package execution
 
+import (
+	"context"
+
+	"aergo/repo/state"
+)
+
 // Seek is an error that the callback of View.Rows may return to reposition the scan, much as fs.SkipDir
 // steers fs.WalkDir. The scan continues at Key within the same prefix, without reading the rows in between.
 type Seek struct {
 	Key []byte
 	// Back selects the rows below Key, in descending order. Otherwise the scan ascends from Key.
 	Back bool
+	// Narrow, if not nil, lets a view skip rows. A view that lays changed rows over a tree may call it with
+	// that tree. If ok is set, the callback has no use for any row of the tree but those of keys, which
+	// ascend. The view still passes on all its changed rows, and still counts the whole prefix as read.
+	Narrow func(ctx context.Context, base state.Tree) (keys [][]byte, ok bool)
 }
 
-func (*Seek) Error() string { return "a walk over rows was to go on elsewhere" }
+func (*Seek) Error() string { return "the scan was to continue at another key" }

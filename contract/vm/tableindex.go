@@ -1,0 +1,93 @@
+package vm
+
+import (
+	"context"
+
+	"aergo/contract/lang"
+	"aergo/contract/relation"
+	"aergo/repo/state"
+	"aergo/repo/state/key"
+)
+
+// The indexes of tables are local to a node, so they must not change anything that a block records. They only
+// let a scan skip rows:
+//
+//   - The scan covers the same prefix as without an index, and the view counts all of it as read. So access
+//     lists are the same, and a search still waits for each transaction that adds a row below the prefix.
+//   - An index is asked only about the tree at the bottom of the view. The rows that the block or the call
+//     has changed since then are all read.
+//   - The conditions are tested on every row that is read, so an index may return too many rows. Steps are
+//     charged for the rows that meet them.
+//
+// Each search begins as a plain scan, which is faster for a small table or a LIMIT that is soon reached.
+
+// Indexes gives the searches of contracts access to the indexes of tables. It is safe for concurrent use.
+// Package ops/index implements it.
+type Indexes interface {
+	// Plan returns a lookup for the rows of t whose encoded keys begin with prefix, and that meet all
+	// conditions. It returns nil if t has no index for them.
+	Plan(t *relation.Table, prefix []byte, where []lang.Condition) IndexLookup
+}
+
+// An IndexLookup returns ascending encoded keys, among which are those of all rows in a tree that a search
+// finds. ok is false if there are more than most, or if the index cannot be used for any reason.
+type IndexLookup func(ctx context.Context, tree state.Tree, most int) (tuples [][]byte, ok bool)
+
+// SetIndexes makes searches use x, unless that is nil. It must be called before the runtime is used.
+func (rt *Runtime) SetIndexes(x Indexes) { rt.indexes = x }
+
+const (
+	// minIndexedRows is the least number of rows that are worth skipping.
+	minIndexedRows = 512
+	// indexShare bounds the rows that are read by an index to one in so many. Beyond that a scan is as fast.
+	indexShare = 16
+)
+
+// hasLookup reports whether an index of the table serves the search. None serves the table of contracts:
+// an upgrade function sees its own row there without a key, whose place depends on how the rows are sorted.
+func (q *searcher) hasLookup() bool {
+	if !q.isPlanned && q.w.rt.indexes != nil && q.t.Name != ContractTable {
+		q.lookup = q.w.rt.indexes.Plan(q.t.Table, q.prefix, q.Where)
+		q.isPlanned = true
+	}
+	return q.lookup != nil
+}
+
+// eachStored calls visit for the rows of the view in a range. It may skip rows that fail the conditions.
+func (q *searcher) eachStored(span keyRange, visit visitFunc) error {
+	var rest *keyRange
+	err := span.eachBelow(q.w.view, q.below, func(k, row []byte) (bool, error) {
+		if q.read >= max(wastedRows, indexShare*q.matched) && q.hasLookup() {
+			rest = new(span.remainder(k))
+			return false, nil
+		}
+		return visit(k, row)
+	})
+	if err != nil || rest == nil {
+		return err
+	}
+
+	rest.narrow = func(ctx context.Context, base state.Tree) ([][]byte, bool) { return q.findKeys(ctx, base, *rest) }
+	return rest.eachBelow(q.w.view, q.below, visit)
+}
+
+// findKeys returns the state keys of the rows in a range of a tree that may meet the conditions, or false if
+// the range should be scanned. The scan reports a tree that cannot be read.
+func (q *searcher) findKeys(ctx context.Context, tree state.Tree, span keyRange) (keys [][]byte, ok bool) {
+	rows, err := tree.CountRange(ctx, span.from, span.to)
+	if err != nil || rows < minIndexedRows {
+		return nil, false
+	}
+	tuples, ok := q.lookup(ctx, tree, int(rows/indexShare))
+	if !ok {
+		return nil, false
+	}
+
+	q.entries, q.indexedRows = len(tuples), int(rows)
+	for _, tuple := range tuples {
+		if k := key.RowFromEncoded(q.t.Name, tuple); span.has(k) {
+			keys = append(keys, k)
+		}
+	}
+	return keys, true
+}
