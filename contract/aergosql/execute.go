@@ -58,17 +58,20 @@ func (m *machine) execute(s span) (returns bool, err error) {
 				f.registers[in.a].SetBool(holds)
 				continue
 			}
-		case opNext:
-			counter := &f.registers[in.b]
-			n, isSmall := counter.AsSmallInt()
-			last, both := f.registers[in.b+1].AsSmallInt()
-			if following, fits := decimal.Small(n + 1); isSmall && both && fits && m.steps < m.limit {
-				if n <= last {
+		case opNext: // startRange has put integers into both registers. The last round is left to perform.
+			bounds := (*[2]lang.Value)(f.registers[in.b:])
+			counter, _ := bounds[0].AsNumber()
+			end, _ := bounds[1].AsNumber()
+			n, isSmall := counter.SmallInt()
+			if last, both := end.SmallInt(); isSmall && both && n < last && m.steps+1 < m.limit {
+				following, _ := decimal.Small(n + 1)
+				bounds[0].SetNumber(following)
+				f.registers[in.a].SetNumber(counter)
+				m.steps++
+				pc = int(in.jump)
+				if code[pc].op == opLine && !m.isTraced { // it would only charge its step
 					m.steps++
-					current, _ := decimal.Small(n)
-					f.registers[in.a].SetNumber(current)
-					counter.SetNumber(following)
-					pc = int(in.jump)
+					pc++
 				}
 				continue
 			}

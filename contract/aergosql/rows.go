@@ -33,7 +33,7 @@ func (m *machine) newScan(s *source, t *lang.Table, where []*condition) *tableSc
 	}
 	r.Source, r.table = s.Source, t
 	r.isVain, r.isJoined, r.isStopped = false, false, false
-	r.search = lang.Search{Where: r.search.Where[:0]}
+	r.search = lang.Search{Key: r.search.Key[:0], Where: r.search.Where[:0]}
 	r.on, r.where = s.on, where
 	return r
 }
@@ -125,7 +125,7 @@ func (m *machine) placeholderRow(r *tableScan) lang.Row {
 	if m.cautious && r.Left { // and for none, where all is NULL
 		return lang.PredictedRow{Table: r.table}
 	}
-	return lang.PredictedRow{Table: r.table, Key: r.search.Key}
+	return lang.PredictedRow{Table: r.table, Key: slices.Clone(r.search.Key)} // a group keeps it after the scan
 }
 
 // checkComparable refuses a value that a column has none to compare with.

@@ -120,7 +120,7 @@ func (w *callState) createTables(c *Contract, f *lang.Function, args []lang.Valu
 		if err != nil || t == nil { // the call's arguments have said what it is, so that is no failure of the block
 			return nil, refuse("table %s cannot be made with such a key and columns", d.Name)
 		}
-		w.cacheTable(&openTable{t, set})
+		w.cacheTable(&openTable{Table: t, set: set})
 	}
 	return going, nil
 }

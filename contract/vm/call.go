@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"encoding/hex"
 	"fmt"
+	"slices"
 
 	"aergo/contract/lang"
 	"aergo/repo/editions"
@@ -92,6 +93,7 @@ func ReadCall(tx *object.Transaction, dict any) (*Call, error) {
 	}
 	c.TimeMillis = r.Uint()
 	n := r.Array(MaxArguments)
+	c.Args = slices.Grow(c.Args, n)
 	for i := 0; i < n && r.Err() == nil; i++ {
 		c.Args = append(c.Args, value.ReadStored(&r))
 		if ref, ok := value.AsFile(c.Args[i]); ok && !names.HasFile(ref) {

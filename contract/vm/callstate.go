@@ -1,6 +1,7 @@
 package vm
 
 import (
+	"bytes"
 	"errors"
 	"slices"
 	"strings"
@@ -44,9 +45,39 @@ type callState struct {
 	sourceRow     execution.RowReader // of the merge that has brought it; may be nil
 }
 
+// openTable is a table as one call, or its prediction, uses it.
 type openTable struct {
 	*relation.Table
 	set *rule.Set // nil without rules
+
+	// Consecutive statements are often about the same row, so the last one is kept.
+	lastValues []lang.Value // that rowKey has encoded
+	lastKey    rowKey
+	lastRow    *stagedRow // that stagedRowOf has read from the view
+}
+
+// rowKey is the key of a row in its two encodings.
+type rowKey struct{ state, tuple []byte }
+
+// rowKey encodes the values of a key, and reports false if no row can have them.
+func (t *openTable) rowKey(values []lang.Value) (rowKey, bool, error) {
+	if len(values) == 0 || !slices.Equal(values, t.lastValues) {
+		tuple, ok, err := t.Tuple(values)
+		if err != nil || !ok {
+			return rowKey{}, false, err
+		}
+		t.lastValues = append(t.lastValues[:0], values...)
+		t.lastKey = rowKey{key.RowFromEncoded(t.Name, tuple), tuple}
+	}
+	return t.lastKey, true, nil
+}
+
+// stateKey returns the state key of an encoded key. The caller must not change it.
+func (t *openTable) stateKey(tuple []byte) []byte {
+	if len(tuple) > 0 && bytes.Equal(tuple, t.lastKey.tuple) {
+		return t.lastKey.state
+	}
+	return key.RowFromEncoded(t.Name, tuple)
 }
 
 func (rt *Runtime) newCallState(view execution.View, t *tracer) *callState {
@@ -72,7 +103,7 @@ func (rt *Runtime) open(view execution.Reader, name string) (*openTable, error) 
 	if t == nil {
 		return nil, refuse("table %s states no key, so that a program cannot tell its rows apart", name)
 	}
-	return &openTable{t, set}, nil
+	return &openTable{Table: t, set: set}, nil
 }
 
 // Table implements lang.Ledger.
@@ -97,15 +128,15 @@ func (w *callState) Table(name string) (*lang.Table, error) {
 func (w *callState) cacheTable(t *openTable) { w.byName[t.Name], w.tables[t.Table.Table] = t, t }
 
 // Row implements lang.Ledger.
-func (w *callState) Row(of *lang.Table, k []lang.Value) (lang.Row, error) {
+func (w *callState) Row(of *lang.Table, values []lang.Value) (lang.Row, error) {
 	t := w.tables[of]
-	tuple, ok, err := t.Tuple(k)
+	k, ok, err := t.rowKey(values)
 	if err != nil || !ok {
 		return nil, err
 	}
-	at, err := w.stagedRowOf(t, tuple)
+	at, err := w.stagedRowOf(t, k.tuple)
 	if err == nil {
-		err = w.checkRead(t, tuple, at.exists)
+		err = w.checkRead(t, k.tuple, at.exists)
 	}
 	if err != nil || !at.exists {
 		return nil, err
@@ -120,12 +151,18 @@ func (w *callState) row(t *openTable, tuple, data []byte) *relation.Row {
 
 // stagedRowOf returns what the call has made of a row, or the row as it is.
 func (w *callState) stagedRowOf(t *openTable, tuple []byte) (*stagedRow, error) {
-	k := key.RowFromEncoded(t.Name, tuple)
+	k := t.stateKey(tuple)
 	if r := w.changes.get(k); r != nil {
 		return r, nil
 	}
-	row, ok, err := w.view.Row(k)
-	return &stagedRow{key: k, tuple: tuple, before: row, now: row, existed: ok, exists: ok}, err
+	if t.lastRow == nil || !bytes.Equal(t.lastRow.key, k) {
+		row, ok, err := w.view.Row(k)
+		if err != nil {
+			return nil, err
+		}
+		t.lastRow = &stagedRow{key: k, tuple: tuple, before: row, now: row, existed: ok, exists: ok}
+	}
+	return t.lastRow, nil
 }
 
 // change gives a row other fields, or with nil ends it.

@@ -64,9 +64,11 @@ func (d *declarer) predict(f *accessRecorder, call *Call) error {
 		add(execution.Access{Key: t.key, Part: execution.PartRow, Mode: execution.Write, Premise: execution.DependsOnAll})
 	}
 
-	if k, err := key.Schema(c.handoverTable(fn, args)); err == nil { // and find its new rule
-		add(execution.Access{Key: k, Part: execution.PartRow, Mode: execution.Write, Premise: execution.DependsOnAll})
-		add(execution.Access{Part: execution.PartAll})
+	if name := c.handoverTable(fn, args); name != "" {
+		if k, err := key.Schema(name); err == nil { // and find its new rule
+			add(execution.Access{Key: k, Part: execution.PartRow, Mode: execution.Write, Premise: execution.DependsOnAll})
+			add(execution.Access{Part: execution.PartAll})
+		}
 	}
 
 	f.begin(c, caller, call)
@@ -117,13 +119,12 @@ func (f *accessRecorder) Table(name string) (*lang.Table, error) {
 }
 
 // Row implements lang.Ledger.
-func (f *accessRecorder) Row(of *lang.Table, k []lang.Value) (lang.Row, error) {
-	t := f.tables[of]
-	tuple, ok, err := t.Tuple(k)
+func (f *accessRecorder) Row(of *lang.Table, values []lang.Value) (lang.Row, error) {
+	k, ok, err := f.tables[of].rowKey(values)
 	if err != nil || !ok {
 		return nil, err
 	}
-	f.declareRead(key.RowFromEncoded(t.Name, tuple), 0)
+	f.declareRead(k.state, 0)
 	return nil, nil
 }
 
@@ -154,7 +155,7 @@ func (f *accessRecorder) Insert(of *lang.Table, columns []string, values []lang.
 	if !known {
 		grows = t.maxGrowth(columns, values)
 	}
-	f.declareWrite(key.RowFromEncoded(t.Name, tuple), grows)
+	f.declareWrite(t.stateKey(tuple), grows)
 	if t.set == nil {
 		return nil
 	}
@@ -172,12 +173,12 @@ func (t *openTable) maxGrowth(columns []string, values []lang.Value) int {
 	total := slack
 	for i, name := range columns {
 		at := slices.IndexFunc(t.Columns, func(c lang.Column) bool { return c.Name == name })
-		var memory [16]byte
-		enc, err := values[i].Append(memory[:0])
 		switch {
-		case at < 0 || err != nil:
+		case at < 0:
 		case values[i].IsKnown():
-			total += len(enc) + len(name) + slack
+			if enc, err := values[i].Append(make([]byte, 0, 16)); err == nil {
+				total += len(enc) + len(name) + slack
+			}
 		case t.Columns[at].Type == value.TypeInteger.String(), t.Columns[at].Type == value.TypeDecimal.String(),
 			t.Columns[at].Type == value.TypeBool.String():
 			total += value.StoredBits/8 + len(name) + slack
@@ -204,14 +205,13 @@ func (f *accessRecorder) change(t *openTable, row lang.Row, ids []string, grows 
 	if len(at.Key) < len(t.Table.Key) || t.set != nil && t.set.AffectsEntries(ids) {
 		return errAnything
 	}
-	tuple, ok, err := t.Tuple(at.Key)
+	k, ok, err := t.rowKey(at.Key)
 	if err != nil || !ok {
 		return err
 	}
-	k := key.RowFromEncoded(t.Name, tuple)
-	f.declareWrite(k, grows)
+	f.declareWrite(k.state, grows)
 	if len(ids) == 0 && t.set != nil {
-		t.set.DeclareDelete(k, f.add)
+		t.set.DeclareDelete(k.state, f.add)
 	}
 	return nil
 }
