@@ -76,15 +76,14 @@ func TestDistance(t *testing.T) {
 	}
 }
 
-// compareCloneAndPush logs how long a clone and a push of many rows take with one stream and with several.
-// The clone begins to download packs, as that of a large repository does.
+// compareCloneAndPush logs how long a push of a file and a clone of many rows take, with one stream and with
+// several. The clone begins to download packs, as the clone of a large repository does.
 func compareCloneAndPush(t *testing.T, l line) {
-	const rows = 300_000
-	var clones, pushes [2]time.Duration
+	var pushes, clones [2]time.Duration
 	for i, usesSeveral := range []bool{false, true} {
 		w := newWorld(t)
 		w.OnDisk = true
-		fill(t, w.init("up", "ada"), 0, rows)
+		fill(t, w.init("up", "ada"), 0, 300_000)
 		at := serveFar(t, w)
 		w.dial = func(string) Dialer {
 			id, err := peer.NewIdentity(nil)
@@ -98,24 +97,34 @@ func compareCloneAndPush(t *testing.T, l line) {
 		began := time.Now()
 		mine, _ := w.CloneOf("mine", "ada", repo.CloneRequest{From: "test://up", CopyFromBytes: 1})
 		clones[i] = time.Since(began)
-		fill(t, mine, rows+1, rows)
+
+		file := storeNoise(t, mine, l.sizeBytes)
 		began = time.Now()
-		_, err := mine.Push(t.Context(), repo.PushRequest{})
+		c, err := w.open(t.Context(), "ada", "up")
 		must.Do(t, err)
+		must.Do(t, c.TakeFiles(t.Context(), repo.AsRemote(mine).Objects(), "master", []object.FileRef{file}))
 		pushes[i] = time.Since(began)
-		t.Logf("the clone has received %d bytes, and the push has sent %d", w.clients[0].Traffic().Received, w.clients[1].Traffic().Sent)
 	}
-	t.Logf("%+v: with one stream and with several, a clone takes %v, and a push %v", l, clones, pushes)
+	t.Logf("with one stream and with several, a push takes %v, and a clone %v", pushes, clones)
+	if pushes[0].Seconds() < l.minGain*pushes[1].Seconds() {
+		t.Errorf("a push over several connections should be at least %.1f times as fast", l.minGain)
+	}
+}
+
+// storeNoise stores a file that does not compress.
+func storeNoise(t *testing.T, r *repo.Repo, sizeBytes int) object.FileRef {
+	noise := make([]byte, sizeBytes)
+	rand.NewChaCha8([32]byte{}).Read(noise)
+	stored, err := r.StoreFile(t.Context(), bytes.NewReader(noise))
+	must.Do(t, err)
+	return stored
 }
 
 // serveFile serves a repository with a file that does not compress, and returns the server's far address.
 func serveFile(t *testing.T, sizeBytes int) (*world, object.FileRef, peer.Address) {
 	w := newWorld(t)
 	w.OnDisk = true
-	noise := make([]byte, sizeBytes)
-	rand.NewChaCha8([32]byte{}).Read(noise)
-	stored, err := w.init("up", "ada").StoreFile(t.Context(), bytes.NewReader(noise))
-	must.Do(t, err)
+	stored := storeNoise(t, w.init("up", "ada"), sizeBytes)
 	return w, stored, serveFar(t, w)
 }
 
