@@ -28,15 +28,19 @@ func BenchmarkSearchByIndex(b *testing.B) {
 				}
 				r := repotest.Init(b, faultfs.New(), opts)
 				foundClub(b, r, members)
+				blocks := []int{100, 1000}
+				if how == "scan" && members > 1000 { // the larger block would take minutes
+					blocks = blocks[:1]
+				}
 				for b.Loop() {
-					measureSearches(b, r, members)
+					measureSearches(b, r, members, blocks)
 				}
 			})
 		}
 	}
 }
 
-func measureSearches(b *testing.B, r *repo.Repo, members int) {
+func measureSearches(b *testing.B, r *repo.Repo, members int, blocks []int) {
 	rng := rand.New(rand.NewPCG(1, 1))
 	measure := func(unit string, calls int, run func()) {
 		before := processorTime(b)
@@ -45,14 +49,14 @@ func measureSearches(b *testing.B, r *repo.Repo, members int) {
 	}
 
 	measure("first-read", 1, func() { findMember(b, r, "none", "") })
-	measure("read", 200, func() {
-		for range 200 {
+	measure("read", 100, func() {
+		for range 100 {
 			if who := fmt.Sprint(rng.IntN(members)); findMember(b, r, "m"+who, "") != who {
 				b.Fatalf("member %s is not found", who)
 			}
 		}
 	})
-	for _, size := range []int{100, 1000} {
+	for _, size := range blocks {
 		calls := make([]string, size)
 		for i := range calls {
 			calls[i] = fmt.Sprintf(`{"call":"club.reward","args":["m%d"]}`, rng.IntN(members))

@@ -128,7 +128,8 @@ func playClub(t *testing.T, seed uint64, derived string) (heads []object.Hash) {
 			r, err = repo.Open(w.Paths["club"], w.Options("ada", "club"))
 			t.Cleanup(func() { _ = r.Close() })
 		case 3:
-			_, err = r.ChangeSchema(t.Context(), repo.SchemaChange{Table: "members", Columns: []table.Column{{Name: "team", Type: value.TypeDecimal}}})
+			retyped := []table.Column{{Name: "team", Type: value.TypeDecimal}}
+			_, err = r.ChangeSchema(t.Context(), repo.SchemaChange{Table: "members", Columns: retyped})
 		}
 		must.Do(t, err)
 	}
@@ -227,7 +228,8 @@ func TestIndexesFollowRenamedTables(t *testing.T) {
 		must.Do(t, err)
 		var finder index.Finder
 		email := (&columnar.Field{Type: value.TypeText}).AppendTextKey(nil, []byte(name+"7"))
-		found, _, err := finder.In(reader, &index.Of("current", reader.Schema)[0]).Find(t.Context(), index.Search{Equal: [][][]byte{{email}}}, 10)
+		lookup := finder.In(reader, &index.Of("current", reader.Schema)[0])
+		found, _, err := lookup.Find(t.Context(), index.Search{Equal: [][][]byte{{email}}}, 10)
 		if finder.Close(); err != nil || len(found) != 1 {
 			t.Errorf("the index of %s finds %d rows: %v", name, len(found), err)
 		}
