@@ -118,7 +118,9 @@ func TestMembersPassMessagesOn(t *testing.T) {
 	must.Become(t, "both are connected to the one between", func() bool {
 		return len(between.net.topic.Peers()) == 2 && len(a.net.topic.Peers()) == 1
 	})
-	a.reaches("through", b) // forwarding begins with the next heartbeat
+	must.Become(t, "the mesh has formed", func() bool { return between.net.topic.ForwardsTo(b.host.ID()) })
+	must.Do(t, a.net.Spread([]byte("through")))
+	b.awaitText("through")
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if from := b.got[0].from; from != between.host.ID() {

@@ -13,8 +13,7 @@ import (
 )
 
 const (
-	pingEvery  = time.Second // so that a member that is gone is missed within seconds
-	meetEvery  = 15 * time.Second
+	pingEvery  = time.Second     // so that a member that is gone is missed within seconds
 	silentWait = 2 * time.Minute // a stream without data for so long is broken
 
 	firstRetry = 50 * time.Millisecond
@@ -167,8 +166,6 @@ func (m *member) runStream() error {
 func (m *member) sendLoop(s peer.Stream, heard <-chan error) error {
 	ticker := time.NewTicker(pingEvery)
 	defer ticker.Stop()
-	meetings := time.NewTicker(meetEvery)
-	defer meetings.Stop()
 	for {
 		for f, ok := m.queue.pop(time.Now()); ok; f, ok = m.queue.pop(time.Now()) {
 			together := []frame{f}
@@ -195,8 +192,7 @@ func (m *member) sendLoop(s peer.Stream, heard <-chan error) error {
 			if err := m.ping(s); err != nil {
 				return err
 			}
-		case <-meetings.C:
-			m.net.topic.AddPeer(m.id)
+			m.net.topic.AddPeer(m.id) // the router gives up on a stream that has failed
 		}
 	}
 }

@@ -31,9 +31,12 @@ func TestMembersGoAndComeBack(t *testing.T) {
 	for _, n := range nodes[:2] {
 		n.net.SetMembers(members(nodes...))
 	}
-	settled(t, nodes)
-	out.reaches("back", nodes[:2]...)
-	nodes[0].reaches("welcome", out)
+	reconnected(t, nodes)
+	must.Do(t, out.net.Spread([]byte("back")))
+	must.Do(t, nodes[0].net.Spread([]byte("welcome")))
+	nodes[0].awaitText("back")
+	nodes[1].awaitText("back")
+	out.awaitText("welcome")
 }
 
 // A member that restarts at another port reconnects to the others, and others with the new address
@@ -62,7 +65,8 @@ func TestMembersMove(t *testing.T) {
 		}
 		again.awaitText("while it was away")
 		settled(t, []*node{first, again})
-		again.reaches("here", first)
+		must.Do(t, again.net.Spread([]byte("here")))
+		first.awaitText("here")
 	}
 }
 
@@ -152,7 +156,21 @@ func TestClosedNetworks(t *testing.T) {
 	// The host can join again.
 	nodes[0].join(network, Limits{}, members(nodes...))
 	settled(t, nodes)
-	nodes[1].reaches("again", nodes[0])
+	must.Do(t, nodes[1].net.Spread([]byte("again")))
+	nodes[0].awaitText("again")
+}
+
+// A node that leaves and joins again before the other has noticed gets all its streams back.
+func TestRejoinAtOnce(t *testing.T) {
+	nodes := start(t, 2, Limits{})
+	settled(t, nodes)
+	must.Do(t, nodes[0].net.Close())
+	nodes[0].join(network, Limits{}, members(nodes...))
+	reconnected(t, nodes)
+	must.Do(t, nodes[0].net.Spread([]byte("back")))
+	must.Do(t, nodes[1].net.Spread([]byte("welcome")))
+	nodes[1].awaitText("back")
+	nodes[0].awaitText("welcome")
 }
 
 // Nobody forwards messages while all members have been heard lately. One that is silent or gone may be

@@ -113,16 +113,6 @@ func (n *node) awaitText(text string) {
 	})
 }
 
-// reaches spreads a message until nodes have it. One may get lost on a stream whose end the sender has yet to
-// notice.
-func (n *node) reaches(text string, to ...*node) {
-	n.t.Helper()
-	must.Become(n.t, text, func() bool {
-		must.Do(n.t, n.net.Spread([]byte(text)))
-		return !slices.ContainsFunc(to, func(other *node) bool { return !other.has(text) })
-	})
-}
-
 func (n *node) has(text string) bool {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -213,4 +203,19 @@ func settled(t testing.TB, nodes []*node) {
 		}
 		return true
 	})
+}
+
+// reconnected is settled for nodes that may not have noticed yet that their old streams have ended. An answer
+// proves that a direct stream is a new one.
+func reconnected(t testing.TB, nodes []*node) {
+	t.Helper()
+	for _, n := range nodes {
+		for _, s := range n.net.Members() {
+			must.Become(t, "the member answers", func() bool {
+				_, err := n.net.Ask(t.Context(), s.ID, nil)
+				return err == nil
+			})
+		}
+	}
+	settled(t, nodes)
 }

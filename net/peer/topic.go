@@ -43,6 +43,7 @@ type Topic struct {
 	view   *topicHost
 	router *pubsub.PubSub
 	topic  *pubsub.Topic
+	mesh   meshTracer
 	cancel context.CancelFunc
 
 	mu       sync.RWMutex // held while messages are received
@@ -96,7 +97,7 @@ func (h *Host) Join(opts TopicOptions) (*Topic, error) {
 		pubsub.WithValidateWorkers(topicValidators),
 		pubsub.WithMaxMessageSize(opts.MaxBytes+len(opts.Name)+topicControlBytes), pubsub.WithMaxControlMessageSize(topicControlBytes),
 		pubsub.WithSubscriptionFilter(pubsub.WrapLimitSubscriptionFilter(pubsub.NewAllowlistSubscriptionFilter(opts.Name), 8)),
-		pubsub.WithAppSpecificRpcInspector(t.inspect),
+		pubsub.WithAppSpecificRpcInspector(t.inspect), pubsub.WithRawTracer(&t.mesh),
 	)
 	if err == nil {
 		err = t.join()
@@ -168,11 +169,21 @@ func (t *Topic) Publish(ctx context.Context, message []byte) error {
 
 // Peers returns the peers that a message published now would be sent to.
 func (t *Topic) Peers() []ID {
+	// The router also lists peers whose stream has ended or is not open yet, and drops their messages.
+	open := t.view.outboundStreams()
 	var all []ID
 	for _, p := range t.topic.ListPeers() {
-		all = append(all, t.view.encodeID(p))
+		if open[p] != nil {
+			all = append(all, t.view.encodeID(p))
+		}
 	}
 	return all
+}
+
+// ForwardsTo reports whether a peer is in this host's mesh, and so gets the messages that this host forwards.
+func (t *Topic) ForwardsTo(id ID) bool {
+	p, err := id.raw()
+	return err == nil && t.mesh.has(p)
 }
 
 // AddPeer tells the router that a member is connected, and takes part in the topic. Saying so

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/libp2p/go-libp2p/core/connmgr"
@@ -33,12 +34,16 @@ type topicHost struct {
 	mu      sync.Mutex
 	closed  bool
 	streams map[network.Stream]bool
+	inbound map[ID]*pacedStream // the newest stream that each peer has opened
 }
 
 var _ host.Host = (*topicHost)(nil)
 
 func newTopicHost(ctx context.Context, h *Host, opts TopicOptions) *topicHost {
-	v := &topicHost{serviceHost: serviceHost{h}, opts: opts, ctx: ctx, bus: eventbus.NewBus(), streams: map[network.Stream]bool{}}
+	v := &topicHost{
+		serviceHost: serviceHost{h}, opts: opts, ctx: ctx, bus: eventbus.NewBus(),
+		streams: map[network.Stream]bool{}, inbound: map[ID]*pacedStream{},
+	}
 	v.met, _ = v.bus.Emitter(new(event.EvtPeerIdentificationCompleted)) // it fails for what is no pointer only
 	return v
 }
@@ -61,6 +66,9 @@ func (v *topicHost) encodeID(p libpeer.ID) ID {
 // addPeer makes the router open a stream to a peer, unless it has one. libp2p's own hosts tell
 // each other which protocols they speak; here it is known.
 func (v *topicHost) addPeer(p libpeer.ID) {
+	if v.outboundStreams()[p] != nil {
+		return
+	}
 	_ = v.met.Emit(event.EvtPeerIdentificationCompleted{Peer: p, Protocols: []protocol.ID{protocol.ID(v.opts.Name)}}) // it fails when closed
 }
 
@@ -108,12 +116,16 @@ func (v *topicHost) close() {
 // SetStreamHandler implements host.Host.
 func (v *topicHost) SetStreamHandler(id protocol.ID, fn network.StreamHandler) {
 	v.host.handle(id, func(_ context.Context, s network.Stream) {
-		paced := &pacedStream{Stream: s, view: v, from: v.encodeID(s.Conn().RemotePeer())}
+		paced := &pacedStream{Stream: s, view: v, from: v.encodeID(s.Conn().RemotePeer()), done: make(chan struct{})}
 		if !v.track(paced) {
 			_ = s.Reset()
 			return
 		}
 		defer v.untrack(paced)
+		defer v.replaceInbound(paced)()
+		if out := v.outboundStreams()[s.Conn().RemotePeer()]; out != nil {
+			out.resubscribe()
+		}
 		fn(paced)
 	})
 }
@@ -141,6 +153,11 @@ func (v *topicHost) NewStream(ctx context.Context, p libpeer.ID, ids ...protocol
 type trackedStream struct {
 	network.Stream
 	view *topicHost
+
+	resubscribing atomic.Bool // whether a repetition of the subscription waits to be written
+
+	writing      sync.Mutex
+	subscription []byte // the first RPC on the stream
 }
 
 // Reset implements network.Stream.
@@ -155,6 +172,7 @@ type pacedStream struct {
 	view *topicHost
 	from ID
 	wait time.Duration
+	done chan struct{} // closed when the router has stopped reading
 }
 
 // Read implements io.Reader.

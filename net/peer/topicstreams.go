@@ -1,0 +1,81 @@
+package peer
+
+import (
+	"bytes"
+	"time"
+
+	libpeer "github.com/libp2p/go-libp2p/core/peer"
+)
+
+// The router has two streams with a peer, one in each direction. It sends its subscription once, at the start
+// of its own stream, but forgets the peer's subscription when either stream ends. If it notices the end of an
+// old stream only after the peer's new one has begun, it would never send to that peer again. This file
+// prevents that for both directions: an inbound stream ends before the next one is read, and a peer that has
+// replaced its outbound stream gets the subscription again.
+
+// resubscribeWait bounds the write of a repeated subscription. The router allows the same for its own writes.
+const resubscribeWait = 30 * time.Second
+
+// outboundStreams returns the open streams that the router writes to.
+func (v *topicHost) outboundStreams() map[libpeer.ID]*trackedStream {
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	open := make(map[libpeer.ID]*trackedStream, len(v.streams)/2)
+	for s := range v.streams {
+		if out, ok := s.(*trackedStream); ok {
+			open[s.Conn().RemotePeer()] = out
+		}
+	}
+	return open
+}
+
+// replaceInbound resets the previous stream from the same peer, and waits until the router has stopped
+// reading it. The caller calls finish when the router has stopped reading s.
+func (v *topicHost) replaceInbound(s *pacedStream) (finish func()) {
+	v.mu.Lock()
+	previous := v.inbound[s.from]
+	v.inbound[s.from] = s
+	v.mu.Unlock()
+	if previous != nil {
+		_ = previous.Reset()
+		<-previous.done
+	}
+
+	return func() {
+		v.mu.Lock()
+		defer v.mu.Unlock()
+		if v.inbound[s.from] == s {
+			delete(v.inbound, s.from)
+		}
+		close(s.done)
+	}
+}
+
+// Write implements io.Writer. The router writes each RPC with one call, so a subscription fits between two.
+func (s *trackedStream) Write(rpc []byte) (int, error) {
+	s.writing.Lock()
+	defer s.writing.Unlock()
+	if s.subscription == nil {
+		s.subscription = bytes.Clone(rpc)
+	}
+	return s.Stream.Write(rpc)
+}
+
+// resubscribe sends the subscription again, in the background because the peer may be slow to read.
+func (s *trackedStream) resubscribe() {
+	if s.resubscribing.Swap(true) {
+		return
+	}
+	go func() {
+		s.writing.Lock()
+		defer s.writing.Unlock()
+		s.resubscribing.Store(false)
+		if s.subscription == nil {
+			return // the router has yet to send it
+		}
+		_ = s.SetWriteDeadline(time.Now().Add(resubscribeWait)) // if it fails, so does the write
+		if _, err := s.Stream.Write(s.subscription); err != nil {
+			_ = s.Reset()
+		}
+	}()
+}
