@@ -135,6 +135,11 @@ func (e *engine) queueMessage(l message) {
 	if l.isElectionMessage() {
 		e.extendForElection()
 	}
+	// Two delegates that grant each other a pre-vote would both stand and split the vote, so the higher
+	// number withdraws. That is safe: to the library it looks as if the answers to its request were lost.
+	if l.kind == answerPrevote && !l.refuses && l.to < e.group.self {
+		e.withdrawn = true
+	}
 
 	l.era = e.Head.era
 	note := consensus.SignNote(e.Signer, e.Genesis.Lineage, l.encode(e.Genesis), l.blocks()...)

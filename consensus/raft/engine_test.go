@@ -40,6 +40,8 @@ type bench struct {
 	queue []func()
 	notes []consensus.Note // all that were sent
 	elect []int            // nodes that the next block elects
+
+	loses func(from, to int, l *message) bool // selects messages between delegates that do not arrive; may be nil
 }
 
 // node is an engine with its driver.
@@ -116,10 +118,17 @@ func (b *bench) do(i int, out consensus.Output) {
 		must.Do(b.t, out.Certificate.Verify(b.p.Genesis().Lineage, out.Delegates, hollow{}))
 		n.certified = max(n.certified, out.Certificate.Height)
 	case consensus.Send:
+		var l *message
 		if note, is := out.Message.(consensus.Note); is {
 			b.notes = append(b.notes, note)
+			if b.loses != nil {
+				l = readMessage(n.Genesis, note)
+			}
 		}
 		for to := range b.nodes {
+			if l != nil && b.loses(i, to, l) {
+				continue
+			}
 			if to != i && (out.To == consensus.Everyone || int(out.To) == to+1) {
 				b.later(to, consensus.Delivery{From: consensus.Peer(i + 1), Message: out.Message})
 			}
@@ -206,6 +215,66 @@ func TestTwoOfThreeGoOn(t *testing.T) {
 	b.start(0)
 	b.pass(24)
 	b.want(3, "with two again")
+}
+
+// Two delegates campaign at the same moment, and their requests for pre-votes cross.
+func TestSimultaneousCampaignsElectALeader(t *testing.T) {
+	b := newBench(t)
+	b.push(0)
+	b.nodes[0].down = true
+	b.push(2) // its timeout is a quarter of a slot longer
+	b.pass(1)
+	b.push(1)
+	b.pass(3)
+	b.want(1, "before the timeouts")
+
+	b.now += testSlot / 4
+	sent := len(b.notes)
+	b.later(1, consensus.Tick{NowMillis: b.now})
+	b.step(2, consensus.Tick{NowMillis: b.now})
+	candidates := map[key.Public]bool{}
+	for _, note := range b.notes[sent:] {
+		if l := readMessage(b.nodes[1].Genesis, note); l != nil && l.kind == askPrevote {
+			candidates[note.Signer] = true
+		}
+	}
+	if len(candidates) != 2 {
+		t.Fatalf("%d delegates have campaigned, want 2", len(candidates))
+	}
+	b.want(2, "without a second timeout")
+
+	// The delegate that has withdrawn can win a later election.
+	b.nodes[1].down = true
+	b.start(0)
+	b.pass(12) // the restarted delegate catches up
+	b.loses = func(from, _ int, l *message) bool { return from == 0 && l.kind == askPrevote }
+	b.push(2)
+	b.pass(4)
+	b.want(3, "after the next election")
+}
+
+// Two delegates that cannot reach each other get their pre-votes from the third, which dies before it votes.
+func TestSplitVoteCostsOneMoreTimeout(t *testing.T) {
+	b := newBench(t)
+	b.push(0)
+	b.start(0) // the leader restarts as a follower
+	b.loses = func(from, to int, l *message) bool { return from != 0 && to != 0 || l.kind == askVote }
+	term := b.nodes[0].group.term()
+	b.push(1)
+	b.push(2)
+	b.pass(5)
+	for _, n := range b.nodes[1:3] {
+		if n.durable.term != term+1 || n.durable.vote != n.group.self || n.group.isLeader() {
+			t.Fatalf("no split vote in term %d: delegate %d has voted for %d in term %d", term+1, n.group.self, n.durable.vote, n.durable.term)
+		}
+	}
+	b.nodes[0].down, b.loses = true, nil
+
+	// The next in line has stood a quarter of a slot ago, and stands again after a slot and a half.
+	b.pass(4)
+	b.want(1, "before the second timeout")
+	b.pass(1)
+	b.want(2, "after the second timeout")
 }
 
 func TestOnlyWhatIsExecutedIsAcknowledged(t *testing.T) {

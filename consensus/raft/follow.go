@@ -18,6 +18,7 @@ type leaderView struct {
 	patient   bool   // there has been a leader or an election, so that one may be under way
 	roused    bool   // another delegate has found no leader, and may be unable to win
 	campaigns uint64 // of this delegate since it last knew a leader
+	withdrawn bool   // it has given up its last campaign in favour of another delegate
 
 	appends []*message // that wait for their blocks to be executed, oldest first
 	request leaderRequest
@@ -73,7 +74,11 @@ func (e *engine) receiveMessage(from consensus.Peer, n consensus.Note) {
 		e.receiveFromFollower(l)
 	case askPrevote:
 		e.receivePrevote(l)
-	case answerPrevote, askVote, answerVote, takeOver:
+	case answerPrevote:
+		if l.refuses || !e.withdrawn {
+			g.step(l)
+		}
+	case askVote, answerVote, takeOver:
 		g.step(l)
 	default: // the library's other kinds are not for the wire
 	}
@@ -195,6 +200,7 @@ func (e *engine) stepFollower() bool {
 	quiet := e.Clock - e.since
 	if quiet >= e.timeout() {
 		e.campaigns++
+		e.withdrawn = false
 		e.extendForElection()
 		clear(e.routes) // one of them may be the reason
 		e.group.campaign()
