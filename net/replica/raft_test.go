@@ -14,9 +14,6 @@ import (
 func TestRaftGoesOnWithTwoOfThree(t *testing.T) {
 	inOwnTime(t, func(t *testing.T) {
 		w, rng := newWorldBy(t, directory.Raft, 3), random.New(t)
-		// Candidates stand a quarter of a slot apart, less a tick. With slower messages they may split the
-		// vote, which costs a second timeout.
-		w.latency = slot / 50
 		w.begin()
 		for i, name := range w.names {
 			leader, other := w.member(name), w.member(w.names[(i+2)%3])

@@ -20,6 +20,7 @@ import (
 	"aergo/consensus/hashchain"
 	"aergo/internal/test/faultfs"
 	"aergo/internal/test/must"
+	"aergo/internal/test/random"
 	"aergo/internal/test/repotest"
 	"aergo/net/peer"
 	"aergo/net/statemachine"
@@ -44,11 +45,11 @@ type world struct {
 	names    []string
 	protocol consensus.Protocol
 	first    *directorytree.Tree
-	latency  time.Duration // the most that a message takes; zero for a tenth of a slot
 
 	mu    sync.Mutex
 	nodes map[peer.ID]*member
 	side  map[string]bool // one side of a partition; nil without one
+	rng   *rand.Rand      // for the delays of messages
 }
 
 // member is one node with its repository.
@@ -96,7 +97,7 @@ func newWorldBy(t testing.TB, engine string, n int, more ...directory.Change) *w
 // newWorldFrom is newWorldBy with the contracts and the governor of a founding file, which may be nil.
 func newWorldFrom(t testing.TB, file *founding.File, engine string, n int, more ...directory.Change) *world {
 	t.Helper()
-	w := &world{t: t, nodes: map[peer.ID]*member{}}
+	w := &world{t: t, nodes: map[peer.ID]*member{}, rng: random.New(t)}
 	for i := range n {
 		w.names = append(w.names, fmt.Sprintf("d%d", i))
 	}
@@ -329,9 +330,16 @@ func (m *member) Spread(message []byte) error {
 func (m *member) Send(to peer.ID, message []byte) error {
 	message = m.lies.bend(m, message)
 	if _, node := m.reach(to); node != nil {
-		time.AfterFunc(rand.N(cmp.Or(m.w.latency, slot/10)), func() { node.Receive(m.id, message) })
+		time.AfterFunc(m.w.delay(), func() { node.Receive(m.id, message) })
 	}
 	return nil
+}
+
+// delay returns the time that a message takes: less than a tenth of a slot.
+func (w *world) delay() time.Duration {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return time.Duration(w.rng.Int64N(int64(slot / 10)))
 }
 
 // Ask implements Peers.
