@@ -16,6 +16,7 @@ import (
 	"aergo/internal/test/must"
 	"aergo/internal/test/random"
 	"aergo/internal/test/repotest"
+	"aergo/repo"
 )
 
 func (s *shop) follow() *link.Link {
@@ -33,6 +34,28 @@ func (s *shop) bring(headers ...[]byte) error {
 func (s *shop) resume(name string, height uint64) error {
 	return s.Client.Submit(s.t.Context(), "Resume",
 		links.Call{Function: "resume", Args: []lang.Value{link.Text(name), link.Number(height), {}}})
+}
+
+// A table of Bitcoin cannot be quoted as a whole, so the advice must not suggest that.
+func TestUnprovenScanOfBitcoinAdvisesSearchByKey(t *testing.T) {
+	t.Parallel()
+	s := newShop(t)
+	node := s.linkChain(link.Policy{Depth: 1})
+	payment := miner.Pay(1, 500, []byte{0x51})
+	node.Mine(3, payment)
+	node.Mine(3)
+	s.follow()
+	must.Do(t, s.Client.Quote(t.Context(), "btc", "outputs", miner.ID(payment)))
+
+	advice := ""
+	req := repo.QueryRequest{SQL: "SELECT * FROM btc.outputs", LeftOut: true, Stale: true}
+	must.Do(t, s.Client.API.Query(t.Context(), req, func(row repo.QueryRow) error {
+		for _, read := range row.Unproven {
+			advice += read.Advice()
+		}
+		return nil
+	}))
+	want(t, advice, "search by txid, and run aergo quote btc outputs TXID")
 }
 
 func TestAReorganisationCountsFromTheDepthOn(t *testing.T) {
