@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"aergo/bridge/links"
 	"aergo/consensus/directory"
 	"aergo/internal/test/must"
 	"aergo/internal/test/repotest"
@@ -27,19 +28,35 @@ func (n *network) catchUp(t testing.TB, name string, other *network) {
 	})
 }
 
-// BenchmarkFollow reports the lag between a final block of a side ledger and the final block of its parent
-// that follows it. For comparison it reports how long a row of the parent's own takes to become final.
+// awaitAccepted is catchUp for a block that the delegates have accepted, and that need not be final.
+func (n *network) awaitAccepted(t testing.TB, name string, other *network) {
+	status, err := other.client.API.Status(t.Context())
+	must.Do(t, err)
+	accepted := links.Client{API: n.client.API, Remote: "network", Branch: repo.DefaultBranch}
+	must.Become(t, "an accepted block follows "+name, func() bool {
+		l, err := accepted.Link(t.Context(), name)
+		must.Do(t, err)
+		return l.Height >= status.Height
+	})
+}
+
+// BenchmarkFollow reports the lag between a final block of a side ledger and the block of its parent that
+// follows it, until that block is accepted and until it is final. For comparison it reports how long a row of
+// the parent's own takes to become final.
 func BenchmarkFollow(b *testing.B) {
 	for _, engine := range []string{directory.DPoS, directory.Instant} {
 		b.Run(engine, func(b *testing.B) {
 			parameters := parametersOf(engine, 300)
 			parent, side := newNetwork(b, 4, parameters), newNetwork(b, 4, parameters)
+			side.write(b, -1, 1) // a link needs a certified block, and the first may lack its certificate
 			parent.follow(b, "side", side)
 
-			var own, lags []time.Duration
+			var own, accepted, lags []time.Duration
 			for i := 0; b.Loop(); i++ {
 				side.write(b, i, 1)
 				began := time.Now()
+				parent.awaitAccepted(b, "side", side)
+				accepted = append(accepted, time.Since(began))
 				parent.catchUp(b, "side", side)
 				followed := time.Now()
 				parent.write(b, i, 1)
@@ -47,6 +64,9 @@ func BenchmarkFollow(b *testing.B) {
 			}
 			slices.Sort(lags)
 			slices.Sort(own)
+			slices.Sort(accepted)
+			b.ReportMetric(accepted[len(accepted)/2].Seconds()*1000, "ms-accepted")
+			b.ReportMetric(accepted[len(accepted)-1].Seconds()*1000, "ms-worst-accepted")
 			b.ReportMetric(own[len(own)/2].Seconds()*1000, "ms-own-row")
 			b.ReportMetric(lags[len(lags)/2].Seconds()*1000, "ms-lag")
 			b.ReportMetric(lags[len(lags)-1].Seconds()*1000, "ms-worst-lag")
