@@ -73,7 +73,7 @@ func (e emitter) queue(s Sample) {
 	e.gauge("stalled_seconds",
 		"Time for which work has been queued without becoming final, although enough delegates are online.", q.Stalled.Seconds())
 	e.counter("busy_total", "Submissions that were told to wait.", float64(s.Flow.Busy))
-	e.gauge("foreign_signers", "Writers whose latest submission was signed on a commit that this node lacks.", float64(len(s.Info.ForeignSigners)))
+	e.gauge("foreign_signers", "Writers who last signed on a commit that this node lacks.", float64(len(s.Info.ForeignSigners)))
 
 	const help = "Receipts of this node, by outcome in the final block: kept, changed or refused."
 	e.counter("receipts_total", help, float64(s.Flow.Kept), "outcome", "kept")

@@ -48,7 +48,7 @@ func (f *submitFlags) add(c *cobra.Command) {
 	flags.StringVar(&f.branch, "branch", "", "submit to `BRANCH` (default: the current branch's name)")
 	flags.StringVarP(&f.Message, "message", "m", "", "describe the batch with `MESSAGE`")
 	flags.StringVar(&f.until, "wait", untilReceipt, "wait for the `receipt`, the block, or until the block is final")
-	flags.StringArrayVar(&f.above, "final-above", nil, "wait until a change is final if it moves more than `TABLE.COLUMN=AMOUNT`")
+	flags.StringArrayVar(&f.above, "final-above", nil, "wait until changes above `LIMIT`, as TABLE.COLUMN=AMOUNT, are final")
 	flags.DurationVar(&f.Patience, "retry", 30*time.Second, "retry for `TIME` while the network is busy; 0 disables retries")
 	flags.BoolVar(&f.strict, "strict", false, "exit with 1 if any transaction is excluded")
 	flags.StringVar(&f.status, "status", "", "show the outcome of `BATCH`")
