@@ -5,9 +5,12 @@ import (
 	"encoding/json"
 	"fmt"
 	"reflect"
+	"strings"
 	"testing"
 
 	"github.com/go-git/go-billy/v5/memfs"
+
+	"aergo/internal/test/must"
 )
 
 func TestCommandTagsNeedNoNewMember(t *testing.T) {
@@ -39,6 +42,32 @@ func TestArgumentsCannotForgeTags(t *testing.T) {
 	stored, err := New(memfs.New(), "log").Append(t.Context(), Entry{Verb: "put", Args: []string{daemonTag}})
 	if err != nil || stored.Daemon || len(stored.Args) != 1 {
 		t.Errorf("stored as %+v: %v", stored, err)
+	}
+}
+
+// TestRepairKeepsCommandsTogether loses each line in turn of a log whose entries 2 to 4 are one sync.
+func TestRepairKeepsCommandsTogether(t *testing.T) {
+	for lost, want := range []string{"[4 1 1 1]", "[4 2 2 1]", "[4 2 2 1]", "[4 2 2 1]", "[2 2 2 1]"} {
+		fs := memfs.New()
+		log := New(fs, path)
+		for _, e := range []Entry{{}, {}, {First: 2, Command: "sync"}, {First: 2, Command: "sync"}, {}} {
+			_, err := log.Append(t.Context(), e)
+			must.Do(t, err)
+		}
+		lines := strings.SplitAfter(content(t, fs), "\n")
+		lines[lost] = "unreadable\n"
+
+		log = New(withContent(t, strings.Join(lines, "")), path)
+		_, err := log.Repair(t.Context())
+		must.Do(t, err)
+		var starts []uint64
+		for e, err := range log.List(t.Context()) {
+			must.Do(t, err)
+			starts = append(starts, e.Start())
+		}
+		if got := fmt.Sprint(starts); got != want {
+			t.Errorf("without line %d, the commands start at %s, want %s", lost+1, got, want)
+		}
 	}
 }
 

@@ -51,12 +51,11 @@ func (l *Log) Repair(ctx context.Context) (*RepairResult, error) {
 	} else if isTorn(data) {
 		out.Lost-- // it was never acknowledged
 	}
+	if renumber(entries) {
+		out.Lost = max(out.Lost, 1)
+	}
 	var text []byte
-	for i, e := range entries {
-		if e.N != uint64(i+1) {
-			out.Lost = max(out.Lost, 1)
-		}
-		e.N = uint64(i + 1)
+	for _, e := range entries {
 		line, err := encode(e)
 		if err != nil {
 			return nil, err
@@ -76,6 +75,25 @@ func (l *Log) Repair(ctx context.Context) (*RepairResult, error) {
 	}
 	durable.Note(l.fs, l.path+NoteEnding, uint64(len(entries)), int64(len(text)))
 	return &out, nil
+}
+
+// renumber numbers entries from 1 without gaps, and reports whether there was a gap. If the first entry of a
+// command is lost, the command's next entry takes its place.
+func renumber(entries []Entry) (hadGap bool) {
+	starts := map[uint64]uint64{} // the new start of each command, by its old start
+	for i := range entries {
+		e, n := &entries[i], uint64(i+1)
+		hadGap = hadGap || e.N != n
+
+		start, isContinued := starts[e.Start()]
+		if !isContinued {
+			starts[e.Start()] = n
+			e.Command = ""
+		}
+		e.N = n
+		e.First = start
+	}
+	return hadGap
 }
 
 // isTorn reports whether the last line was interrupted before it was acknowledged.
