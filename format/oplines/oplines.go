@@ -335,8 +335,9 @@ func (p *opParser) parseUnset() error {
 // finish reads the key and checks the operation when all members have been read.
 func (p *opParser) finish() error {
 	if c := p.spec.Call; c != nil {
-		if p.hasOp || p.hasTable || p.hasFields || p.keyAt >= 0 || c.Function == "" {
-			return p.errorAt(p.begins, "", format.NewError(format.ErrSyntax, "a call can only have the members call, args and steps"))
+		hasOptions := p.spec.Saw != nil || p.spec.Unset != nil || p.spec.Flags != 0
+		if p.hasOp || p.hasTable || p.hasFields || p.keyAt >= 0 || hasOptions || c.Function == "" {
+			return p.errorAt(p.begins, "", format.NewError(format.ErrSyntax, "a call can only have the members call, args, steps and digest"))
 		}
 		return nil
 	}
