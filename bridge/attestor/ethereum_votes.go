@@ -127,5 +127,5 @@ func (b *voteBook) save(ctx context.Context) error {
 		}
 		b.edits = slices.Insert(b.edits, 0, []table.Spec{{Code: table.Define, Table: VotesTable, Fields: schema.Fields()}})
 	}
-	return b.client.Edit(ctx, "Vote at the gateway of "+b.link.Name, b.edits)
+	return b.client.SubmitEdits(ctx, "Vote at the gateway of "+b.link.Name, b.edits)
 }

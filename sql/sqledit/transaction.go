@@ -184,18 +184,6 @@ func (t *Transaction) Run(ctx context.Context, sql string, params []param.Param,
 	return effect, err
 }
 
-// QueryUntracked answers a query that the client did not send, and that the transaction does not depend on.
-func (t *Transaction) QueryUntracked(ctx context.Context, sql string, fn func(sqlquery.Row) error) error {
-	st, err := parseOne(sql, nil)
-	if err != nil {
-		return err
-	}
-	if st.Verb() != dialect.Select {
-		return st.ErrorAt("", "%s is not a query", st.Verb())
-	}
-	return t.withSession(ctx, st, func(s *sqlquery.Session) error { return s.Answer(st.Statement, fn) })
-}
-
 // withSession calls fn with a session that keeps seeing what the transaction sees now.
 func (t *Transaction) withSession(ctx context.Context, st statement, fn func(s *sqlquery.Session) error) error {
 	ctx, err := t.Context(ctx)
