@@ -92,15 +92,16 @@ func (c *compiler) findFunction(e *pgparse.Expr, args []*expr) (*pgtype.Call, []
 
 // orderArguments returns the arguments of a call that names some of them.
 func orderArguments(function string, given []string, args []*expr) []*expr {
-	if function != "make_interval" {
+	f := pgtype.FindWithArgNames(function)
+	if f == nil {
 		panic(unsupported("named arguments for %s", function))
 	}
-	parameters := []string{"years", "months", "weeks", "days", "hours", "mins", "secs"}
-	ordered := make([]*expr, len(parameters))
+
+	ordered := make([]*expr, len(f.ArgNames))
 	for i, name := range given {
 		at := i
 		if name != "" {
-			at = slices.Index(parameters, name)
+			at = slices.Index(f.ArgNames, name)
 		}
 		if at < 0 || at >= len(ordered) || ordered[at] != nil {
 			panic(errorf(codeUndefinedFunction, "function %s does not take these arguments", function))
@@ -108,7 +109,11 @@ func orderArguments(function string, given []string, args []*expr) []*expr {
 		ordered[at] = args[i]
 	}
 	for i, x := range ordered {
-		if x == nil {
+		switch {
+		case x != nil:
+		case i < len(ordered)-f.Optional:
+			panic(errorf(codeUndefinedFunction, "function %s needs the argument %s", function, f.ArgNames[i]))
+		default:
 			ordered[i] = constant(pgtype.Int4, int64(0))
 		}
 	}

@@ -249,3 +249,13 @@ func (c *Call) finish() (call *Call, err error) {
 	c.Result = concrete(c.Result)
 	return c, nil
 }
+
+// FindWithArgNames returns the built-in function of a name that takes named arguments, or nil if there is none.
+func FindWithArgNames(name string) *Function {
+	for _, f := range builtins()[name] {
+		if f.ArgNames != nil {
+			return f
+		}
+	}
+	return nil
+}
