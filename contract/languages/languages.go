@@ -43,7 +43,7 @@ type Registry []Language
 // Of returns the languages that blocks of an edition know.
 func Of(edition uint64) Registry {
 	second := aergosql.Edition(syntax.Second)
-	if editions.Of(edition).DeclaredUses {
+	if editions.Of(edition).RevisedGrammar {
 		second = aergosql.Edition(syntax.Third)
 	}
 	all := Registry{

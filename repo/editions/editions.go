@@ -156,8 +156,9 @@ type Rules struct {
 	KeepsEthereumFailures bool
 	// BankQueries answers all queries of CosmWasm's bank, not only those for one balance and for the supply.
 	BankQueries bool
-	// DeclaredUses lets a function of AERGOSQL 2 list in a USES clause all that it may reach.
-	DeclaredUses bool
+	// RevisedGrammar lets a function of AERGOSQL 2 list in a USES clause all that it may reach. It also keeps
+	// comments out of the text of a CHECK.
+	RevisedGrammar bool
 	// CallsByName adds the built-in contract through which a contract calls a function that it names at run
 	// time.
 	CallsByName bool
@@ -339,7 +340,7 @@ var table = [Latest + 1]Rules{
 
 		KeepsEthereumFailures: true,
 		BankQueries:           true,
-		DeclaredUses:          true,
+		RevisedGrammar:        true,
 		CallsByName:           true,
 		SystemCalls:           true,
 		CompleteQuotes:        true,

@@ -24,7 +24,7 @@ var introduced = [Latest + 1][]string{
 	Edition3: {
 		"CountsConflicts", "KeepsCalls", "KeepsJoins", "ListMoves", "LogicByName", "MarkedReverts", "RivalRows", "SchemaCells", "SchemaNotes",
 		"DerivedResults", "IndexesWaiting", "KeepsUnseenWrites", "ListsOpaqueRows", "PlainDeletions", "Shortcuts", "WritesAfterCalls",
-		"CallsByName", "DeclaredUses",
+		"CallsByName", "RevisedGrammar",
 		"SeatedVoters",
 		"CountsHolders", "PrivateFiles", "KeepsEthereumFailures", "BankQueries", "CompleteQuotes", "ContinuousHeads", "SignedRows",
 		"GuardedReferences", "GuardedRoutes", "GuardedSplits", "LinksTrustWriters", "WitnessedChains", "SystemCalls", "FoundingFiles",

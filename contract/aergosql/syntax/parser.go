@@ -15,7 +15,7 @@ type Edition int
 const (
 	First Edition = 1 + iota
 	Second
-	Third // adds only USES, so blocks know it by the number of the second
+	Third // a revision of the second, so blocks know it by that number
 )
 
 // parser reads a source by recursive descent: a method for each rule of the grammar.

@@ -131,3 +131,23 @@ func TestATableHasItsKeyAndItsRules(t *testing.T) {
 		t.Errorf("read %+v, want %+v", got, want)
 	}
 }
+
+// TestCheckKeepsItsMeaning stores a condition with a comment and with spaces in a string. Blocks of the
+// second edition must keep getting the damaged text.
+func TestCheckKeepsItsMeaning(t *testing.T) {
+	const table = "CREATE TABLE t (a INTEGER PRIMARY KEY, s TEXT, CHECK (a>0 -- positive\n\tAND s <> 'x  y'))"
+	const intact, damaged = "a>0 AND s <> 'x  y'", "a>0 -- positive AND s <> 'x y'"
+	for edition, want := range map[syntax.Edition]string{syntax.Second: damaged, syntax.Third: intact} {
+		p, err := syntax.Parse(table+";", edition)
+		must.Do(t, err)
+		if got := p.Tables[0].Rules[0].Check; got != want {
+			t.Errorf("edition %d stores %q, want %q", edition, got, want)
+		}
+	}
+
+	alone, err := syntax.ParseTable(strings.TrimPrefix(table, "CREATE TABLE "))
+	must.Do(t, err)
+	if got := alone.Rules[0].Check; got != intact {
+		t.Errorf("a single table stores %q, want %q", got, intact)
+	}
+}

@@ -3,6 +3,7 @@ package syntax
 import (
 	"errors"
 	"slices"
+	"strings"
 
 	"aergo/contract/lang"
 )
@@ -204,11 +205,15 @@ func (p *parser) parseCheck(t *lang.Table, name string) error {
 	if err := p.expect("("); err != nil {
 		return err
 	}
-	from := p.current().from
+	first, from := p.at, p.current().from
 	if _, err := p.parseExpr(); err != nil {
 		return err
 	}
-	text := oneLine(p.source[from:p.tokens[p.at-1].to])
+	text := p.joinTokens(first)
+	if p.edition < Third && !p.isTable {
+		// These editions are frozen with a fault: a comment hides the rest, and strings lose repeated spaces.
+		text = p.sourceSince(from)
+	}
 	if _, err := ParseCondition(text); err != nil {
 		wrong := &lang.Error{}
 		errors.As(err, &wrong)
@@ -216,4 +221,17 @@ func (p *parser) parseCheck(t *lang.Table, name string) error {
 	}
 	t.Rules = append(t.Rules, lang.Rule{Kind: lang.RuleCheck, Name: name, Check: text})
 	return p.expect(")")
+}
+
+// joinTokens returns the source from the token at index first to the last one read. A single space replaces
+// the white space and the comments between two tokens.
+func (p *parser) joinTokens(first int) string {
+	var text strings.Builder
+	for i := first; i < p.at; i++ {
+		if i > first && p.tokens[i-1].to < p.tokens[i].from {
+			text.WriteByte(' ')
+		}
+		text.WriteString(p.source[p.tokens[i].from:p.tokens[i].to])
+	}
+	return text.String()
 }
