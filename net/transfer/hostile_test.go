@@ -160,7 +160,9 @@ func (w *world) script(play func(c *wire, s Stream)) {
 	}
 }
 
-func TestHostileServers(t *testing.T) {
+func TestHostileServers(t *testing.T) { synctest.Test(t, hostileServers) }
+
+func hostileServers(t *testing.T) {
 	home := welcome{Version: 1, Home: repo.Home{Lineage: object.Sum([]byte("lineage")), Directory: object.Sum([]byte("directory"))}}
 	for name, bad := range badFrames() {
 		w := newWorld(t)

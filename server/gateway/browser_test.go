@@ -287,7 +287,7 @@ func TestBrowserReadsOnAnyScreen(t *testing.T) {
 		for _, screen := range []struct {
 			name          string
 			width, height int64
-		}{{"phone", 360, 740}, {"overlay", 1280, 900}} {
+		}{{"phone", 360, 740}, {"desktop", 1280, 900}} {
 			r.screen(screen.width, screen.height)
 			for name, path := range pages {
 				r.open(path)

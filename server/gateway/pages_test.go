@@ -93,14 +93,14 @@ func TestEveryLinkLeadsSomewhere(t *testing.T) {
 func TestEmptyKeys(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
-	w.empty("nameless").commit("bob", "No name", `{"op":"put","table":"t","key":"","fields":{"n":7}}`)
+	w.empty("nameless").commit("bob", "No name", `{"op":"put","table":"t","key":"","fields":{"n":"held by the row"}}`)
 	g := w.gateway()
 	if body := get(t, g, "ada", "/r/nameless/-/diff").Body.String(); !strings.Contains(body,
 		`/row?table=t&amp;key=&amp;at=`) {
 		t.Errorf("no link to the row:\n%s", body)
 	}
 	for _, target := range []string{"/r/nameless/-/row?table=t&key=", "/api/v1/repositories/nameless/-/get?table=t&key="} {
-		if body := get(t, g, "ada", target).Body.String(); !strings.Contains(body, "7") {
+		if body := get(t, g, "ada", target).Body.String(); !strings.Contains(body, "held by the row") {
 			t.Errorf("%s: %s", target, body)
 		}
 	}

@@ -218,7 +218,7 @@ func TestTransactions(t *testing.T) {
 	// one for the rows, one for each of the tables q and w, one for rows of q,
 	// one for those of both, and a note that rows refer to q
 	if now := pending(t, r) - before; now != 6 {
-		t.Errorf("%d transactions, want 3", now)
+		t.Errorf("%d transactions, want 6", now)
 	}
 }
 
