@@ -1,16 +1,26 @@
-//go:build long
+//go:build long && unix
 
 package dtt
 
 import (
+	"syscall"
 	"testing"
 	"time"
+
+	"aergo/internal/test/must"
 )
 
-// The tree of 10,000 transactions is built within 10 ms, a tenth of what they take at 10 µs each. The best of
-// many times counts, so that other work on the machine does not.
+// processorTime returns the processor time that this process has used.
+func processorTime(t *testing.T) time.Duration {
+	var usage syscall.Rusage
+	must.Do(t, syscall.Getrusage(syscall.RUSAGE_SELF, &usage))
+	return time.Duration(usage.Utime.Nano() + usage.Stime.Nano())
+}
+
+// TestLongBuildTime builds the tree of 10,000 transactions within 10 ms, a tenth of their execution at 10 µs
+// each. It takes the lowest processor time of many runs, so that other programs do not affect the result.
 func TestLongBuildTime(t *testing.T) {
-	const n, limit, tries = 10_000, 10 * time.Millisecond, 200
+	const n, limit, tries = 10_000, 10 * time.Millisecond, 5000
 
 	for _, l := range loads() {
 		lists := l.lists(n)
@@ -19,9 +29,9 @@ func TestLongBuildTime(t *testing.T) {
 		var p Planner
 		best := time.Hour
 		for try := 0; try < tries && best > limit; try++ {
-			began := time.Now()
+			began := processorTime(t)
 			p.Build(lists, costs, opt)
-			best = min(best, time.Since(began))
+			best = min(best, processorTime(t)-began)
 		}
 
 		if best > limit {

@@ -103,8 +103,7 @@ func (b block) execute(_ context.Context, tx int, v *View[uint64]) error { retur
 type serial struct {
 	values map[dtt.Unit]uint64
 	lists  dtt.ListBuilder
-	order  []dtt.Unit // as first changed
-	failed int        // or -1
+	failed int // or -1
 }
 
 func (s *serial) get(u dtt.Unit) uint64 {
@@ -129,9 +128,6 @@ func (o one) Read(u dtt.Unit) (uint64, error) {
 }
 
 func (o one) set(u dtt.Unit, value uint64) {
-	if _, ok := o.values[u]; !ok {
-		o.order = append(o.order, u)
-	}
 	o.values[u] = value
 }
 

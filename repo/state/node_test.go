@@ -6,8 +6,10 @@ import (
 	"encoding/json"
 	"errors"
 	"flag"
+	"maps"
 	"os"
 	"path/filepath"
+	"slices"
 	"testing"
 
 	"aergo/internal/test/must"
@@ -153,10 +155,7 @@ func TestCorruptNodesGiveErrorsNotPanics(t *testing.T) {
 	r := random.New(t)
 	for _, s := range shapes() {
 		tree, store, m, _ := randomTree(t, s, 400)
-		var hashes []object.Hash
-		for h := range store.nodes {
-			hashes = append(hashes, h)
-		}
+		hashes := slices.SortedFunc(maps.Keys(store.nodes), object.Hash.Compare)
 		edits := s.randomEdits(r, m, 100, 0.3)
 		for range 60 {
 			c := corruptingReader{store, hashes[r.IntN(len(hashes))], r.IntN(1 << 16)}

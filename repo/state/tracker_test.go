@@ -2,7 +2,9 @@ package state
 
 import (
 	"bytes"
+	"maps"
 	"math/rand/v2"
+	"slices"
 	"testing"
 
 	"aergo/internal/test/must"
@@ -31,8 +33,8 @@ func TestTrackerAgreesWithGet(t *testing.T) {
 
 func checkTracker(t *testing.T, rng *rand.Rand, trees []Tree, keys map[string]bool) {
 	t.Helper()
-	for key, wanted := range keys {
-		if !wanted {
+	for _, key := range slices.Sorted(maps.Keys(keys)) {
+		if !keys[key] {
 			continue
 		}
 		k := NewTracker([]byte(key))

@@ -4,7 +4,9 @@ import (
 	"bytes"
 	"errors"
 	"io"
+	"maps"
 	"os"
+	"slices"
 	"testing"
 
 	"github.com/go-git/go-billy/v5"
@@ -83,7 +85,9 @@ func checkDamaged(t *testing.T, d *Disk, commits []sample, mayMiss func(object.H
 func TestEveryDamageIsFound(t *testing.T) {
 	fs, commits := severalPacks(t)
 	rng := random.New(t)
-	for name, data := range contents(t, fs) {
+	files := contents(t, fs)
+	for _, name := range slices.Sorted(maps.Keys(files)) {
+		data := files[name]
 		for range 150 {
 			clone := fs.Clone()
 			bad := bytes.Clone(data)

@@ -4,6 +4,8 @@ import (
 	"bytes"
 	"encoding/binary"
 	"errors"
+	"maps"
+	"slices"
 	"testing"
 
 	"aergo/internal/test/faultfs"
@@ -19,7 +21,9 @@ func TestAnyDamageOfAnIndexIsHarmless(t *testing.T) {
 	fs, commits := severalPacks(t)
 	rng := random.New(t)
 	absent := object.Sum([]byte("absent"))
-	for name, data := range contents(t, fs) {
+	files := contents(t, fs)
+	for _, name := range slices.Sorted(maps.Keys(files)) {
+		data := files[name]
 		if _, isPack := packNumber(name); isPack {
 			continue
 		}

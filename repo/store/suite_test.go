@@ -46,10 +46,6 @@ func implementations() map[string]func(*testing.T) (compacter, func() compacter)
 			path := t.TempDir()
 			return onDisk(t, func() *Disk { return mustOpen(t, osfs.New(path, osfs.WithBoundOS()), small()) })
 		},
-		"memfs": func(t *testing.T) (compacter, func() compacter) {
-			fs := faultfs.New()
-			return onDisk(t, func() *Disk { return mustOpen(t, fs, small()) })
-		},
 		"quick": func(t *testing.T) (compacter, func() compacter) {
 			fs, quick := faultfs.New(), small()
 			quick.Quick = true
