@@ -37,8 +37,9 @@ func compareWithSQLite(t *testing.T, edition Edition) {
 	}
 	must.Do(t, plain.Exec(source))
 	source += "CREATE FUNCTION fill() AS\n"
-	for name, rows := range map[string]int{"t": 40, "u": 20} {
-		for id := range rows {
+	rows := map[string]int{"t": 40, "u": 20}
+	for _, name := range []string{"t", "u"} {
+		for id := range rows[name] {
 			insert := "INSERT INTO " + name + " (id, a, b, c, d, s) VALUES (" + w.Row(id) + ");\n"
 			must.Do(t, plain.Exec(insert))
 			source += insert
