@@ -95,7 +95,7 @@ CREATE TABLE #_notes (id TEXT PRIMARY KEY, tag TEXT REFERENCES #_tags);
 `
 	for i, kind := range []string{"", "REENTRANT", ""} {
 		source += fmt.Sprintf("CREATE %s FUNCTION f%d(other TEXT, first TEXT, b TEXT, amount INTEGER) AS\nLET a = first; LET k = amount;\n%sEND;\n",
-			kind, i, strings.NewReplacer(", amount);", ", amount);").Replace(randomStatements(rng, 2)))
+			kind, i, randomStatements(rng, 2))
 	}
 	return strings.ReplaceAll(source, "#", name)
 }

@@ -226,7 +226,7 @@ func BenchmarkTransfersOfStrangers(b *testing.B) {
 
 const callsPage = `# Transfers of a token on one processor and on two
 
-Written by ` + "`make bench` (`go test -run '^$' -bench TransfersOfStrangers -benchtime 1x ./repo/contracts`)" + `.
+Written by ` + "`make bench` (`go test -run '^$' -bench TransfersOfStrangers -benchtime 1x ./internal/e2e/api`)" + `.
 
 A block has %d calls of a token with the transfer of ERC-20. Each is signed by a stranger as a batch of its own, and pays to an
 account that has no row yet. Where the call names the receiver, its rows are *foreseen*. Where it looks them up by a nickname, they

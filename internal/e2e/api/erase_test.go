@@ -59,10 +59,14 @@ func wantNote(t *testing.T, r repo.API, at, want string) {
 	t.Helper()
 	row, err := r.Get(t.Context(), "t", "x", at)
 	must.Do(t, err)
+	var note []byte
 	for _, f := range row.Fields {
-		if f.Name == "note" && !strings.HasSuffix(string(f.Enc), want) {
-			t.Errorf("at %q the note is %q, want %q", at, f.Enc, want)
+		if f.Name == "note" {
+			note = f.Enc
 		}
+	}
+	if !strings.HasSuffix(string(note), want) {
+		t.Errorf("at %q the note is %q, want %q", at, note, want)
 	}
 }
 
@@ -165,8 +169,8 @@ func TestEraseWhereOthersWork(t *testing.T) {
 			must.Do(t, err)
 			soundAfterErasing(t, a, w.Paths["a"])
 			soundAfterErasing(t, b, w.Paths["b"])
-			w.Clone("a", "c", "carol")
-			soundAfterErasing(t, a, w.Paths["c"])
+			c := w.Clone("a", "c", "carol")
+			soundAfterErasing(t, c, w.Paths["c"])
 		})
 	}
 }
