@@ -22,6 +22,7 @@ type certifier struct {
 	pending      []*pendingCertificate    // final blocks without a certificate, lowest first
 	attestations map[uint64]map[key.Public]consensus.Attestation
 	floor        uint64 // attestations at or below this height are ignored
+	newestWork   uint64 // height of the newest final block with content that needs a certificate
 }
 
 // pendingCertificate is a final block whose certificate is incomplete.
@@ -50,6 +51,16 @@ func (c *certifier) attestationToRepeat(slot uint64) *consensus.Attestation {
 	return c.own[slot%uint64(len(c.own))]
 }
 
+// victim returns the index of the entry to remove from a full list whose first entry has the given height.
+// That is the first entry, unless it belongs to the newest block with content. A stalled chain can finalize
+// any number of idle blocks together with that block, and only its certificate proves the repository.
+func (c *certifier) victim(firstHeight uint64) int {
+	if firstHeight == c.newestWork {
+		return 1
+	}
+	return 0
+}
+
 // drop removes pending certificate i, and the attestations that no remaining certificate needs.
 func (c *certifier) drop(i int) {
 	c.floor = max(c.floor, c.pending[i].height)
@@ -69,15 +80,19 @@ func (e *Engine) startCertificate(at *node) {
 		return
 	}
 	c := &e.certifier
+	if !b.Content.IsZero() {
+		c.newestWork = b.Height
+	}
 	c.pending = append(c.pending, &pendingCertificate{id: b.ID, height: b.Height, voters: at.voters})
 	if len(c.pending) > maxPending {
-		c.drop(0)
+		c.drop(c.victim(c.pending[0].height))
 	}
 	if e.Signer != nil && at.voters.index(e.self) >= 0 {
 		a := consensus.Attest(e.Signer, b)
 		c.own = append(c.own, &a)
 		if len(c.own) > maxPending {
-			c.own = c.own[1:]
+			i := c.victim(c.own[0].Height)
+			c.own = slices.Delete(c.own, i, i+1)
 		}
 		e.deferUntilSynced(deferredAction{sends: []consensus.Send{{To: consensus.Everyone, Message: a}}})
 		c.put(a)

@@ -327,6 +327,35 @@ func TestInvalidContentNeverBecomesTheHead(t *testing.T) {
 	}
 }
 
+// TestIdleBlocksDoNotDisplaceWork finalizes a block with content together with many idle blocks. The delegate
+// must still await the other attestations of that block, and repeat its own.
+func TestIdleBlocksDoNotDisplaceWork(t *testing.T) {
+	c, s := newChain(t, 2, 2)
+	cfg := c.followerConfig()
+	signer := c.keys[c.Candidates[0].Key]
+	cfg.Signer, cfg.Chains = signer, hashchain.NewChains(signer, c.Lineage, 2)
+	e, err := New(cfg, nil)
+	must.Do(t, err)
+
+	work := c.draft(s, 1, 0, nil, nil)
+	e.startCertificate(&node{block: work, voters: s.sitting})
+	for i := range uint64(2 * maxPending) {
+		idle := c.draft(s, 1, 0, nil, func(h *consensus.Header, _ *Extra) { h.Height, h.Content = 2+i, object.Hash{} })
+		e.startCertificate(&node{block: idle, voters: s.sitting})
+	}
+
+	if len(e.certifier.own) != maxPending || e.certifier.own[0].ID != work.ID {
+		t.Errorf("it repeats %d attestations from height %d", len(e.certifier.own), e.certifier.own[0].Height)
+	}
+	outputs := e.Step(consensus.Delivery{From: 1, Message: consensus.Attest(c.keys[c.Candidates[1].Key], work)})
+	if !slices.ContainsFunc(outputs, func(out consensus.Output) bool {
+		event, ok := out.(consensus.CertificateEvent)
+		return ok && event.Certificate.ID == work.ID
+	}) {
+		t.Error("the block with content gets no certificate")
+	}
+}
+
 func TestInvalidAttestationsAreNotStored(t *testing.T) {
 	c, s := newChain(t, 2, 3)
 	attest := func(candidate int, height uint64) consensus.Attestation {

@@ -5,9 +5,11 @@ import (
 	"slices"
 	"testing"
 
+	"aergo/consensus/directory"
 	"aergo/consensus/directorytree"
 	"aergo/consensus/lightclient"
 	"aergo/internal/test/chains"
+	"aergo/internal/test/must"
 	"aergo/repo/key"
 	"aergo/repo/object"
 	"aergo/repo/ref"
@@ -63,4 +65,22 @@ func TestWhatWasNotKept(t *testing.T) {
 	if again, _ := p.takeUnsaved(past); again != nil {
 		t.Error("something older is kept in place of what is known")
 	}
+}
+
+// TestWriteOfAStalledChainIsProven lets one delegate build many idle blocks on a write while the others are
+// away. All of them then become final at once, and no later write brings a new certificate.
+func TestWriteOfAStalledChainIsProven(t *testing.T) {
+	inOwnTime(t, func(t *testing.T) {
+		w := newWorldBy(t, directory.DPoS, 4)
+		alone := w.member("d0")
+		alone.start()
+		alone.submit("a")
+		must.Become(t, "twelve blocks wait", func() bool { return alone.status().HeadHeight >= 12 })
+
+		for _, name := range w.names[1:] {
+			w.member(name).start()
+		}
+		w.agree(2)
+		alone.proves()
+	})
 }
